@@ -16,8 +16,8 @@ use tempfile::Builder;
 /// Change a file by programs in WebAssembly, on this machine
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The programs see only the bytes of the file: no other file, no network, no clock. A policy in YAML names
-several, and the limits of each:
+The programs see only the bytes of the file: no other file, no network, no clock.
+A policy in YAML names several, and the limits of each:
 
   transform:
     - name: small

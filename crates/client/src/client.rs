@@ -4,9 +4,9 @@ use crate::{
     Endpoint, RetryPolicy, SubmitStream,
     kept::KeptSession,
     retry::{Tried, is_passing, retry, was_not_begun},
-    secure::Speaks,
     session::{Fate, Session},
     stream,
+    stub::{self, Stub},
 };
 use althing_operations::{
     Descriptor, Descriptors, Freshness, Operation, OperationKind, Registry, actions, session,
@@ -15,13 +15,8 @@ use althing_protocol::{
     Batch, Error, Kind, PublicKey, RealmId, Result, SecretKey, limits, sign, sys as instructions,
     v1,
 };
-use althing_rpc::{INDEX, NodeClient, REPLY_BYTES_MAX, REQUEST_BYTES_MAX, from_status, v1 as rpc};
+use althing_rpc::{INDEX, from_status, v1 as rpc};
 use futures::{Stream, StreamExt, stream::BoxStream};
-use hyper::{
-    Uri,
-    rt::{Read, Write},
-};
-use hyper_util::rt::TokioIo;
 use prost::Message;
 use serde_json::{Value, json};
 use std::{
@@ -34,13 +29,7 @@ use std::{
     time::Duration,
 };
 use tokio::sync::Mutex;
-use tonic::{
-    Request, Status,
-    metadata::{Ascii, MetadataValue},
-    service::{Interceptor, interceptor::InterceptedService},
-    transport::Channel,
-};
-use tower::{Service, service_fn};
+use tonic::Status;
 
 /// Other clients of the same key may open sessions at the same time, this many at least.
 const SESSION_OPEN_TRIES: u32 = 16;
@@ -71,19 +60,6 @@ impl Default for Options {
 
 /// Which keys to watch, and from where on.
 pub type Watch = rpc::WatchRequest;
-
-pub(crate) type Stub = NodeClient<InterceptedService<Channel, Bearer>>;
-
-/// Says on every request who calls.
-#[derive(Clone)]
-pub(crate) struct Bearer(MetadataValue<Ascii>);
-
-impl Interceptor for Bearer {
-    fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
-        request.metadata_mut().insert("authorization", self.0.clone());
-        Ok(request)
-    }
-}
 
 /// A connection to a node. Broken connections come back by themselves.
 ///
@@ -126,32 +102,7 @@ impl Client {
         key: Option<SecretKey>,
         options: Options,
     ) -> Result<Self> {
-        let url = &endpoint.url;
-        let mut bearer: MetadataValue<Ascii> =
-            format!("Bearer {}", endpoint.token.expose()).parse().map_err(|_| {
-                Error::invalid(
-                    "token: has characters that a token cannot have; copy it again from its file",
-                )
-            })?;
-        bearer.set_sensitive(true);
-        // The connector sees to the encryption: the library would want certificates of authorities.
-        let plain = url.replacen("https://", "http://", 1);
-        let channel = Channel::from_shared(plain)
-            .map_err(|e| {
-                Error::invalid(format!("address {url:?}: {e}; write it like http://HOST:PORT"))
-            })?
-            .connect_timeout(options.connect_timeout)
-            .http2_keep_alive_interval(options.answer_timeout)
-            .keep_alive_timeout(options.answer_timeout)
-            .tcp_nodelay(true);
-        let channel = match endpoint.is_encrypted() {
-            true => channel.connect_with_connector(connector(endpoint.clone())).await,
-            false => channel.connect().await,
-        };
-        let channel = channel.map_err(|e| no_node(url, &e))?;
-        let stub = NodeClient::with_interceptor(channel, Bearer(bearer))
-            .max_encoding_message_size(REQUEST_BYTES_MAX)
-            .max_decoding_message_size(REPLY_BYTES_MAX);
+        let stub = stub::open(endpoint, &options).await?;
         let actions = Registry::new(actions()).map_err(|e| Error::internal(e.to_string()))?;
         let kept = options.session_file.as_deref().and_then(KeptSession::take);
         Ok(Self {
@@ -326,7 +277,7 @@ impl Client {
     }
 
     /// Changes of keys, without end. If `watch` begins with now, it gets the number of the entry that comes next:
-    /// who opens it again after a break misses nothing.
+    /// a client that opens it again after a break misses nothing.
     ///
     /// # Errors
     /// When the node refuses; later errors are in the stream, which ends with them.
@@ -452,16 +403,6 @@ impl Client {
     }
 }
 
-/// Makes encrypted connections to the node at `endpoint`.
-fn connector(
-    endpoint: Endpoint,
-) -> impl Service<Uri, Response = impl Read + Write + Send + Unpin, Future: Send, Error = Error> {
-    service_fn(move |_| {
-        let endpoint = endpoint.clone();
-        async move { endpoint.dial(Speaks::Http2).await.map(TokioIo::new) }
-    })
-}
-
 /// The number of the session that an outcome says was opened.
 fn opened(outcomes: Vec<v1::Outcome>) -> Result<u64> {
     let outcome = counted(outcomes, 1)?.pop().unwrap_or_default();
@@ -509,18 +450,6 @@ pub(crate) fn no_answer(waited: Duration) -> Error {
         "node: no answer within {} ms; try again, or see the node's log",
         waited.as_millis()
     ))
-}
-
-fn no_node(url: &str, error: &tonic::transport::Error) -> Error {
-    let mut cause: &dyn std::error::Error = error;
-    while let Some(deeper) = cause.source() {
-        cause = deeper;
-    }
-    // Our connector says what is wrong itself.
-    if let Some(error) = cause.downcast_ref::<Error>() {
-        return error.clone();
-    }
-    Error::unavailable(format!("node at {url}: {cause}; start it with `althing up`"))
 }
 
 fn results<T: Send + 'static>(

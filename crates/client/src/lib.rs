@@ -14,6 +14,7 @@ mod secure;
 mod session;
 mod shell;
 mod stream;
+mod stub;
 mod upload;
 
 pub use althing_operations::Descriptor;

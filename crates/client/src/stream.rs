@@ -2,9 +2,10 @@
 
 use crate::{
     Options,
-    client::{Stub, check, check_envelope, counted, no_answer},
+    client::{check, check_envelope, counted, no_answer},
     retry::{Backoff, is_passing, is_refusal},
     session::{Fate, Numbers, Session},
+    stub::Stub,
 };
 use althing_protocol::{Error, Result, SecretKey, limits, v1};
 use althing_rpc::{from_status, v1::SubmitReply};

@@ -1,0 +1,85 @@
+//! The gRPC connection to a node, plain or encrypted.
+
+use crate::{Endpoint, Options, secure::Speaks};
+use althing_protocol::{Error, Result};
+use althing_rpc::{NodeClient, REPLY_BYTES_MAX, REQUEST_BYTES_MAX};
+use hyper::{
+    Uri,
+    rt::{Read, Write},
+};
+use hyper_util::rt::TokioIo;
+use tonic::{
+    Request, Status,
+    metadata::{Ascii, MetadataValue},
+    service::{Interceptor, interceptor::InterceptedService},
+    transport::Channel,
+};
+use tower::{Service, service_fn};
+
+pub(crate) type Stub = NodeClient<InterceptedService<Channel, Bearer>>;
+
+/// Shows the token with every request.
+#[derive(Clone)]
+pub(crate) struct Bearer(MetadataValue<Ascii>);
+
+impl Interceptor for Bearer {
+    fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
+        request.metadata_mut().insert("authorization", self.0.clone());
+        Ok(request)
+    }
+}
+
+/// Connects to the node at `endpoint`.
+///
+/// # Errors
+/// `unavailable` when there is no node; `denied` when another one answers.
+pub(crate) async fn open(endpoint: &Endpoint, options: &Options) -> Result<Stub> {
+    let url = &endpoint.url;
+    let mut bearer: MetadataValue<Ascii> =
+        format!("Bearer {}", endpoint.token.expose()).parse().map_err(|_| {
+            Error::invalid(
+                "token: has characters that a token cannot have; copy it again from its file",
+            )
+        })?;
+    bearer.set_sensitive(true);
+    // The connector sees to the encryption: the library would want certificates of authorities.
+    let plain = url.replacen("https://", "http://", 1);
+    let channel = Channel::from_shared(plain)
+        .map_err(|e| {
+            Error::invalid(format!("address {url:?}: {e}; write it like http://HOST:PORT"))
+        })?
+        .connect_timeout(options.connect_timeout)
+        .http2_keep_alive_interval(options.answer_timeout)
+        .keep_alive_timeout(options.answer_timeout)
+        .tcp_nodelay(true);
+    let channel = match endpoint.is_encrypted() {
+        true => channel.connect_with_connector(connector(endpoint.clone())).await,
+        false => channel.connect().await,
+    };
+    let channel = channel.map_err(|e| no_node(url, &e))?;
+    Ok(NodeClient::with_interceptor(channel, Bearer(bearer))
+        .max_encoding_message_size(REQUEST_BYTES_MAX)
+        .max_decoding_message_size(REPLY_BYTES_MAX))
+}
+
+/// Makes encrypted connections to the node at `endpoint`.
+fn connector(
+    endpoint: Endpoint,
+) -> impl Service<Uri, Response = impl Read + Write + Send + Unpin, Future: Send, Error = Error> {
+    service_fn(move |_| {
+        let endpoint = endpoint.clone();
+        async move { endpoint.dial(Speaks::Http2).await.map(TokioIo::new) }
+    })
+}
+
+fn no_node(url: &str, error: &tonic::transport::Error) -> Error {
+    let mut cause: &dyn std::error::Error = error;
+    while let Some(deeper) = cause.source() {
+        cause = deeper;
+    }
+    // Our connector has named the fault itself.
+    if let Some(error) = cause.downcast_ref::<Error>() {
+        return error.clone();
+    }
+    Error::unavailable(format!("node at {url}: {cause}; start it with `althing up`"))
+}

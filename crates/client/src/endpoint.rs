@@ -25,12 +25,12 @@ impl Token {
         Self(Zeroizing::new(text.trim().to_owned()))
     }
 
-    /// What a client sends of it, for a header.
+    /// Its secret, for a header.
     pub fn expose(&self) -> &str {
         AccessToken::secret_in(&self.0)
     }
 
-    /// What it says about the nodes that take it.
+    /// All of it: the secret, the realm and its nodes.
     ///
     /// # Errors
     /// `invalid` when it was cut or changed on its way.
@@ -73,7 +73,7 @@ impl Endpoint {
     pub fn of_token(token: &Token) -> Result<Vec<Self>> {
         let access = token.read()?;
         let urls = access.nodes().iter().map(|node| format!("https://{}", node.address));
-        // All know the same keys, so what one learns the others know.
+        // The nodes have the same keys to trust, so they share the certificates that were checked.
         let trust = Arc::default();
         let endpoint = |url| Self { url, token: token.clone(), trust: Arc::clone(&trust) };
         Ok(urls.map(endpoint).collect())

@@ -1,4 +1,4 @@
-//! `GET` requests, for what gRPC does not carry.
+//! `GET` requests, for files and streams that gRPC does not carry.
 
 use crate::{Endpoint, secure::Speaks};
 use althing_protocol::{Error, Kind, Result};
@@ -78,15 +78,15 @@ impl Endpoint {
     /// Asks the node for `path` by HTTP.
     ///
     /// # Errors
-    /// What the node says; `unavailable` when there is no node.
+    /// The refusal of the node; `unavailable` when there is no node.
     pub async fn get(&self, path: &str) -> Result<Body> {
         self.get_from(path, 0).await
     }
 
-    /// Asks the node for what `path` has from a byte on.
+    /// Asks the node for `path`, from a byte on.
     ///
     /// # Errors
-    /// What the node says; `unavailable` when there is no node.
+    /// The refusal of the node; `unavailable` when there is no node.
     pub async fn get_from(&self, path: &str, start: u64) -> Result<Body> {
         let stream = self.dial(Speaks::Http1).await?;
         let secret = self.token.expose();
@@ -100,7 +100,7 @@ impl Endpoint {
     }
 }
 
-/// Asks who is at the other end of `stream` for `path`, without a token.
+/// Asks the node at the other end of `stream` for `path`, without a token.
 pub(crate) async fn get_on(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     authority: &str,

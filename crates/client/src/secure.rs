@@ -1,7 +1,7 @@
 //! Encrypted connections to nodes whose keys are known.
 //!
 //! A node's certificate is its own affair: the node makes one, or its owner has one from an authority, and it
-//! changes. So the client asks who answers for it. `GET /v1/identity` has the node's signature of the
+//! changes. So the client asks the node to answer for it. `GET /v1/identity` has the node's signature of the
 //! certificate, and the token names the keys that count. Only then the token is sent.
 
 use crate::http;
@@ -18,7 +18,7 @@ use tokio::net::TcpStream;
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
 const IDENTITY: &str = "/v1/identity";
-/// What a node says of itself, in bytes.
+/// The answer to that, in bytes.
 const IDENTITY_BYTES_MAX: usize = 4 << 10;
 
 /// The nodes that a client trusts, and the last certificate that each of them has shown.
@@ -166,7 +166,7 @@ fn certificate(stream: &TlsStream<TcpStream>) -> Result<CertificateDer<'static>>
         .ok_or_else(|| Error::denied("node: has no certificate"))
 }
 
-/// Takes any certificate whose key the other side has. Who it is, its signature says afterwards.
+/// Takes any certificate whose key the other side has. The node's signature is checked afterwards.
 #[derive(Debug)]
 struct AnyCertificate(Arc<CryptoProvider>);
 

@@ -1,6 +1,6 @@
 //! Entries that others have decided, for a log that is no member of their cluster.
 //!
-//! No leader knows such a log, so whoever keeps it brings the entries. The engine takes them as it takes those
+//! No leader knows such a log, so its owner brings the entries. The engine takes them as it takes those
 //! of a leader: it writes them, and applies them. It never votes, because no membership names its node.
 
 use crate::machine::parts;
@@ -14,7 +14,7 @@ use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use std::ops::Range;
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
-    /// Entries as they lie in the log, with who proposed them: those that [`read`](Self::read) gives.
+    /// Entries as they lie in the log, with the nodes that proposed them: those that [`read`](Self::read) gives.
     pub async fn records(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Record>> {
         let committed = self.raft_metrics().local_committed.map_or(0, |id| id.index + 1);
         self.written_records(range.start..range.end.min(committed), bytes_max).await

@@ -16,7 +16,7 @@ const STREAM_RETRY_AFTER_MS: u64 = 1_000;
 /// Held while a request or stream is worked on.
 pub(crate) type Permit = OwnedSemaphorePermit;
 
-/// The limits on what a node takes in.
+/// The limits on requests, streams and rates.
 pub(crate) struct Admission {
     rate: RateLimit,
     /// Lower rates, by the subject that they are for.

@@ -150,7 +150,7 @@ section! {
     Observe {
         /// Whether it runs no entry, and keeps the keys under `prefixes` only.
         light: bool = false,
-        /// What a light observer keeps.
+        /// The keys that a light observer keeps, by their prefixes.
         prefixes: Vec<String> =
             ["/readings", "/readings-history", "/page"].map(str::to_owned).to_vec(),
     }

@@ -22,7 +22,7 @@ pub(crate) fn tls(dir: &Path) -> PathBuf {
     dir.join("tls.toml")
 }
 
-/// `DATA/observe.token`: what an observer reads with. No member has this file.
+/// `DATA/observe.token`: the token of an observer. No member has this file.
 pub(crate) fn observed(dir: &Path) -> PathBuf {
     dir.join("observe.token")
 }

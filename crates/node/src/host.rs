@@ -104,7 +104,7 @@ impl Host {
         own.or_else(|| self.visitors.authenticate(&self.realm, secret))
     }
 
-    /// Whether the caller is still one: what lasts asks again.
+    /// Whether the caller is still one: streams ask again.
     pub(crate) fn knows(&self, caller: &Caller) -> bool {
         self.callers.knows(caller) || self.visitors.knows(&self.realm, caller)
     }
@@ -149,7 +149,7 @@ impl Host {
         self.metrics.observe("submit", run).await
     }
 
-    /// A light observer does not know what it does not keep, and must not say that it is not there.
+    /// Refuses a read of keys that a light observer does not keep. It must not say that they are not there.
     fn check_is_kept(&self, need: &Need) -> Result<()> {
         let Some(prefixes) = self.realm.keeps() else { return Ok(()) };
         let is_kept = match (need.program.as_str(), need.method.as_str()) {

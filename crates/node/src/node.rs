@@ -37,7 +37,7 @@ pub struct Node {
 
 struct Running {
     server: JoinHandle<()>,
-    /// What an observer does.
+    /// The tasks of an observer.
     observing: Option<JoinSet<()>>,
     /// Let go of last: what is on disk is ours until then.
     _lock: Lock,
@@ -82,7 +82,7 @@ impl Node {
         let drivers = match &observer {
             Some(_) => None,
             None => {
-                // Whoever asks now finds this node among the members as it is.
+                // A client that asks now finds this node among the members as it is.
                 realm.announced().await;
                 plugins::start(&dir, &settings, &realm, secret).await?
             }

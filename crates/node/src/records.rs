@@ -33,7 +33,7 @@ pub(crate) struct RecordFeed {
 }
 
 impl RecordFeed {
-    /// Opens the log for `caller`, who needs the grant sys/log_read.
+    /// Opens the log. `caller` needs the grant sys/log_read.
     pub(crate) async fn open(
         host: &Arc<Host>,
         caller: Caller,
@@ -44,7 +44,7 @@ impl RecordFeed {
         let need = Need::new(SYS, "log_read");
         host.allow(&caller, &need)?;
         check_is_there(host, from.saturating_sub(1)).await?;
-        // Says what is wrong before the answer has begun.
+        // A refusal comes before the answer has begun.
         host.realm.decided(from, 0, 0, results).await?;
         Ok(Self {
             caller,
@@ -81,7 +81,7 @@ impl RecordFeed {
         let (next, stopping) = (self.next, self.host.stopping.clone());
         tokio::select! {
             () = stopping.cancelled() => Ok(None),
-            // What is decided is applied a moment later.
+            // An entry that is decided is applied a moment later.
             news = timeout(KEEP_ALIVE, self.applied.wait_for(|applied| *applied >= next)) => match news {
                 Ok(Err(_)) => Ok(None),
                 Ok(Ok(_)) | Err(_) => Ok(Some(Bytes::from_static(&[0]))),

@@ -1,7 +1,7 @@
 //! Callers whose token every node takes.
 //!
-//! No node keeps such a token. The caller's key is made of the token's secret, whoever gets it, and the realm
-//! says what the key may do. So a token lasts as long as the realm knows its key, and ends everywhere at once.
+//! No node keeps such a token. Each node makes the caller's key of the token's secret, and the realm has the
+//! grants of the key. So a token lasts as long as the realm knows its key, and ends everywhere at once.
 
 use althing_operations::Caller;
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, PublicKey, SecretKey, TOKEN_ROLE};
@@ -40,7 +40,7 @@ struct Keys {
 }
 
 impl Visitors {
-    /// Who sends `secret`, if the realm knows its key.
+    /// The caller that sends `secret`, if the realm knows its key.
     pub(crate) fn authenticate(&self, realm: &Realm, secret: &str) -> Option<Caller> {
         if !secret.starts_with(BEARER_PREFIX) {
             return None;

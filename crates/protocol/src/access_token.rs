@@ -1,6 +1,6 @@
-//! What lets a person, a phone or a program in, at every node of a realm: one line of text.
+//! The token of a person, a phone or a program for every node of a realm: one line of text.
 //!
-//! `SECRET.NODES`. The secret is what a client sends: a node makes the caller's key of it, and the grants of
+//! `SECRET.NODES`. A client sends the secret: a node makes the caller's key of it, and the grants of
 //! that key decide. The rest never has to be sent. It tells our clients where the realm is, and by which
 //! keys they recognise its nodes before they show the secret to one. A browser needs the secret only.
 
@@ -12,7 +12,7 @@ use zeroize::Zeroizing;
 
 /// How the secret of every token begins.
 pub const BEARER_PREFIX: &str = "althing_";
-/// The key of the token NAME has the role `token-NAME`, so every node knows what it is called.
+/// The key of the token NAME has the role `token-NAME`, so every node knows its name.
 pub const TOKEN_ROLE: &str = "token-";
 
 const KEY_DOMAIN: &str = "althing key of an access token v1";
@@ -22,7 +22,7 @@ const CHECKSUM_BYTES: usize = 4;
 /// Opens the door of every node of a realm.
 #[derive(Clone)]
 pub struct AccessToken {
-    /// What a client sends as `authorization: Bearer SECRET`.
+    /// A client sends it as `authorization: Bearer SECRET`.
     secret: Zeroizing<String>,
     /// The realm, and its nodes: `HOST:PORT` for HTTPS, and their keys. None in a token of an older version, and
     /// in one that was cut to its secret.
@@ -37,17 +37,17 @@ impl AccessToken {
         Self { secret, nodes: Some((realm, nodes)) }
     }
 
-    /// The part of `text` that says who calls: clients may send the whole token.
+    /// The secret in `text`: clients may send the whole token.
     pub fn secret_in(text: &str) -> &str {
         text.split_once('.').map_or(text, |(secret, _)| secret)
     }
 
-    /// The key that a node signs with for who sends `secret`.
+    /// The key that a node signs with for the sender of `secret`.
     pub fn key_of(secret: &str) -> SecretKey {
         SecretKey::from_seed(&Zeroizing::new(blake3::derive_key(KEY_DOMAIN, secret.as_bytes())))
     }
 
-    /// What a client sends.
+    /// The part that a client sends.
     pub fn secret(&self) -> &str {
         &self.secret
     }
@@ -62,7 +62,7 @@ impl AccessToken {
         self.nodes.as_ref().map_or(&[], |(_, nodes)| nodes)
     }
 
-    /// The text. Who has it may do what the token may do.
+    /// The text. Anybody who has it may use the token.
     pub fn text(&self) -> Zeroizing<String> {
         let Some((realm, nodes)) = &self.nodes else { return self.secret.clone() };
         let contact = |node: &Contact| v1::Contact {

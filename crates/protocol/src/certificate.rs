@@ -1,4 +1,4 @@
-//! What a node signs: that a TLS certificate is its own.
+//! A node's signature that a TLS certificate is its own.
 
 use crate::{Error, PublicKey, Result, SecretKey};
 

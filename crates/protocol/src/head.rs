@@ -1,4 +1,4 @@
-//! What a voter signs at its newest entry: that the realm's log came so far, and with which results.
+//! A voter's signature at its newest entry: the realm's log came so far, and with these results.
 
 use crate::{Error, Hash, PublicKey, RealmId, Result, SecretKey};
 

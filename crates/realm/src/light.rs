@@ -1,7 +1,7 @@
 //! An observer that runs no entry. It is told the results, and keeps the keys that it was asked to keep.
 //!
 //! The results are in the chain of results, and the voters sign that chain. So a small machine without room for
-//! programs can still compare what it was told.
+//! programs can still compare the results.
 
 use crate::{LogEntry, changed_keys, halt::internal};
 use althing_machine::{
@@ -19,7 +19,7 @@ use std::{
 /// Key of the store's local table: the prefixes of a light observer, with zeros between them.
 const LIGHT: &str = "light";
 
-/// What a light observer keeps, and the results that it was told.
+/// The keys that a light observer keeps, and the results that it was told.
 pub(crate) struct Light {
     prefixes: Vec<Vec<u8>>,
     told: Mutex<Told>,
@@ -68,7 +68,7 @@ impl Light {
         self.prefixes.iter().any(|prefix| key.starts_with(prefix))
     }
 
-    /// What an entry gave, by the result that was told; waits for it.
+    /// The writes of an entry, by the result that was told; waits for it.
     ///
     /// # Errors
     /// When the result says that an author did something which the author did not sign.
@@ -130,7 +130,7 @@ impl Light {
     }
 }
 
-/// Notes in the state that it is a light observer's. What was left out once does not come back by itself.
+/// Notes in the state that it is a light observer's. Keys that were left out once do not come back by themselves.
 ///
 /// # Errors
 /// `conflict` when the state has less than is to be kept from now on.

@@ -1,8 +1,8 @@
 //! A realm that this node reads and does not decide: an observer's.
 //!
-//! An observer is no member. Somebody brings it the entries as they lie in the log of a member, and it runs them
-//! as a member does, with every check of a signature. What it is not told it cannot know, and a member could
-//! leave something out. So it compares its chains with those that the voters sign.
+//! An observer is no member. Somebody brings it the entries as they lie in the log of a member, and it runs
+//! them as a member does, with every check of a signature. A member could leave an entry out, and the observer
+//! could not know. So it compares its chains with those that the voters sign.
 
 use crate::{
     Opening, Options, Realm, cluster,
@@ -35,7 +35,7 @@ impl Realm {
     /// Makes a directory to observe the realm that begins with `genesis`.
     ///
     /// # Errors
-    /// What the disk says.
+    /// When the disk fails.
     pub fn observe(options: &Options, genesis: &[u8]) -> Result<RealmId> {
         cluster::begin(&options.dir, genesis, OBSERVER, Default::default())?;
         Ok(realm_id(genesis))
@@ -51,7 +51,7 @@ impl Realm {
         self.core.light.as_ref().map(Light::prefixes)
     }
 
-    /// What the realm's id is the hash of.
+    /// The bytes whose hash is the realm's id.
     pub fn genesis(&self) -> Vec<u8> {
         self.core.store.genesis().to_vec()
     }
@@ -116,7 +116,7 @@ impl Realm {
     /// Takes entries from the log of a member; returns when they are on disk.
     ///
     /// # Errors
-    /// `conflict` when they do not follow what is here.
+    /// `conflict` when they do not follow the entries here.
     pub async fn follow(&self, mut decided: Vec<v1::LogRecord>) -> Result<()> {
         if let Some(light) = &self.core.light {
             light.told(&mut decided);
@@ -166,7 +166,7 @@ impl Realm {
         Ok((identity.key.public(), head.sign(&self.core.id, &identity.key)))
     }
 
-    /// The state in a file for observers, and this node's signature of what is in it.
+    /// The state in a file for observers, and this node's signature of its values.
     ///
     /// # Errors
     /// `exhausted` when too many are read already, or the disk is low.
@@ -193,7 +193,7 @@ impl Realm {
     /// Begins to receive a state, or goes on where an earlier try ended.
     ///
     /// # Errors
-    /// What the disk says.
+    /// When the disk fails.
     pub fn receive_state(&self, offer: Offer) -> Result<Receiver> {
         let dir = &self.core.options.dir;
         let free = crate::disk::free_bytes(dir).unwrap_or(u64::MAX);
@@ -254,7 +254,7 @@ impl Opening {
 }
 
 impl Offer {
-    /// What a voter vouches for.
+    /// The values that a voter signs.
     pub fn values(&self) -> CheckpointValues {
         self.applied.checkpoint(self.state_hash)
     }

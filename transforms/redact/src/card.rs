@@ -17,7 +17,7 @@ const HELD_BYTES_MAX: usize = 16 * NUMBER_BYTES_MAX;
 pub(crate) struct Cards {
     /// Digits and single separators, from the first group that a number could begin with.
     held: Vec<u8>,
-    /// What `held` becomes.
+    /// The mask or the text that `held` becomes.
     masked: Vec<u8>,
 }
 

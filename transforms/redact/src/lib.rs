@@ -14,7 +14,7 @@ use althing_sdk::{
 use card::Cards;
 use mail::Addresses;
 
-/// What a found byte becomes.
+/// A found byte becomes this.
 const MASK: u8 = b'*';
 
 /// The transform.

@@ -12,7 +12,7 @@ const HELD_BYTES_MAX: usize = 16 * LOCAL_BYTES_MAX;
 /// Masks e-mail addresses.
 #[derive(Debug, Default)]
 pub(crate) struct Addresses {
-    /// What may turn out to be an address, or the beginning of one.
+    /// Text that may turn out to be an address, or the beginning of one.
     held: Vec<u8>,
     /// Where the domain begins in `held`, once there was an `@`.
     domain: Option<usize>,

@@ -7,7 +7,7 @@ const ENTRY_BYTES: usize = 12;
 
 /// Makes the notes true again: the photo is upright now, and their preview would show it as it was.
 pub(crate) fn renew(exif: &mut [u8]) {
-    // What it returns has been applied.
+    // The orientation that it returns has been applied.
     let _ = Orientation::remove_from_exif_chunk(exif);
     let _ = forget_preview(exif);
 }

@@ -37,7 +37,7 @@ pub struct Resize {
     input: Input,
 }
 
-/// What the input has turned out to be.
+/// The kind of the input.
 #[derive(Debug)]
 enum Input {
     /// Too little is there to tell.

@@ -60,7 +60,7 @@ fn damaged(error: ImageError) -> String {
     format!("the image is damaged: {error}")
 }
 
-/// What a file says about its pixels.
+/// Notes in a file about its pixels.
 struct Notes {
     /// The profile, without which the colours of most phones look pale.
     profile: Option<Vec<u8>>,

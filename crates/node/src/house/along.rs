@@ -37,7 +37,7 @@ impl House {
         self
     }
 
-    /// What a machine told last may no longer be so.
+    /// The last words of a machine may no longer hold.
     fn without_news(mut self, along: &ReadAlong) -> Self {
         (self.answering, self.spare) = (0, 0);
         for machine in &mut self.machines {

@@ -56,7 +56,7 @@ pub(crate) struct Reads {
     from: Option<String>,
     /// The last entry that it has read.
     read_to: u64,
-    /// More than half of the voters have signed what it has up to this entry.
+    /// More than half of the voters have signed its chains up to this entry.
     vouched_to: u64,
 }
 

@@ -19,7 +19,7 @@ const AT_ONCE: usize = 1_024;
 /// Entries on disk that have not run yet, at most. Of so many, a thread checks the signatures before they run;
 /// checking one alone takes twice as long.
 const AHEAD_MAX: u64 = 3 * AT_ONCE as u64;
-/// A record, in bytes: the largest entry, and what is around it.
+/// A record, in bytes: the largest entry, and the fields around it.
 const RECORD_BYTES_MAX: u64 = 5 << 20;
 
 /// Reads until the realm stops.

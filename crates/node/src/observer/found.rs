@@ -22,12 +22,12 @@ pub struct ObserveOptions {
     pub token: Token,
     /// Settings, as `section.key` and a value. A directory that is made now keeps them.
     pub settings: Vec<(String, String)>,
-    /// What stands above the directory's file beside them.
+    /// Other settings that stand above the directory's file.
     pub overrides: Overrides,
 }
 
 /// Makes this machine an observer of the token's realm, or gives an observer that is there a new token. Returns
-/// what to start its node with.
+/// the configuration of its node.
 ///
 /// # Errors
 /// `conflict` when the directory holds something else; `unavailable` when no node of the token answers.

@@ -2,12 +2,12 @@
 //!
 //! ```text
 //!   follow   entries, from one node after the other      state    the whole state, where the log was cut
-//!   vouch    what the voters sign, beside what is here    house    how the realm's machines are, by their word
+//!   vouch    the chains that voters sign, and those here  house    how the realm's machines are, by their word
 //!   images   programs that entries run                    found    a directory of its own
 //! ```
 //!
 //! The token names the realm, where its nodes are, and the keys that count. The node that is read from is not
-//! trusted: authors sign what they do, and voters sign what came of it.
+//! trusted: authors sign their instructions, and voters sign the results.
 
 mod follow;
 mod found;
@@ -55,7 +55,7 @@ struct Told {
     vouchers: Vouchers,
 }
 
-/// What `GET /v1/head` says.
+/// The answer of `GET /v1/head`.
 #[derive(Deserialize)]
 struct SignedHead {
     index: u64,
@@ -137,7 +137,7 @@ impl Observer {
     }
 }
 
-/// What a node signs at an entry.
+/// The chains that a node signs at an entry.
 async fn head(node: &Endpoint, contact: &Contact, asked: &str) -> Result<Head> {
     let told: SignedHead = json(node, &format!("/v1/head?{asked}")).await?;
     let head = Head {

@@ -7,7 +7,7 @@ use althing_realm::transfer::Offer;
 use data_encoding::BASE64;
 use serde::Deserialize;
 
-/// What `GET /v1/state` says.
+/// The answer of `GET /v1/state`.
 #[derive(Deserialize)]
 struct Offered {
     file: String,
@@ -56,8 +56,8 @@ async fn put(
     tokio::task::spawn_blocking(put).await.map_err(|error| Error::internal(error.to_string()))?
 }
 
-/// Asks the other voters whether they had the same chains there. Those that do not answer do not count: what the
-/// voters sign from then on is compared in any case.
+/// Asks the other voters whether they had the same chains there. Those that do not answer do not count: the
+/// chains that they sign from then on are compared in any case.
 async fn confirm(observer: &Observer, offer: &Offer, at: usize) -> Result<()> {
     let applied = &offer.applied;
     let (mut same, mut other) = (1, 0);

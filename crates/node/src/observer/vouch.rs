@@ -1,4 +1,4 @@
-//! What the voters sign, beside what is here.
+//! Compares the chains that voters sign with those of this node.
 
 use super::{Observer, head};
 use althing_protocol::{Error, Head, PublicKey};
@@ -12,7 +12,7 @@ use tokio::time::sleep;
 /// Between two questions to each voter.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// What each voter has signed that was compared.
+/// The heads of each voter that were compared.
 #[derive(Default)]
 pub(super) struct Vouchers(BTreeMap<PublicKey, Voucher>);
 
@@ -26,7 +26,7 @@ struct Voucher {
     ahead: Option<Head>,
 }
 
-/// How far an observer is, and who vouches for it.
+/// How far an observer is, and how far voters vouch for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Standing {
     /// More than half of the voters vouch up to this entry.
@@ -60,7 +60,7 @@ pub(super) async fn run(observer: Arc<Observer>, realm: Arc<Realm>) {
     }
 }
 
-/// Compares what a voter has signed with the chains here, which may have to be read from the disk.
+/// Compares a voter's head with the chains here, which may have to be read from the disk.
 async fn compare(observer: &Observer, realm: &Arc<Realm>, voter: PublicKey, head: Head) {
     let applied = *realm.applied().borrow();
     let Some(head) = observer.told().vouchers.due(voter, head, applied) else { return };
@@ -147,7 +147,7 @@ mod tests {
             }
             (vouchers.vouched_to(3), vouchers.refuted(3))
         };
-        // What lies before the state with which this node began says nothing.
+        // Entries before the state with which this node began say nothing.
         assert_eq!(tell(1, head(3, 2), 10), (0, None));
         assert_eq!(tell(1, head(10, 1), 10), (0, None));
         assert_eq!(tell(2, head(8, 1), 10), (8, None));

@@ -76,7 +76,7 @@ impl Reach {
         self.address.as_deref()
     }
 
-    /// A URL of this node that a client who came this way can use.
+    /// A URL of this node for a client that came this way.
     pub(crate) fn url(&self, way: &Way) -> String {
         match (&self.address, way.is_from_here) {
             (Some(address), false) => format!("https://{address}"),
@@ -155,7 +155,7 @@ fn own_addresses(listening: IpAddr) -> Vec<IpAddr> {
     found
 }
 
-/// What is told to other machines: what the owner says, else what is most likely to work.
+/// The address that other machines are told: the owner's, else the one that is most likely to work.
 fn address(
     given: &[Name],
     own: &[IpAddr],

@@ -1,7 +1,7 @@
 //! The certificate that a node makes for itself, and the authority behind it.
 //!
 //! A browser warns of the certificate until a person installs the authority's. So the authority stays, and the
-//! certificate is made anew when the node's names change or its time runs out. Who installs the authority should
+//! certificate is made anew when the node's names change or its time runs out. A person who installs the authority should
 //! not have to trust it with the rest of the internet: it can vouch for home names and addresses only, and for
 //! the names that the owner gave the node.
 
@@ -47,7 +47,7 @@ const HOME_NETWORKS: [(&str, u8); 8] = [
 #[serde(deny_unknown_fields)]
 pub(super) struct Own {
     format: u32,
-    /// What the certificate names.
+    /// The names in the certificate.
     names: Vec<String>,
     expires_s: u64,
     /// PEM, like all that follow.
@@ -180,7 +180,7 @@ fn subject(name: &str) -> Result<SanType> {
     })
 }
 
-/// Whether `name` means a machine at home, whoever says it.
+/// Whether `name` means a machine at home in every house.
 fn is_home(name: &str) -> bool {
     if let Ok(address) = name.parse::<IpAddr>() {
         return HOME_NETWORKS.iter().any(|(network, bits)| {

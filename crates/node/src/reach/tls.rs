@@ -1,4 +1,4 @@
-//! Encrypted connections: the certificate in use, and what shows clients that it is this node's.
+//! Encrypted connections: the certificate in use, and the node's signature of it.
 
 use super::own::Own;
 use crate::config::Http;

@@ -10,13 +10,13 @@ use tokio_util::either::Either;
 /// How a client begins TLS. No HTTP begins so.
 const HANDSHAKE: u8 = 0x16;
 
-/// What a client speaks HTTP over.
+/// The connection under HTTP.
 pub(super) type Stream = Either<TcpStream, TlsStream<TcpStream>>;
 
 /// Shakes hands if the client wants it.
 ///
 /// # Errors
-/// What the network or the handshake says.
+/// When the network or the handshake fails.
 pub(super) async fn open(stream: TcpStream, tls: Option<&Tls>) -> io::Result<(Stream, Way)> {
     let way = way(&stream)?;
     let Some(tls) = tls else { return Ok((Either::Left(stream), way)) };

@@ -14,7 +14,7 @@ use axum::http::{HeaderMap, Uri};
 use axum::response::Response;
 use std::sync::Arc;
 
-/// What is asked for: `program`, `from`, and any number of times `topic`.
+/// The parameters: `program`, `from`, and any number of times `topic`.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Asked {
     program: Option<String>,

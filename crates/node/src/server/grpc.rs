@@ -130,7 +130,7 @@ impl Grpc {
     }
 }
 
-/// From index `from` on, where 0 is now; of that entry only what is behind the position `after`.
+/// From index `from` on, where 0 is now; of that entry only the news behind the position `after`.
 fn start(from: u64, after: Option<u32>) -> Start {
     match (from, after) {
         (0, _) => Start::Now,

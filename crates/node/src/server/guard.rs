@@ -1,6 +1,6 @@
 //! Who is let in at all.
 //!
-//! Any page in a browser can send requests to this node. What keeps it out: it has no token; its Origin is not
+//! Any page in a browser can send requests to this node. Three things keep it out: it has no token; its Origin is not
 //! ours; and a name that somebody else lets resolve to this machine (rebinding) is not a Host of ours.
 
 use super::refusal::Refusal;
@@ -71,7 +71,7 @@ fn admit(host: &Host, request: &Request) -> Result<Option<Caller>, Refusal> {
     }
 }
 
-/// Whoever listens on the network has read what came in the clear. So it is refused, even if it is right.
+/// Others on the network may have read a request in the clear. So it is refused, even if it is right.
 fn check_encrypted(reach: &Reach, way: &Way) -> Result<()> {
     if way.is_encrypted || way.is_from_here {
         return Ok(());

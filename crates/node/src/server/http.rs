@@ -88,8 +88,8 @@ struct CallParameters {
     read: Option<String>,
 }
 
-/// `POST /v1/call/{operation}`: the body is the input, the answer is the output. So a document can say what each
-/// operation takes and gives.
+/// `POST /v1/call/{operation}`: the body is the input, the answer is the output. So a document can have the input
+/// and output of each operation.
 async fn call_operation(
     State(host): State<Arc<Host>>,
     Extension(caller): Extension<Caller>,

@@ -1,4 +1,4 @@
-//! Who this node is, for clients that have not shown a token yet.
+//! The identity of this node, for clients that have not shown a token yet.
 
 use super::refusal::Refusal;
 use crate::host::Host;

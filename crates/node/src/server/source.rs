@@ -1,4 +1,4 @@
-//! What an observer reads beside events: the log as it lies, the state, images, and what this node signs.
+//! The files and streams for observers: the log as it lies, the state, images, and this node's signatures.
 //!
 //! All of it is `GET`, so anything that fetches files can keep a copy of a realm.
 
@@ -34,7 +34,7 @@ pub(super) fn routes(host: Arc<Host>) -> Router {
         .with_state(host)
 }
 
-/// Who may read the log may read what was made of it.
+/// A caller that may read the log may read its results.
 fn check(host: &Host, caller: &Caller) -> Result<()> {
     host.allow(caller, &Need::new(SYS, "log_read"))
 }

@@ -74,7 +74,7 @@ pub(super) fn start(headers: &HeaderMap, from: Option<u64>) -> Result<Start> {
     })
 }
 
-/// What `watcher` is told, as server-sent events. If there is a reason for the end, it comes last.
+/// The news of `watcher`, as server-sent events. If there is a reason for the end, it comes last.
 pub(super) fn respond(watcher: Watcher, last: fn(&Error) -> Bytes) -> Response {
     let chunks = stream_of(watcher, |watcher| Box::pin(chunk(watcher)));
     let chunks =

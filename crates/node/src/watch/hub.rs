@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 
 /// News in memory, in bytes.
 const KEPT_BYTES_MAX: usize = 16 << 20;
-/// What a watcher is told at once, in bytes; all of an entry comes together.
+/// News that a watcher is told at once, in bytes; all of an entry comes together.
 const TOLD_BYTES_MAX: usize = 1 << 20;
 /// Entries read at once.
 const PAGE_ENTRIES_MAX: u64 = 4_096;
@@ -27,7 +27,7 @@ const PAUSE_PER_WATCHER: Duration = Duration::from_micros(50);
 /// How often an idle reader looks whether anybody watches still.
 const IDLE_CHECK: Duration = Duration::from_secs(5);
 
-/// The last news, and who waits for more.
+/// The last news, and the watchers that wait for more.
 pub(crate) struct Hub {
     realm: Arc<Realm>,
     recent: Mutex<Recent>,
@@ -40,7 +40,7 @@ struct Recent {
     /// All news from this entry on are here, up to the entry before `next`.
     from: u64,
     next: u64,
-    /// What watchers were told since the last look at the log, by what they watch and where they stood.
+    /// The news that watchers were told since the last look at the log, by the thing watched and the entry.
     told: HashMap<(Arc<Watched>, u64), Arc<Told>>,
     /// Each tells its watchers which entry will be read next.
     groups: Vec<watch::Sender<u64>>,
@@ -144,7 +144,7 @@ impl Recent {
         !self.is_read
     }
 
-    /// What is new since entry `next` of what is watched.
+    /// The news of `watched` since entry `next`.
     fn since(&mut self, watched: &Arc<Watched>, next: u64) -> Since {
         if next >= self.next {
             return Since::Nothing;
@@ -158,7 +158,7 @@ impl Recent {
     }
 }
 
-/// Chooses from entry `next` on, up to `end` or to what a watcher is told at once.
+/// Chooses from entry `next` on, up to `end` or as much as a watcher is told at once.
 fn choose(news: &VecDeque<Arc<News>>, watched: &Watched, next: u64, end: u64) -> Arc<Told> {
     let first = news.partition_point(|news| news.index < next);
     let (mut chosen, mut bytes) = (Vec::new(), 0);
@@ -209,7 +209,7 @@ async fn read(hub: Arc<Hub>) {
 }
 
 impl Watching {
-    /// What is new since entry `next` of what is watched.
+    /// The news of `watched` since entry `next`.
     pub(super) fn since(&self, watched: &Arc<Watched>, next: u64) -> Since {
         self.hub.recent().since(watched, next)
     }

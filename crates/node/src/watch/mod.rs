@@ -32,15 +32,15 @@ const PAGE_BYTES_MAX: usize = 1 << 20;
 /// Where a watcher begins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Start {
-    /// With what comes next.
+    /// With the next entry.
     Now,
-    /// With what an entry did; entry 0 is the first that is kept.
+    /// With the news of an entry; entry 0 is the first that is kept.
     Entry(u64),
-    /// Behind what was received: an entry, and a position there.
+    /// Behind news that were received: an entry, and a position there.
     After(u64, u32),
 }
 
-/// What is new of something, without end.
+/// The news of one thing, without end.
 pub(crate) struct Watcher {
     host: Arc<Host>,
     caller: Caller,
@@ -55,7 +55,7 @@ pub(crate) struct Watcher {
 }
 
 impl Watcher {
-    /// Opens what `caller` wants to watch, and needs the grants for.
+    /// Opens the news of `watched`. `caller` needs the grants for reading it.
     pub(crate) async fn open(
         host: &Arc<Host>,
         caller: Caller,
@@ -86,7 +86,7 @@ impl Watcher {
         })
     }
 
-    /// What comes next, in order, at least one thing; `None` when the node stops.
+    /// The next news in order, at least one; `None` when the node stops.
     pub(crate) async fn next(&mut self) -> Result<Option<Arc<Told>>> {
         loop {
             self.host.allow(&self.caller, &self.need)?;
@@ -112,7 +112,7 @@ impl Watcher {
         }
     }
 
-    /// What is no longer in memory.
+    /// News that are no longer in memory.
     async fn read(&mut self) -> Result<Arc<Told>> {
         check_is_kept(&self.host, &self.watched, self.next)?;
         let realm = &self.host.realm;

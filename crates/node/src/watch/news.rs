@@ -1,4 +1,4 @@
-//! What entries of the log did that somebody may watch, and its form as server-sent events.
+//! Changes and events of log entries, and their form as server-sent events.
 
 use althing_operations::text;
 use althing_protocol::{Error, Result, v1};
@@ -94,7 +94,7 @@ fn events_of(entry: &LogEntry) -> Result<impl Iterator<Item = (u32, v1::Event)>>
     Ok(numbered.map(|(position, (_, event))| (position, event)))
 }
 
-/// What a watcher is told at once. Those who watch the same and stand at the same entry share it.
+/// News that a watcher is told at once. Watchers of one thing that stand at the same entry share them.
 #[derive(Debug)]
 pub(crate) struct Told {
     pub(crate) news: Vec<Arc<News>>,
@@ -108,7 +108,7 @@ impl Told {
         Arc::new(Self { news, next, text: OnceLock::new() })
     }
 
-    /// What of it comes after the news at `place`: an entry and a position there.
+    /// The part after the news at `place`: an entry and a position there.
     pub(super) fn behind(self: Arc<Self>, place: (u64, u32)) -> Arc<Self> {
         let is_new = |news: &Arc<News>| (news.index, news.position) > place;
         if self.news.first().is_none_or(is_new) {

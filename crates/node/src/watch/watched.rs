@@ -1,4 +1,4 @@
-//! What somebody watches.
+//! Things that can be watched.
 
 use super::news::What;
 use althing_operations::Need;
@@ -16,13 +16,13 @@ pub(crate) enum Watched {
 }
 
 impl Watched {
-    /// What a caller needs for it.
+    /// The grant that a caller needs for it.
     pub(super) fn need(&self) -> Need {
         match self {
             Self::Key(key) => Need::new(SYS, "get").at(key.clone()),
             Self::Prefix(prefix) => Need::new(SYS, "list").at(prefix.clone()),
             Self::Events { program: Some(program), .. } => Need::new(program.as_str(), "events"),
-            // Whoever reads the log sees the events of all programs.
+            // A reader of the log sees the events of all programs.
             Self::Events { program: None, .. } => Need::new(SYS, "log_read"),
         }
     }

@@ -49,7 +49,7 @@ impl Realm {
 /// of these `members`.
 ///
 /// # Errors
-/// What the disk says.
+/// When the disk fails.
 pub(crate) fn begin(dir: &Path, genesis: &[u8], id: u64, members: Members) -> Result<()> {
     let writes = genesis_writes(genesis)?;
     let at = |e: std::io::Error| Error::unavailable(format!("realm in {}: {e}", dir.display()));

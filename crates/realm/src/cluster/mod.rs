@@ -123,7 +123,7 @@ pub(crate) struct Cluster {
     pub(crate) diverged: watch::Sender<Option<Divergence>>,
     /// The entry that ended this node's membership; 0 when it is not known which.
     ended: watch::Sender<Option<u64>>,
-    /// Of an observer: how it learns what the realm has decided.
+    /// Of an observer: how it learns the newest entry of the realm.
     pub(crate) guide: OnceLock<Guide>,
     /// While the realm runs: the log's own state refers to all this.
     log: ArcSwapOption<RealmLog>,

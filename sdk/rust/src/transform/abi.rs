@@ -1,4 +1,4 @@
-//! What a module with a transform exports, for [`transform!`](crate::transform!).
+//! The exports of a module with a transform, for [`transform!`](crate::transform!).
 //!
 //! The host asks for a buffer with `alloc`, copies a chunk into it, calls `process`, copies the output out,
 //! and gives both buffers back with `dealloc`. An output is `(address << 32) | length`.
@@ -91,7 +91,7 @@ fn or_trap<T>(result: Result<T>) -> T {
     result.unwrap_or_else(|_| wasm32::unreachable())
 }
 
-/// What the host wrote into a buffer of [`alloc`].
+/// The bytes that the host wrote into a buffer of [`alloc`].
 #[inline]
 fn bytes<'a>(ptr: u32, len: u32) -> &'a [u8] {
     // SAFETY: the buffer has `len` bytes, and the host frees it only after the call that reads it.

@@ -245,7 +245,7 @@ fn readyz() -> Value {
     })
 }
 
-/// The answers of an endpoint: refusals, and what it gives otherwise.
+/// The answers of an endpoint: refusals, and its output otherwise.
 fn answers(mut refusals: Object, about: &str, kind: &str, schema: Value) -> Object {
     let content = json!({ "description": about, "content": { kind: { "schema": schema } } });
     refusals.insert("200".into(), content);

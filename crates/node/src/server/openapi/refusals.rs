@@ -3,7 +3,7 @@
 use super::{Object, shared};
 use serde_json::{Value, json};
 
-/// Status, name of the component, and what it means.
+/// Status, name of the component, and its meaning.
 type Answer = (u16, &'static str, &'static str);
 
 /// Any request can get these.
@@ -17,7 +17,7 @@ const ANY: [Answer; 3] = [
     (403, "Denied", "`denied`: a grant is missing. The message names the command that gives it."),
 ];
 
-/// What uses the realm can get these as well.
+/// Endpoints that use the realm can give these as well.
 const REALM: [Answer; 5] = [
     (404, "NotFound", "`not-found`: the thing that the request names does not exist."),
     (409, "Conflict", "`conflict`: the state is not what the request assumed."),

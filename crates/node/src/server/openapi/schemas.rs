@@ -53,7 +53,7 @@ fn refusal() -> Value {
     })
 }
 
-/// What `althing_operations::text::changed_key` makes.
+/// The documents of `althing_operations::text::changed_key`.
 fn key_change() -> Value {
     let text = |about: &str| json!({ "description": about, "type": "string" });
     json!({
@@ -76,12 +76,12 @@ pub(super) fn index() -> Value {
     json!({ "description": "Index of an entry.", "type": "integer", "format": "uint64", "minimum": 0 })
 }
 
-/// Schema of what a client sends as `T`.
+/// Schema of a `T` that a client sends.
 pub(super) fn read<T: JsonSchema>() -> Value {
     settings().into_generator().into_root_schema_for::<T>().into()
 }
 
-/// Schema of what the node sends as `T`.
+/// Schema of a `T` that the node sends.
 fn written<T: JsonSchema>() -> Value {
     settings().for_serialize().into_generator().into_root_schema_for::<T>().into()
 }

@@ -1,7 +1,7 @@
 //! `althing transform`.
 
 use crate::{context::Context, exit::Outcome, values};
-use althing_capsules::{Chain, Policy, Transform, Transforms, Trigger, limits};
+use althing_transforms::{Chain, Policy, Transform, Transforms, Trigger, limits};
 use althing_protocol::{Error, Result};
 use etcetera::BaseStrategy as _;
 use serde_json::json;

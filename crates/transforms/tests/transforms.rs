@@ -1,7 +1,7 @@
 //! Transforms that work, and transforms that do their worst: the host goes on, and says why they ended.
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
 
-use althing_capsules::{Policy, Transforms, limits::CHUNK_BYTES};
+use althing_transforms::{Policy, Transforms, limits::CHUNK_BYTES};
 use althing_protocol::{Error, Kind, Result};
 use std::{
     io::{self, Write as _},

@@ -37,14 +37,25 @@ impl Engine {
         bytes: &[u8],
         linker: &Linker<State<T>>,
     ) -> Result<Program<T>> {
-        let component = self.compiler.load(bytes, &Arc::default()).map_err(refused)?;
+        let component = self.load_component(bytes)?;
         link(&component, linker)
             .map(|pre| Program { pre })
             .map_err(|error| Error::invalid(format!("does not fit this host: {error:#}")))
     }
-}
 
-impl Engine {
+    /// The engine that runs the compiled guests.
+    pub fn wasmtime(&self) -> &wasmtime::Engine {
+        self.compiler.wasmtime()
+    }
+
+    /// Compiles a component, or takes it from the cache, and links it with nothing.
+    ///
+    /// # Errors
+    /// `invalid` when it does not compile.
+    pub fn load_component(&self, bytes: &[u8]) -> Result<Component> {
+        self.compiler.load(bytes, &Arc::default()).map_err(refused)
+    }
+
     /// Compiles a module that is in no component, or takes it from the cache.
     ///
     /// # Errors

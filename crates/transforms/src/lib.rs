@@ -1,4 +1,4 @@
-//! Transforms: programs that change a file while it is read.
+//! Transforms: programs that change a file while it is read or written.
 //!
 //! ```text
 //!   Policy      names the programs and their limits, as its author writes it
@@ -8,11 +8,27 @@
 //!
 //! Does not know: where bytes come from and go to.
 
+mod chain;
+mod clock;
+mod compile;
+mod guest;
+mod pipe;
 mod policy;
-mod transform;
+mod stage;
+mod verification;
 
-pub use policy::{Policy, Resources, Transform, Trigger, Verification};
-pub use transform::{Chain, Transforms};
+pub use chain::{Body, Chain};
+pub use compile::Transforms;
+pub use policy::{Compression, Encryption, Policy, Resources, Transform, Trigger};
+pub use verification::{Verification, sha256};
+
+/// Transforms that change nothing, in WebAssembly text, for tests and measurements.
+pub mod identity {
+    /// A module of ABI v0.
+    pub const V0: &str = include_str!("../wat/identity-v0.wat");
+    /// A seekable component of ABI v1.
+    pub const V1: &str = include_str!("../wat/identity-v1.wat");
+}
 
 /// Limits of every transform.
 pub mod limits {
@@ -26,10 +42,20 @@ pub mod limits {
     pub const ARGS_BYTES_MAX: usize = 64 << 10;
     /// A transform's module, in bytes.
     pub const IMAGE_BYTES_MAX: u64 = 64 << 20;
-    /// Memory of a transform, in pages of 64 KiB: 256 MiB.
+    /// All memories of a transform together, in pages of 64 KiB: 256 MiB.
     pub const MEMORY_PAGES_MAX: u32 = 4_096;
     /// A call of a transform must end within this time.
     pub const CALL_TIME_MAX: Duration = Duration::from_secs(60);
     /// Elements of a transform's tables.
     pub const TABLE_ELEMENTS_MAX: usize = 100_000;
+    /// Memories of a transform. Each takes address space, even while it is empty.
+    pub const MEMORIES_MAX: usize = 8;
+    /// Core instances of a transform, and its tables.
+    pub const INSTANCES_MAX: usize = 64;
+    /// Output that a transform may give for any input, in bytes.
+    pub const OUTPUT_BASE_BYTES: u64 = 256 << 20;
+    /// Further bytes of output for each byte of input. DEFLATE unpacks a byte to 1,032 at most.
+    pub const OUTPUT_FACTOR_MAX: u64 = 2_048;
+    /// Transforms that work on streams at once. Each has a thread.
+    pub const RUNNING_MAX: usize = 256;
 }

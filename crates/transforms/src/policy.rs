@@ -1,24 +1,77 @@
 //! A policy, as its author writes it.
 
-use crate::limits::{ARGS_BYTES_MAX, MEMORY_PAGES_MAX, TRANSFORMS_MAX};
+use crate::{
+    Verification,
+    limits::{ARGS_BYTES_MAX, MEMORY_PAGES_MAX, TRANSFORMS_MAX},
+};
 use althing_protocol::{Error, Result};
-use serde::Deserialize;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, path::Path};
 
 /// Bytes of a transform's name.
 const NAME_BYTES_MAX: usize = 64;
+/// Bytes of the address of an image.
+const ADDRESS_BYTES_MAX: usize = 8 << 10;
 
-/// Programs that change files.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
-#[serde(deny_unknown_fields)]
+/// How files are stored, and which programs change them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
 pub struct Policy {
     /// The programs in their order: each gets the output of the one before it.
-    #[serde(default)]
     pub transform: Vec<Transform>,
+    /// How stored chunks are compressed.
+    pub compression: Compression,
+    /// How stored chunks are encrypted.
+    pub encryption: Encryption,
+    /// Whether equal chunks are stored once.
+    pub dedupe: bool,
+    /// Whether each transform needs the signature of a trusted publisher.
+    pub require_signature: bool,
+}
+
+impl Default for Policy {
+    fn default() -> Self {
+        Self {
+            transform: Vec::new(),
+            compression: Compression::default(),
+            encryption: Encryption::default(),
+            dedupe: true,
+            require_signature: false,
+        }
+    }
+}
+
+/// How stored chunks are compressed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Compression {
+    /// Zstandard, which gives smaller chunks.
+    #[default]
+    Zstd,
+    /// LZ4, which is faster.
+    Lz4,
+    /// No compression.
+    None,
+}
+
+/// How stored chunks are encrypted.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+pub enum Encryption {
+    /// AES-256-GCM, which is faster on processors with AES instructions.
+    #[default]
+    #[serde(rename = "aes-256-gcm")]
+    Aes256Gcm,
+    /// ChaCha20-Poly1305, which is faster on other processors.
+    #[serde(rename = "chacha20-poly1305")]
+    ChaCha20Poly1305,
+    /// No encryption.
+    #[serde(rename = "none")]
+    None,
 }
 
 /// One program of a chain.
-#[derive(Clone, Debug, PartialEq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Transform {
     /// Its name in errors.
@@ -28,19 +81,19 @@ pub struct Transform {
     /// When it runs.
     #[serde(default)]
     pub trigger: Trigger,
-    /// Its arguments.
+    /// Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
     #[serde(default)]
-    pub args: BTreeMap<String, Argument>,
+    pub args: BTreeMap<String, String>,
     /// Its limits.
     #[serde(default)]
     pub resources: Resources,
-    /// Its module must have these hashes.
+    /// The hash and the signature that its image must have.
     #[serde(default)]
     pub verification: Verification,
 }
 
 /// When a transform runs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Trigger {
     /// Whenever a file is read.
@@ -50,38 +103,14 @@ pub enum Trigger {
     OnWrite,
 }
 
-/// An argument. Its author need not know that the transform gets all of them as texts.
-#[derive(Clone, Debug, PartialEq, Deserialize)]
-#[serde(untagged)]
-pub enum Argument {
-    /// `"1920"`
-    Text(String),
-    /// `1920`
-    Integer(i64),
-    /// `0.5`
-    Decimal(f64),
-    /// `true`
-    Truth(bool),
-}
-
-impl Argument {
-    pub(crate) fn text(&self) -> String {
-        match self {
-            Self::Text(text) => text.clone(),
-            Self::Integer(number) => number.to_string(),
-            Self::Decimal(number) => number.to_string(),
-            Self::Truth(truth) => truth.to_string(),
-        }
-    }
-}
-
 /// Limits of a transform.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Resources {
     /// Memory, in pages of 64 KiB.
     pub max_memory_pages: u32,
     /// Fuel for each call; none is as much as a call can use in its time.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub fuel_limit: Option<u64>,
 }
 
@@ -91,33 +120,45 @@ impl Default for Resources {
     }
 }
 
-/// The hashes that a module must have.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Verification {
-    /// SHA-256 of the module, in hexadecimal.
-    #[serde(default)]
-    pub sha256: Option<String>,
-}
-
 impl Policy {
     /// Reads a policy in YAML or JSON.
     ///
     /// # Errors
     /// `invalid`, with the line and the field.
     pub fn parse(text: &str) -> Result<Self> {
-        let policy: Self =
-            serde_saphyr::from_str(text).map_err(|error| Error::invalid(error.to_string()))?;
-        if policy.transform.len() > TRANSFORMS_MAX {
+        let policy: Option<Self> = serde_saphyr::from_str(text)
+            .map_err(|error| Error::invalid(error.to_string().trim_start_matches("error: ")))?;
+        // A file that is empty by accident must not switch off the transforms of a prefix.
+        let policy = policy.ok_or_else(|| {
+            Error::invalid(
+                "policy: is empty; for a policy without transforms, write `transform: []`",
+            )
+        })?;
+        policy.check()?;
+        Ok(policy)
+    }
+
+    /// Checks the values of the fields. [`parse`](Self::parse) does so by itself.
+    ///
+    /// # Errors
+    /// `invalid`, with the field; `denied` when a required signature is missing.
+    pub fn check(&self) -> Result<()> {
+        if self.transform.len() > TRANSFORMS_MAX {
             return Err(Error::invalid(format!(
                 "transform: there are {}; {TRANSFORMS_MAX} are the most",
-                policy.transform.len()
+                self.transform.len()
             )));
         }
-        for transform in &policy.transform {
+        for transform in &self.transform {
             transform.check()?;
+            if self.require_signature && transform.verification.signature.is_none() {
+                return Err(transform.named(Error::denied(
+                    "verification.signature: is missing, and the policy says require_signature; \
+                     `althing sign IMAGE --key NAME` prints the signature",
+                )));
+            }
         }
-        Ok(policy)
+        Ok(())
     }
 }
 
@@ -129,12 +170,11 @@ impl Transform {
     pub fn of(image: &Path, args: &[(String, String)]) -> Result<Self> {
         let stem = image.file_stem().unwrap_or_default().to_string_lossy();
         let name: String = stem.chars().filter(|c| is_plain(*c)).take(NAME_BYTES_MAX).collect();
-        let args = args.iter().map(|(name, value)| (name.clone(), Argument::Text(value.clone())));
         let transform = Self {
             name: if name.is_empty() { "image".to_owned() } else { name },
             image: format!("file://{}", image.display()),
             trigger: Trigger::default(),
-            args: args.collect(),
+            args: args.iter().cloned().collect(),
             resources: Resources::default(),
             verification: Verification::default(),
         };
@@ -143,13 +183,17 @@ impl Transform {
     }
 
     /// The arguments as the transform gets them: a JSON object of texts.
-    pub(crate) fn args(&self) -> Vec<u8> {
-        let args: serde_json::Map<_, _> =
-            self.args.iter().map(|(name, value)| (name.clone(), value.text().into())).collect();
-        serde_json::Value::from(args).to_string().into_bytes()
+    pub(crate) fn args_json(&self) -> String {
+        serde_json::Value::from_iter(self.args.clone()).to_string()
     }
 
-    fn check(&self) -> Result<()> {
+    /// `error`, with the name of this transform before its text.
+    pub(crate) fn named(&self, error: Error) -> Error {
+        let named = Error::new(error.kind, format!("transform {}: {}", self.name, error.message));
+        Error { retry_after_ms: error.retry_after_ms, ..named }
+    }
+
+    pub(crate) fn check(&self) -> Result<()> {
         let refused =
             |what: &str| Err(Error::invalid(format!("transform {:?}: {what}", self.name)));
         if self.name.is_empty()
@@ -158,7 +202,12 @@ impl Transform {
         {
             return refused("name: use 1 to 64 of a-z A-Z 0-9 - _ .");
         }
-        if self.args().len() > ARGS_BYTES_MAX {
+        if !(1..=ADDRESS_BYTES_MAX).contains(&self.image.len()) {
+            return refused(&format!(
+                "image: wants 1 to {ADDRESS_BYTES_MAX} bytes, like file://resize.wasm"
+            ));
+        }
+        if self.args_json().len() > ARGS_BYTES_MAX {
             return refused(&format!("args: have more than {ARGS_BYTES_MAX} bytes"));
         }
         if !(1..=MEMORY_PAGES_MAX).contains(&self.resources.max_memory_pages) {
@@ -169,62 +218,10 @@ impl Transform {
         if self.resources.fuel_limit == Some(0) {
             return refused("resources.fuel_limit: wants 1 or more; leave it out for no limit");
         }
-        let is_hash =
-            |text: &String| text.len() == 64 && text.bytes().all(|b| b.is_ascii_hexdigit());
-        if !self.verification.sha256.as_ref().is_none_or(is_hash) {
-            return refused("verification.sha256: wants 64 hexadecimal digits");
-        }
-        Ok(())
+        self.verification.check().or_else(|error| refused(&error.message))
     }
 }
 
 fn is_plain(c: char) -> bool {
     c.is_ascii_alphanumeric() || "-_.".contains(c)
-}
-
-#[cfg(test)]
-mod tests {
-    #![allow(clippy::unwrap_used)]
-    use super::*;
-
-    const RESIZE: &str = r#"
-transform:
-  - name: resize_1080p
-    image: capsule://wasm-registry/resize.wasm
-    trigger: on-read
-    args:
-      width: "1920"
-      height: 1080
-    resources:
-      max_memory_pages: 16
-      fuel_limit: 10000000
-    verification:
-      sha256: "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
-"#;
-
-    #[test]
-    fn a_policy_says_what_runs_with_what() {
-        let policy = Policy::parse(RESIZE).unwrap();
-        let [resize] = &policy.transform[..] else { unreachable!("there is one") };
-        assert_eq!(resize.trigger, Trigger::OnRead);
-        assert_eq!(resize.args(), br#"{"height":"1080","width":"1920"}"#);
-        assert_eq!(resize.resources.max_memory_pages, 16);
-        let least = Policy::parse("transform: [{name: a, image: 'file://a.wasm'}]").unwrap();
-        assert_eq!(least.transform[0].resources, Resources::default());
-    }
-
-    #[test]
-    fn what_is_wrong_is_named() {
-        for (right, wrong, named) in [
-            ("max_memory_pages", "max_memory", "max_memory"),
-            ("fuel_limit: 10000000", "fuel_limit: 0", "resources.fuel_limit"),
-            ("max_memory_pages: 16", "max_memory_pages: 5000", "resources.max_memory_pages"),
-            ("on-read", "on-delete", "on-delete"),
-            ("9f86", "zf86", "verification.sha256"),
-            ("resize_1080p", "a/b", "name"),
-        ] {
-            let error = Policy::parse(&RESIZE.replace(right, wrong)).unwrap_err();
-            assert!(error.message.contains(named), "{named}: {error}");
-        }
-    }
 }

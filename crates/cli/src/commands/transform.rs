@@ -1,9 +1,11 @@
 //! `althing transform`.
 
+use super::build::blocking;
 use crate::{context::Context, exit::Outcome, values};
-use althing_transforms::{Chain, Policy, Transform, Transforms, Trigger, limits};
 use althing_protocol::{Error, Result};
+use althing_transforms::{Body, Chain, Policy, Transform, Transforms, Trigger, limits};
 use etcetera::BaseStrategy as _;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
 use serde_json::json;
 use std::{
     fs::{File, Permissions},
@@ -12,6 +14,10 @@ use std::{
     path::{Path, PathBuf},
 };
 use tempfile::Builder;
+use tokio::{runtime::Handle, task::block_in_place};
+
+/// Bytes of one read of the input.
+const READ_BYTES: usize = 512 << 10;
 
 /// Change a file by programs in WebAssembly, on this machine
 #[derive(Debug, clap::Args)]
@@ -27,6 +33,7 @@ A policy in YAML names several, and the limits of each:
       image: file://gzip.wasm
 
 Examples:
+  althing packages build resize redact gzip
   althing transform photo.jpg --image resize.wasm --arg width=1920 --out small.jpg
   althing transform photo.jpg --policy photos.yaml --out small.jpg.gz
   cat notes.txt | althing transform - --image redact.wasm")]
@@ -54,45 +61,62 @@ fn argument(text: &str) -> Result<(String, String), String> {
 
 /// Blocks: nothing else happens in this process.
 pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
-    let chain = chain(args)?;
-    let input: Box<dyn Read + Send> = match args.file.as_os_str() == "-" {
-        true => Box::new(io::stdin()),
-        false => Box::new(
-            File::open(&args.file).map_err(|error| values::file_error(&args.file, &error))?,
-        ),
-    };
-    let Some(out) = &args.out else {
-        let mut stdout = io::stdout().lock();
-        let is_terminal = stdout.is_terminal();
-        let failed = |error: io::Error| values::file_error("stdout", &error);
-        chain.run(input, |piece| {
-            // A photo would garble the terminal. No text has a zero byte.
-            if is_terminal && piece.contains(&0) {
-                return Err(Error::invalid(
-                    "--out: is missing, and the result is no text; name a file for it",
-                ));
-            }
-            stdout.write_all(piece).map_err(failed)
-        })?;
-        return Ok(stdout.flush().map_err(failed)?);
-    };
-    let bytes = write(&chain, input, out)?;
+    block_in_place(|| Handle::current().block_on(transform(context, args)))
+}
+
+async fn transform(context: &Context, args: &Args) -> Outcome {
+    let input = read(&args.file)?;
+    let output = chain(args)?.stream(input);
+    let Some(out) = &args.out else { return Ok(print(output).await?) };
+    let bytes = write(output, out).await?;
     context.out.show(&json!({ "file": out, "bytes": bytes }), || {
         format!("{}: {bytes} bytes", out.display())
     })
 }
 
-fn write(chain: &Chain, input: Box<dyn Read + Send>, out: &Path) -> Result<u64> {
+fn read(path: &Path) -> Result<Body> {
+    let file: Box<dyn Read + Send> = match path.as_os_str() == "-" {
+        true => Box::new(io::stdin()),
+        false => Box::new(File::open(path).map_err(|error| values::file_error(path, &error))?),
+    };
+    let pieces = stream::try_unfold((file, path.to_owned()), |(mut file, path)| {
+        blocking(move || {
+            let mut piece = vec![0; READ_BYTES];
+            let len = file.read(&mut piece).map_err(|error| values::file_error(&path, &error))?;
+            piece.truncate(len);
+            Ok((len > 0).then_some((piece, (file, path))))
+        })
+    });
+    Ok(pieces.map_ok(Into::into).boxed())
+}
+
+async fn print(mut output: Body) -> Result<()> {
+    let mut stdout = io::stdout();
+    let is_terminal = stdout.is_terminal();
+    let failed = |error: io::Error| values::file_error("stdout", &error);
+    while let Some(piece) = output.try_next().await? {
+        // A photo would garble the terminal. No text has a zero byte.
+        if is_terminal && piece.contains(&0) {
+            return Err(Error::invalid(
+                "--out: is missing, and the result is no text; name a file for it",
+            ));
+        }
+        stdout.write_all(&piece).map_err(failed)?;
+    }
+    stdout.flush().map_err(failed)
+}
+
+async fn write(mut output: Body, out: &Path) -> Result<u64> {
     let failed = |error: io::Error| values::file_error(out, &error);
     let dir = out.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     // What a new file gets from this user's mask.
     let mode = Permissions::from_mode(0o666);
     let mut file = Builder::new().permissions(mode).tempfile_in(dir).map_err(failed)?;
     let mut bytes = 0;
-    chain.run(input, |piece| {
+    while let Some(piece) = output.try_next().await? {
         bytes += piece.len() as u64;
-        file.write_all(piece).map_err(failed)
-    })?;
+        file.write_all(&piece).map_err(failed)?;
+    }
     file.persist(out).map_err(|error| failed(error.error))?;
     Ok(bytes)
 }
@@ -113,7 +137,7 @@ fn chain(args: &Args) -> Result<Chain> {
     let cache = etcetera::choose_base_strategy()
         .map(|base| base.cache_dir().join("althing/transforms"))
         .unwrap_or_else(|_| std::env::temp_dir().join("althing-transforms"));
-    Transforms::new(&cache)?.chain(transforms, |image| read_image(&dir, image))
+    Transforms::new(&cache)?.chain(transforms, |transform| read_image(&dir, &transform.image))
 }
 
 /// The module at `image`, which a policy in `dir` names.

@@ -1,0 +1,127 @@
+//! Transforms one behind the other, as a stream.
+//!
+//! ```text
+//!   input ──> task ──pipe──> thread of a guest ──pipe──> thread of a guest ──pipe──> output
+//! ```
+
+use crate::{
+    guest::{self, Program},
+    limits::{CHUNK_BYTES, RUNNING_MAX},
+    pipe::{self, Batch},
+    stage,
+};
+use althing_plugins::Stop;
+use althing_protocol::{Error, Result};
+use bytes::Bytes;
+use futures::{
+    FutureExt as _, StreamExt as _, TryStreamExt as _,
+    stream::{self, BoxStream},
+};
+use std::{iter, mem, sync::Arc};
+use tokio::{sync::Semaphore, task::JoinHandle};
+
+/// A stream of bytes. If the stream gives an error, the bytes before the error are not the whole.
+pub type Body = BoxStream<'static, Result<Bytes>>;
+
+/// Transforms that work on the output of each other.
+#[derive(Clone)]
+pub struct Chain {
+    pub(crate) programs: Vec<Arc<Program>>,
+    pub(crate) is_seekable: bool,
+    pub(crate) places: Arc<Semaphore>,
+}
+
+impl Chain {
+    /// Whether the chain has no transform.
+    pub fn is_empty(&self) -> bool {
+        self.programs.is_empty()
+    }
+
+    /// Whether a range of the input gives the same range of the output. True for an empty chain.
+    pub fn is_seekable(&self) -> bool {
+        self.is_seekable
+    }
+
+    /// Sends `input` through fresh guests. The output comes in pieces of 1 to [`CHUNK_BYTES`] bytes.
+    ///
+    /// The guests start when tokio first polls the output, and wait while the reader waits. Dropping the output
+    /// ends the guests and drops `input`.
+    ///
+    /// An error is the last item: an error of `input`, unchanged; `guest-failed` with the name of the transform;
+    /// or `exhausted` when too many transforms run.
+    pub fn stream(&self, input: Body) -> Body {
+        let chain = self.clone();
+        let batches =
+            async move { chain.start(input).map(|run| stream::try_unfold(run, Run::next)) };
+        let pieces = |batch: Vec<Bytes>| stream::iter(batch.into_iter().flat_map(cut).map(Ok));
+        stream::once(batches).try_flatten().map_ok(pieces).try_flatten().fuse().boxed()
+    }
+
+    fn start(&self, input: Body) -> Result<Run> {
+        let places = self.programs.iter().map(|_| Arc::clone(&self.places).try_acquire_owned());
+        let places = places.collect::<Result<Vec<_>, _>>().map_err(|_| {
+            let text = format!("transforms: {RUNNING_MAX} may run at once; try again later");
+            Error::exhausted(text).retry_after_ms(1_000)
+        })?;
+        let (first, output) = pipe::new();
+        let mut run =
+            Run { output, feeder: tokio::spawn(feed(input, first)), stop: Arc::default() };
+        for (program, place) in self.programs.iter().cloned().zip(places) {
+            let (sender, receiver) = pipe::new();
+            let (input, stop) = (mem::replace(&mut run.output, receiver), Arc::clone(&run.stop));
+            guest::spawn(move || {
+                stage::run(&program, stop, input, &sender);
+                drop(place);
+            })?;
+        }
+        Ok(run)
+    }
+}
+
+/// A chain at work on one stream.
+struct Run {
+    output: pipe::Receiver,
+    feeder: JoinHandle<Option<()>>,
+    stop: Arc<Stop>,
+}
+
+impl Run {
+    async fn next(mut self) -> Result<Option<(Vec<Bytes>, Self)>> {
+        let batch = self.output.recv().await.ok_or_else(pipe::broken)??;
+        Ok(batch.map(|batch| (batch, self)))
+    }
+}
+
+impl Drop for Run {
+    fn drop(&mut self) {
+        // A guest that computes sees the stop. A guest that waits sees its pipe close.
+        self.stop.tell();
+        self.feeder.abort();
+    }
+}
+
+/// Moves `input` into the first pipe. Gives none if the pipe closes early.
+async fn feed(mut input: Body, pipe: pipe::Sender) -> Option<()> {
+    let mut batch = Batch::default();
+    let end = loop {
+        // Bytes that have arrived never wait for bytes that have not.
+        let next = match batch.is_empty() {
+            true => Some(input.next().await),
+            false if batch.is_full() => None,
+            false => input.next().now_or_never(),
+        };
+        match next {
+            None => pipe.send(batch.take()).await.ok()?,
+            Some(Some(Ok(piece))) => batch.push(piece),
+            Some(Some(Err(error))) => break Err(error),
+            Some(None) => break Ok(None),
+        }
+    };
+    pipe.send(batch.take()).await.ok()?;
+    pipe.send(end).await.ok()
+}
+
+/// Cuts `bytes` into chunks without a copy.
+fn cut(mut bytes: Bytes) -> impl Iterator<Item = Bytes> {
+    iter::from_fn(move || (!bytes.is_empty()).then(|| bytes.split_to(bytes.len().min(CHUNK_BYTES))))
+}

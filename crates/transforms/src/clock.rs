@@ -1,0 +1,67 @@
+//! The thread that makes running guests look at their deadlines. It runs only while there are guests.
+
+use althing_protocol::{Error, Result};
+use std::{
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    thread,
+    time::Duration,
+};
+
+/// A guest that has to end runs on for this long at most.
+const TICK: Duration = Duration::from_millis(50);
+
+/// The clock of all guests of an engine.
+pub(crate) struct Clock {
+    engine: wasmtime::Engine,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    guests: usize,
+    has_thread: bool,
+}
+
+/// Keeps the clock going.
+pub(crate) struct Ticking(Arc<Clock>);
+
+impl Clock {
+    pub(crate) fn new(engine: &wasmtime::Engine) -> Arc<Self> {
+        Arc::new(Self { engine: engine.clone(), state: Mutex::default() })
+    }
+
+    pub(crate) fn start(self: &Arc<Self>) -> Result<Ticking> {
+        let mut state = self.state();
+        if !state.has_thread {
+            let clock = Arc::clone(self);
+            let started =
+                thread::Builder::new().name("althing-clock".into()).spawn(move || clock.run());
+            started.map_err(|error| Error::unavailable(format!("thread of the clock: {error}")))?;
+            state.has_thread = true;
+        }
+        state.guests += 1;
+        Ok(Ticking(Arc::clone(self)))
+    }
+
+    fn run(&self) {
+        loop {
+            thread::sleep(TICK);
+            self.engine.increment_epoch();
+            let mut state = self.state();
+            if state.guests == 0 {
+                state.has_thread = false;
+                return;
+            }
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for Ticking {
+    fn drop(&mut self) {
+        self.0.state().guests -= 1;
+    }
+}

@@ -1,0 +1,85 @@
+//! From the transforms of a policy to a chain that can run.
+
+use crate::{
+    Chain, Transform,
+    clock::Clock,
+    guest::{self, Guest, Image, Program},
+    limits::{CALL_TIME_MAX, RUNNING_MAX},
+};
+use althing_plugins::Engine;
+use althing_protocol::{Error, Result};
+use std::{path::Path, sync::Arc, time::Duration};
+use tokio::sync::Semaphore;
+
+/// Compiles transforms. One for a machine is enough.
+pub struct Transforms {
+    engine: Engine,
+    clock: Arc<Clock>,
+    call_time: Duration,
+    /// A permit for each transform that may run.
+    places: Arc<Semaphore>,
+}
+
+impl Transforms {
+    /// A compiler that keeps its files in `cache_dir`, which nothing else uses.
+    ///
+    /// # Errors
+    /// When the directory cannot be used.
+    pub fn new(cache_dir: &Path) -> Result<Self> {
+        let engine = Engine::new(cache_dir)?;
+        let (clock, places) =
+            (Clock::new(engine.wasmtime()), Arc::new(Semaphore::new(RUNNING_MAX)));
+        Ok(Self { engine, clock, call_time: CALL_TIME_MAX, places })
+    }
+
+    /// Gives each call of a guest less time than [`CALL_TIME_MAX`].
+    #[must_use]
+    pub fn with_call_time(self, time: Duration) -> Self {
+        Self { call_time: time.min(CALL_TIME_MAX), ..self }
+    }
+
+    /// How many transforms work on streams now.
+    pub fn running(&self) -> usize {
+        RUNNING_MAX - self.places.available_permits()
+    }
+
+    /// Makes a chain of `transforms`; `image` gives the bytes of each. Blocks while the images compile, and
+    /// while each guest starts once with its arguments.
+    ///
+    /// # Errors
+    /// With the transform's name: the errors of `image`; `invalid` when the image fits no ABI or refuses its
+    /// arguments; `denied` when hash or signature belong to another image; `guest-failed` when the guest does
+    /// not start.
+    pub fn chain(
+        &self,
+        transforms: Vec<Transform>,
+        image: impl Fn(&Transform) -> Result<Vec<u8>>,
+    ) -> Result<Chain> {
+        let (mut programs, mut is_seekable) = (Vec::new(), true);
+        for transform in transforms {
+            transform.check()?;
+            let named = |error| transform.named(error);
+            let program =
+                self.compile(&transform, &image(&transform).map_err(named)?).map_err(named)?;
+            is_seekable &= try_out(Arc::clone(&program)).map_err(named)?;
+            programs.push(program);
+        }
+        Ok(Chain { programs, is_seekable, places: Arc::clone(&self.places) })
+    }
+
+    fn compile(&self, transform: &Transform, image: &[u8]) -> Result<Arc<Program>> {
+        transform.verify(image)?;
+        Ok(Arc::new(Program {
+            transform: transform.clone(),
+            image: Image::compile(&self.engine, image)?,
+            clock: Arc::clone(&self.clock),
+            call_time: self.call_time,
+        }))
+    }
+}
+
+/// Starts a guest, and says whether the guest is seekable. The caller's stack may be too small for a guest.
+fn try_out(program: Arc<Program>) -> Result<bool> {
+    let start = move || Guest::start(&program, Arc::default()).map(|guest| guest.is_seekable());
+    guest::spawn(start)?.join().map_err(|_| Error::internal("its thread panicked"))?
+}

@@ -1,0 +1,185 @@
+//! The limits of a guest, and the errors that name them.
+
+use super::Program;
+use crate::{Resources, clock::Ticking, limits};
+use althing_plugins::Stop;
+use althing_protocol::{Error, Result};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use wasmtime::{Engine, ResourceLimiter, Trap, UpdateDeadline};
+
+const PAGE_BYTES: usize = 64 << 10;
+
+pub(super) type Store = wasmtime::Store<Bounds>;
+
+/// How much a guest may still use.
+pub(super) struct Bounds {
+    resources: Resources,
+    memory_bytes: Budget,
+    table_elements: Budget,
+    output_bytes_left: u64,
+    call_time: Duration,
+    deadline: Instant,
+    stop: Arc<Stop>,
+    _ticking: Ticking,
+}
+
+/// A store for one guest of `program`.
+pub(super) fn store(engine: &Engine, program: &Program, stop: Arc<Stop>) -> Result<Store> {
+    let resources = program.transform.resources;
+    let memory_bytes = resources.max_memory_pages as usize * PAGE_BYTES;
+    let bounds = Bounds {
+        resources,
+        memory_bytes: Budget { left: memory_bytes, was_short: false },
+        table_elements: Budget { left: limits::TABLE_ELEMENTS_MAX, was_short: false },
+        output_bytes_left: limits::OUTPUT_BASE_BYTES,
+        call_time: program.call_time,
+        deadline: Instant::now(),
+        stop,
+        _ticking: program.clock.start()?,
+    };
+    let mut store = Store::new(engine, bounds);
+    store.limiter(|bounds| bounds);
+    // The engine checks a component's result against this before it takes memory for the result.
+    store.set_hostcall_fuel(memory_bytes);
+    store.set_max_component_handles(althing_plugins::limits::HANDLES_MAX);
+    store.set_epoch_deadline(1);
+    store.epoch_deadline_callback(|store| store.data().on_tick());
+    Ok(store)
+}
+
+/// Makes one call into a guest, with fresh fuel and a fresh deadline. `failure` begins the text of an error.
+pub(super) fn call<T>(
+    store: &mut Store,
+    failure: &str,
+    call: impl FnOnce(&mut Store) -> wasmtime::Result<T>,
+) -> Result<T> {
+    let bounds = store.data_mut();
+    bounds.deadline = Instant::now() + bounds.call_time;
+    let fuel = bounds.fuel();
+    let result = store.set_fuel(fuel).and_then(|()| call(store));
+    result
+        .map_err(|error| Error::guest_failed(format!("{failure}: {}", store.data().reason(&error))))
+}
+
+impl Bounds {
+    /// Counts the bytes of a call, before its output is passed on.
+    pub(super) fn count(&mut self, input_bytes: usize, output_bytes: usize) -> Result<()> {
+        let allowed =
+            self.output_bytes_left.saturating_add(input_bytes as u64 * limits::OUTPUT_FACTOR_MAX);
+        self.output_bytes_left = allowed.checked_sub(output_bytes as u64).ok_or_else(|| {
+            Error::guest_failed(format!(
+                "gives too much output: the limit is {} MiB plus {} times its input; mend the transform",
+                limits::OUTPUT_BASE_BYTES >> 20,
+                limits::OUTPUT_FACTOR_MAX
+            ))
+        })?;
+        Ok(())
+    }
+
+    /// Whether `error` is the guest's own decision, and no consequence of a limit. ABI v0 has no other way to
+    /// refuse than the instruction `unreachable`.
+    pub(super) fn is_refusal(&self, error: &wasmtime::Error) -> bool {
+        error.downcast_ref::<Trap>() == Some(&Trap::UnreachableCodeReached)
+            && !self.memory_bytes.was_short
+            && !self.table_elements.was_short
+    }
+
+    fn fuel(&self) -> u64 {
+        self.resources.fuel_limit.unwrap_or(u64::MAX)
+    }
+
+    fn on_tick(&self) -> wasmtime::Result<UpdateDeadline> {
+        // After a stop nobody reads the error, so one trap serves both reasons.
+        match self.stop.is_told() || Instant::now() > self.deadline {
+            true => Err(Trap::Interrupt.into()),
+            false => Ok(UpdateDeadline::Continue(1)),
+        }
+    }
+
+    /// Why the guest has ended, with the remedy if a limit was the reason.
+    fn reason(&self, error: &wasmtime::Error) -> String {
+        let pages = self.resources.max_memory_pages;
+        match error.downcast_ref::<Trap>() {
+            Some(Trap::OutOfFuel) => format!(
+                "a call needs more than {} units of fuel; raise resources.fuel_limit",
+                self.fuel()
+            ),
+            Some(Trap::Interrupt) => format!(
+                "a call took longer than {} s; use a smaller input, or mend the transform",
+                self.call_time.as_secs_f64()
+            ),
+            _ if self.memory_bytes.was_short && pages == limits::MEMORY_PAGES_MAX => format!(
+                "it needs more than {pages} pages of memory, the most that resources.max_memory_pages \
+                 allows; use a smaller input"
+            ),
+            _ if self.memory_bytes.was_short => format!(
+                "it needs more than {pages} pages of memory; raise resources.max_memory_pages, up to {}",
+                limits::MEMORY_PAGES_MAX
+            ),
+            _ if self.table_elements.was_short => format!(
+                "its tables need more than {} elements; mend the transform",
+                limits::TABLE_ELEMENTS_MAX
+            ),
+            Some(Trap::UnreachableCodeReached) => {
+                "it gave up; the input may be damaged, or in a format that it does not read"
+                    .to_owned()
+            }
+            _ => error.root_cause().to_string(),
+        }
+    }
+}
+
+/// Room that all memories of a guest share, or all its tables.
+struct Budget {
+    left: usize,
+    /// Whether the guest has asked for more than was left.
+    was_short: bool,
+}
+
+impl Budget {
+    fn grow(&mut self, from: usize, to: usize, own_max: Option<usize>) -> bool {
+        // The guest's own maximum refuses this growth, and a higher limit would not help.
+        if own_max.is_some_and(|max| to > max) {
+            return false;
+        }
+        let left = self.left.checked_sub(to.saturating_sub(from));
+        self.left = left.unwrap_or(self.left);
+        self.was_short |= left.is_none();
+        left.is_some()
+    }
+}
+
+impl ResourceLimiter for Bounds {
+    fn memory_growing(
+        &mut self,
+        from: usize,
+        to: usize,
+        max: Option<usize>,
+    ) -> wasmtime::Result<bool> {
+        Ok(self.memory_bytes.grow(from, to, max))
+    }
+
+    fn table_growing(
+        &mut self,
+        from: usize,
+        to: usize,
+        max: Option<usize>,
+    ) -> wasmtime::Result<bool> {
+        Ok(self.table_elements.grow(from, to, max))
+    }
+
+    fn memories(&self) -> usize {
+        limits::MEMORIES_MAX
+    }
+
+    fn instances(&self) -> usize {
+        limits::INSTANCES_MAX
+    }
+
+    fn tables(&self) -> usize {
+        limits::INSTANCES_MAX
+    }
+}

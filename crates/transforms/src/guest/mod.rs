@@ -1,0 +1,118 @@
+//! An instance of a transform, of either ABI.
+//!
+//! ```text
+//!   v0      bare modules
+//!   v1      components of the world in `wit/transform`
+//!   bounds  memory, fuel, time and output, the same for both
+//! ```
+
+mod bounds;
+mod v0;
+mod v1;
+
+use crate::{
+    Transform,
+    clock::Clock,
+    limits::{CHUNK_BYTES, IMAGE_BYTES_MAX},
+};
+use althing_plugins::{Engine, Stop};
+use althing_protocol::{Error, Result};
+use bytes::Bytes;
+use std::{
+    sync::Arc,
+    thread::{self, JoinHandle},
+    time::Duration,
+};
+
+/// The engine's own limit for a guest's stack, and room for the host above it.
+const THREAD_STACK_BYTES: usize = althing_plugins::limits::STACK_BYTES_MAX + (1 << 20);
+
+/// Takes the output of a call, piece by piece. It may wait for a slow reader.
+type Take<'a> = &'a mut dyn FnMut(Bytes) -> Result<()>;
+
+/// A transform, ready to run.
+pub(crate) struct Program {
+    pub(crate) transform: Transform,
+    pub(crate) image: Image,
+    pub(crate) clock: Arc<Clock>,
+    pub(crate) call_time: Duration,
+}
+
+/// A compiled image that imports nothing.
+pub(crate) enum Image {
+    V0(wasmtime::Module),
+    V1(wasmtime::component::Component),
+}
+
+impl Image {
+    pub(crate) fn compile(engine: &Engine, bytes: &[u8]) -> Result<Self> {
+        if bytes.len() as u64 > IMAGE_BYTES_MAX {
+            return Err(Error::invalid(format!("image: has more than {IMAGE_BYTES_MAX} bytes")));
+        }
+        match bytes.strip_prefix(b"\0asm") {
+            Some([1, 0, 0, 0, ..]) => v0::compile(engine, bytes).map(Self::V0),
+            Some(_) => v1::compile(engine, bytes).map(Self::V1),
+            None => Err(Error::invalid(
+                "image: is no WebAssembly binary; name the .wasm file that a build made, not text",
+            )),
+        }
+    }
+}
+
+/// A transform that runs, with its memory from call to call. Use it on a thread of [`spawn`].
+pub(crate) enum Guest {
+    V0(Box<v0::Guest>),
+    V1(Box<v1::Guest>),
+}
+
+impl Guest {
+    /// Starts the guest and gives it its arguments.
+    pub(crate) fn start(program: &Program, stop: Arc<Stop>) -> Result<Self> {
+        Ok(match &program.image {
+            Image::V0(module) => {
+                let store = bounds::store(module.engine(), program, stop)?;
+                Self::V0(Box::new(v0::Guest::start(store, module, &program.transform)?))
+            }
+            Image::V1(component) => {
+                let store = bounds::store(component.engine(), program, stop)?;
+                Self::V1(Box::new(v1::Guest::start(store, component, &program.transform)?))
+            }
+        })
+    }
+
+    pub(crate) fn is_seekable(&self) -> bool {
+        matches!(self, Self::V1(guest) if guest.is_seekable)
+    }
+
+    /// Gives the guest a chunk, and `take` the output.
+    pub(crate) fn process(&mut self, chunk: &[u8], take: Take<'_>) -> Result<()> {
+        match self {
+            Self::V0(guest) => guest.process(chunk, take),
+            Self::V1(guest) => guest.process(chunk, take),
+        }
+    }
+
+    /// Gives `take` the rest of the output.
+    pub(crate) fn finish(&mut self, take: Take<'_>) -> Result<()> {
+        match self {
+            Self::V0(guest) => guest.finish(take),
+            Self::V1(guest) => guest.finish(take),
+        }
+    }
+}
+
+/// Starts a thread whose stack is large enough for a guest.
+pub(crate) fn spawn<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<JoinHandle<T>> {
+    let thread =
+        thread::Builder::new().name("althing-transform".into()).stack_size(THREAD_STACK_BYTES);
+    thread
+        .spawn(work)
+        .map_err(|error| Error::unavailable(format!("thread for a transform: {error}")))
+}
+
+/// Passes `output` on in pieces of their own. A slice would keep all of a large output alive in a pipe.
+fn copy_out(output: &[u8], take: Take<'_>) -> Result<()> {
+    output.chunks(CHUNK_BYTES).map(Bytes::copy_from_slice).try_for_each(take)
+}

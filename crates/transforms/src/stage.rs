@@ -1,0 +1,99 @@
+//! The thread of one transform in a chain: it cuts its input into chunks, and passes the guest's output on.
+
+use crate::{
+    guest::{Guest, Program},
+    limits::CHUNK_BYTES,
+    pipe::{self, Batch},
+};
+use althing_plugins::Stop;
+use althing_protocol::Result;
+use bytes::Bytes;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+/// If the last batch left this long ago, a piece leaves at once: batches gain nothing for a slow guest.
+const BATCH_TIME: Duration = Duration::from_millis(1);
+
+/// Runs `program` over all of `input`. The last message to `output` is the end or an error.
+pub(crate) fn run(
+    program: &Program,
+    stop: Arc<Stop>,
+    input: pipe::Receiver,
+    output: &pipe::Sender,
+) {
+    let outlet = Outlet { pipe: output, batch: Batch::default(), sent: Instant::now() };
+    let end = transform(program, stop, input, outlet);
+    // The reader may be gone.
+    let _ = output.blocking_send(end.map(|()| None));
+}
+
+fn transform(
+    program: &Program,
+    stop: Arc<Stop>,
+    mut input: pipe::Receiver,
+    mut outlet: Outlet<'_>,
+) -> Result<()> {
+    // Errors that come down the pipe do not get this name.
+    let named = |error| program.transform.named(error);
+    let mut guest = Guest::start(program, stop).map_err(named)?;
+    let mut rest = Vec::new();
+    while let Some(batch) = input.blocking_recv().ok_or_else(pipe::broken)?? {
+        for piece in batch {
+            let process = |chunk: &[u8]| guest.process(chunk, &mut |piece| outlet.push(piece));
+            whole_chunks(&mut rest, &piece, process).map_err(named)?;
+        }
+        outlet.flush()?;
+    }
+    if !rest.is_empty() {
+        guest.process(&rest, &mut |piece| outlet.push(piece)).map_err(named)?;
+    }
+    guest.finish(&mut |piece| outlet.push(piece)).map_err(named)?;
+    outlet.flush()
+}
+
+/// Gives `take` the whole chunks in `rest` and `piece` together, and leaves the other bytes in `rest`.
+fn whole_chunks(
+    rest: &mut Vec<u8>,
+    mut piece: &[u8],
+    mut take: impl FnMut(&[u8]) -> Result<()>,
+) -> Result<()> {
+    if !rest.is_empty() {
+        let (head, tail) = piece.split_at(piece.len().min(CHUNK_BYTES - rest.len()));
+        rest.extend_from_slice(head);
+        piece = tail;
+        if rest.len() == CHUNK_BYTES {
+            take(rest)?;
+            rest.clear();
+        }
+    }
+    let mut chunks = piece.chunks_exact(CHUNK_BYTES);
+    rest.extend_from_slice(chunks.remainder());
+    chunks.try_for_each(take)
+}
+
+/// Gathers the output of a guest into batches.
+struct Outlet<'a> {
+    pipe: &'a pipe::Sender,
+    batch: Batch,
+    sent: Instant,
+}
+
+impl Outlet<'_> {
+    fn push(&mut self, piece: Bytes) -> Result<()> {
+        self.batch.push(piece);
+        if self.batch.is_full() || self.sent.elapsed() >= BATCH_TIME {
+            self.flush()?;
+        }
+        Ok(())
+    }
+
+    fn flush(&mut self) -> Result<()> {
+        if !self.batch.is_empty() {
+            self.pipe.blocking_send(self.batch.take()).map_err(|_| pipe::broken())?;
+            self.sent = Instant::now();
+        }
+        Ok(())
+    }
+}

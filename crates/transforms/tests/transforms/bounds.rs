@@ -1,0 +1,94 @@
+//! Guests that reach a limit.
+
+use crate::common::*;
+use althing_transforms::limits::{CHUNK_BYTES, INSTANCES_MAX, MEMORIES_MAX};
+use futures::StreamExt as _;
+use std::time::{Duration, Instant};
+
+#[test]
+fn a_guest_that_wants_too_much_is_told_which_limit_to_raise() {
+    let endless = process("(loop $on (br $on)) (i64.const 0)");
+    let begun = Instant::now();
+    let error = fails(module(1, &endless), "  resources: {fuel_limit: 100000}\n");
+    assert!(error.message.contains("raise resources.fuel_limit"), "{error}");
+    assert!(begun.elapsed().as_secs() < 30, "fuel ends it, not the clock");
+
+    let grows = process(
+        "(if (i32.eq (memory.grow (i32.const 9)) (i32.const -1)) (then unreachable)) (i64.const 0)",
+    );
+    let error = fails(module(1, &grows), "  resources: {max_memory_pages: 9}\n");
+    assert!(error.message.contains("more than 9 pages"), "{error}");
+    let error = fails(module(10, &same()), "  resources: {max_memory_pages: 9}\n");
+    assert!(error.message.contains("more than 9 pages"), "{error}");
+}
+
+#[test]
+fn memories_and_tables_count_together() {
+    let with = |more: &str| {
+        fails(module(5, &format!("{more} {}", same())), "  resources: {max_memory_pages: 9}\n")
+    };
+    says(&with("(memory 5)"), "more than 9 pages");
+    says(&with(&"(table 60000 funcref)".repeat(2)), "more than 100000 elements");
+    says(&with(&"(memory 0)".repeat(MEMORIES_MAX)), "memory count too high");
+    says(&with(&"(table 0 funcref)".repeat(INSTANCES_MAX + 1)), "table count too high");
+}
+
+#[test]
+fn a_guest_that_never_frees_runs_out_of_its_own_memory() {
+    let leaks = gives("(i32.shl (memory.grow (i32.const 1)) (i32.const 16))", "(local.get $len)");
+    let run = run(&[module(2, &leaks)], "  resources: {max_memory_pages: 4}\n", &vec![0; 1 << 20]);
+    assert!(run.result.is_err() && run.output.len() <= 2 * CHUNK_BYTES);
+}
+
+#[test]
+fn endless_recursion_ends_only_the_guest() {
+    let deep = format!("(func $deep (call $deep)) (start $deep) {}", same());
+    says(&fails(module(1, &deep), ""), "call stack exhausted");
+}
+
+#[test]
+fn each_call_has_fuel_of_its_own() {
+    let burn = "(local $n i32) (loop $on (local.set $n (i32.add (local.get $n) (i32.const 1))) \
+                (br_if $on (i32.lt_u (local.get $n) (i32.const 10000)))) (i64.const 0)";
+    let works = |code: &str, fuel: u64, bytes: usize| {
+        let lines = format!("  resources: {{fuel_limit: {fuel}}}\n");
+        run(&[module(2, code)], &lines, &vec![0; bytes]).result.is_ok()
+    };
+    // Enough for one call, and too little for two.
+    let fuel = (13..30).map(|n| 1 << n).find(|fuel| works(&process(burn), *fuel, 1)).unwrap();
+    let both = format!(r#"{} (func (export "finish") (result i64) {burn})"#, process(burn));
+    assert!(works(&both, fuel, 3 * CHUNK_BYTES));
+}
+
+#[tokio::test]
+async fn the_clock_ends_a_loop_in_any_call() {
+    let host = Host::with_call_time(Duration::from_millis(300));
+    for code in [
+        process(LOOP),
+        format!(r#"{} (func (export "finish") (result i64) {LOOP})"#, same()),
+        format!(r#"{} (func (export "configure") (param i32 i32) {LOOP})"#, same()),
+        format!("{} (func $start {LOOP}) (start $start)", same()),
+    ] {
+        let read = async { length(host.chain(&[module(1, &code)], "")?.stream(body(b"a"))).await };
+        says(&read.await.unwrap_err(), "took longer than 0.3 s");
+    }
+}
+
+#[tokio::test]
+async fn waiting_for_a_slow_reader_costs_a_guest_no_time() {
+    let (time, bytes) = (Duration::from_secs(1), 8 << 20);
+    let large = gives("(i32.const 0)", &format!("(i32.const {bytes})"));
+    let code = format!(r#"{large} (func (export "finish") (result i64) i64.const 1)"#);
+    let chain = Host::with_call_time(time).chain(&[module(128, &code)], "").unwrap();
+    let mut output = chain.stream(body(b"a"));
+    let first = output.next().await.unwrap().unwrap();
+    tokio::time::sleep(2 * time).await;
+    assert_eq!(first.len() + length(output).await.unwrap(), bytes + 1);
+}
+
+#[tokio::test]
+async fn the_output_of_all_calls_together_is_bounded() {
+    let all = module(4096, &gives("(i32.const 0)", "(i32.const 0x10000000)"));
+    let output = Host::new().chain(&[all], "").unwrap().stream(body(&vec![0; CHUNK_BYTES + 1]));
+    says(&length(output).await.unwrap_err(), "gives too much output");
+}

@@ -1,1 +1,55 @@
-//! Capsules.
+//! Capsules: files of any size in the realm's one tree of paths.
+//!
+//! The log carries only a sealed record for each capsule. The bytes are chunks, which go from node to node.
+//!
+//! ```text
+//!   put:  body ─> on-write transforms ─> store ─> record, sealed ─> change, signed by the caller's key
+//!   get:  record ─> store ─> derive: on-read transforms, cache ─> body
+//!
+//!   put, uploads, copy, change    writes          get, list, catalog    reads
+//!   rule, pin                     policies        keys, secrets         the realm keys
+//!   record, chunk                 stored bytes    wire, serve           messages between nodes
+//!   store/                        chunks          care/                 fill, scrub, gc
+//! ```
+//!
+//! Does not know: HTTP, S3 as a server, tokens, WebAssembly.
+
+mod access;
+mod capsules;
+mod care;
+mod catalog;
+mod change;
+mod chunk;
+mod copy;
+mod counters;
+mod derive;
+mod get;
+mod json;
+mod keys;
+pub mod limits;
+mod list;
+pub mod operations;
+pub mod path;
+mod pin;
+mod put;
+mod record;
+mod rule;
+mod secrets;
+mod serve;
+mod store;
+mod tasks;
+mod uploads;
+mod wire;
+
+pub use access::{grants, missing_grants, write_need};
+pub use althing_transforms::Body;
+pub use capsules::{Capsules, Options};
+pub use care::{Checked, Collected, Report, incomplete};
+pub use change::{Change, Concluded, Unsigned};
+pub use derive::Measure;
+pub use get::{Capsule, Found, WHOLE};
+pub use list::{Listing, Selection};
+pub use put::{Attributes, Received};
+pub use rule::Rule;
+pub use store::{BucketOptions, Content, KEEPS, LABEL, PASSES};
+pub use uploads::UploadId;

@@ -168,6 +168,11 @@ impl GrantTable {
             .ok_or(floor.is_some())
     }
 
+    /// Whether an exclusive grant reserves `need` at time `now_us`.
+    pub fn is_reserved(&self, need: &Need, now_us: u64) -> bool {
+        self.exclusive.iter().any(|grant| is_live(grant, now_us) && covers(grant, need))
+    }
+
     /// Whether anything at all is granted to `key`.
     pub fn knows(&self, key: &PublicKey, now_us: u64) -> bool {
         self.grants_of(Subject::Key(key)).any(|grant| is_live(grant, now_us))

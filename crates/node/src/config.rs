@@ -29,9 +29,11 @@ macro_rules! section {
 }
 
 // Behind the macro, which it uses.
+mod capsules;
 mod http;
 mod peers;
 
+pub use capsules::{Bucket, Capsules};
 pub use http::{Http, Name, Names};
 pub use peers::{Listen, Peers};
 
@@ -189,6 +191,10 @@ section! {
         sandbox: Sandbox = Sandbox::default(),
         /// `[log]`
         log: Log = Log::default(),
+        /// `[capsules]`
+        capsules: Capsules = Capsules::default(),
+        /// `[bucket]`
+        bucket: Bucket = Bucket::default(),
         /// `[board]`
         board: Board = Board::default(),
         /// `[observer]`
@@ -359,6 +365,7 @@ impl Settings {
         self.peers.address()?;
         crate::labels::check(&self.node.labels)?;
         let positive = [
+            ("capsules.chains_max", self.capsules.chains_max),
             ("http.connections_max", self.http.connections_max),
             ("limits.rate_per_second", self.limits.rate_per_second as usize),
             ("limits.requests_max", self.limits.requests_max),

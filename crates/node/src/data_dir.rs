@@ -32,6 +32,23 @@ pub(crate) fn realm(dir: &Path) -> PathBuf {
     dir.join("realm")
 }
 
+/// `DATA/capsules`: chunks, and the caches of transforms.
+pub(crate) fn capsules(dir: &Path) -> PathBuf {
+    dir.join("capsules")
+}
+
+/// The folders of saved snapshots: that of the realm, and those that restores have moved aside.
+pub(crate) fn snapshots(dir: &Path) -> Result<Vec<PathBuf>> {
+    let mut folders = Vec::new();
+    for entry in fs::read_dir(dir).map_err(failed("read", dir))? {
+        let path = entry.map_err(failed("read", dir))?.path();
+        if path.file_stem() == realm(dir).file_name() && path.is_dir() {
+            folders.push(path.join("snapshots"));
+        }
+    }
+    Ok(folders)
+}
+
 /// `DATA/plugins`: the plugins of this machine.
 pub(crate) fn plugins(dir: &Path) -> PathBuf {
     dir.join("plugins")

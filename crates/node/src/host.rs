@@ -1,6 +1,6 @@
 //! What every surface stands on: one realm, its operations, the callers, and admission.
 
-use crate::admission::Admission;
+use crate::admission::{Admission, Permit};
 use crate::callers::{Callers, LOCAL, revoked};
 use crate::catalog;
 use crate::config::Settings;
@@ -14,6 +14,7 @@ use crate::server::board::{self, Tickets};
 use crate::tokens;
 use crate::visitors::{Visitors, by_name};
 use crate::watch;
+use althing_capsules::Capsules;
 use althing_drivers::Drivers;
 use althing_operations::{Authority, Caller, Context, Freshness, Need, Registry};
 use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
@@ -39,6 +40,7 @@ pub(crate) struct Host {
     pub(crate) watches: Arc<watch::Hub>,
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
+    pub(crate) capsules: Arc<Capsules>,
     pub(crate) tickets: Arc<Tickets>,
     pub(crate) settings: Settings,
     /// Cancelled when the node stops: what lasts ends then.
@@ -65,6 +67,7 @@ impl Host {
         callers: Arc<Callers>,
         settings: Settings,
         drivers: Option<Arc<Drivers>>,
+        capsules: Arc<Capsules>,
         (node, reach): (PublicKey, Reach),
         observer: Option<Arc<Observer>>,
     ) -> Result<Arc<Self>> {
@@ -72,10 +75,11 @@ impl Host {
         operations.extend(tokens::operations(&callers, &realm));
         operations.extend(membership::operations(&realm));
         operations.extend(names::operations(&realm, &callers));
-        let house = house::Reader::new(Arc::clone(&realm), observer);
+        let house = house::Reader::new(Arc::clone(&realm), Arc::clone(&capsules), observer);
         operations.extend(house::operations(&house));
         operations.extend(althing_readings::operations(&realm));
         operations.extend(althing_drivers::operations(drivers.as_ref()));
+        operations.extend(althing_capsules::operations::all(&capsules));
         let tickets = Arc::default();
         operations.extend(board::operations(&tickets, drivers.as_ref()));
         let registry = catalog::registry(operations)?;
@@ -84,6 +88,7 @@ impl Host {
             watches: watch::Hub::new(Arc::clone(&realm)),
             house,
             drivers,
+            capsules,
             tickets,
             admission: Admission::new(&settings.limits),
             stopping: CancellationToken::new(),
@@ -126,6 +131,24 @@ impl Host {
             let authority = Arc::clone(self) as Arc<dyn Authority>;
             let context = Context { caller: caller.clone(), read, authority };
             operation.run(context, input).await.map_err(|error| by_name(&caller, error))
+        };
+        self.metrics.observe(name, run).await
+    }
+
+    /// Admits and counts a request that carries bytes, and so is no operation. `run` keeps the permit until the last
+    /// byte has passed.
+    pub(crate) async fn stream<T, F: Future<Output = Result<T>>>(
+        self: &Arc<Self>,
+        name: &str,
+        caller: Caller,
+        run: impl FnOnce(Context, Permit) -> F,
+    ) -> Result<T> {
+        let run = async {
+            let permit = self.admission.stream()?;
+            self.rate(&caller, &caller.key, 1)?;
+            let authority = Arc::clone(self) as Arc<dyn Authority>;
+            let context = Context { caller: caller.clone(), read: Freshness::default(), authority };
+            run(context, permit).await.map_err(|error| by_name(&caller, error))
         };
         self.metrics.observe(name, run).await
     }

@@ -99,6 +99,7 @@ fn build(dir: &Path, options: &InitOptions) -> Result<Initialised> {
     let (node, local) = build_machine(dir, &options.settings)?;
     let mut grants = vec![everything(&local)];
     grants.extend(althing_readings::grants());
+    grants.extend(althing_capsules::grants(&[options.founder, local]));
     let founding = Founding { name: options.name.clone(), founder: options.founder, node, grants };
     let realm = Realm::create(&Options::new(data_dir::realm(dir)), founding)?;
     Ok(Initialised { dir: dir.to_owned(), realm, node, local })

@@ -23,15 +23,16 @@ pub(crate) fn check(told: &BTreeMap<String, String>) -> Result<()> {
         )));
     }
     let named = |e: Error| Error::invalid(format!("node.labels: {}", e.message));
-    check_labels(&all(told, None, None)).map_err(named)
+    check_labels(&all(told, None, None, true)).map_err(named)
 }
 
 /// The labels by name: those that this node is `told`, and those that it finds out. `local` is the key of
-/// its caller of that name, `https` its address for clients.
+/// its caller of that name, `https` its address for clients. `keeps` offers a copy of the capsules.
 pub(crate) fn all(
     told: &BTreeMap<String, String>,
     local: Option<PublicKey>,
     https: Option<&str>,
+    keeps: bool,
 ) -> Vec<v1::Label> {
     let mut labels = told.clone();
     let mut add = |name: &str, value: String| labels.insert(name.to_owned(), value);
@@ -45,7 +46,13 @@ pub(crate) fn all(
     }
     // Names come last and yield: they are a help, and no label that a person gave may be lost to them.
     let local = local.map(|key| key.to_string());
-    let found = [(HOST, host_name()), (LOCAL, local), (HTTPS, https.map(str::to_owned))];
+    let capsules = if keeps { althing_capsules::KEEPS } else { althing_capsules::PASSES };
+    let found = [
+        (althing_capsules::LABEL, Some(capsules.to_owned())),
+        (HOST, host_name()),
+        (LOCAL, local),
+        (HTTPS, https.map(str::to_owned)),
+    ];
     for (name, value) in found {
         if let Some(value) = value.filter(|_| labels.len() < limits::LABELS_MAX) {
             labels.entry(name.to_owned()).or_insert(value);
@@ -79,7 +86,7 @@ mod tests {
     fn labels_are_those_of_the_machine_and_those_it_is_told() {
         let told = BTreeMap::from([("gpu".to_owned(), "yes".to_owned())]);
         check(&told).unwrap();
-        let all = all(&told, None, None);
+        let all = all(&told, None, None, true);
         let value = |name: &str| all.iter().find(|label| label.name == name).unwrap().value.clone();
         assert_eq!((value("gpu"), value("arch")), ("yes".into(), std::env::consts::ARCH.into()));
         assert!(value("cores").parse::<u64>().unwrap() > 0);
@@ -87,10 +94,10 @@ mod tests {
             assert!(value("memory").parse::<u64>().unwrap() > 16);
         }
         let named =
-            self::all(&BTreeMap::from([("host".to_owned(), "attic".to_owned())]), None, None);
+            self::all(&BTreeMap::from([("host".to_owned(), "attic".to_owned())]), None, None, true);
         assert!(named.iter().any(|label| (&*label.name, &*label.value) == ("host", "attic")));
         let many = (0..12).map(|n| (format!("l{n}"), String::new())).collect();
-        assert_eq!(self::all(&many, None, None).len(), limits::LABELS_MAX);
+        assert_eq!(self::all(&many, None, None, true).len(), limits::LABELS_MAX);
         assert!(all.is_sorted_by(|a, b| a.name < b.name));
     }
 

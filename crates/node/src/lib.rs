@@ -42,8 +42,8 @@ mod watch;
 pub use althing_realm::Elsewhere;
 pub use callers::LOCAL;
 pub use config::{
-    Board, BoardKind, Config, Data, Http, Limits, Listen, Log, Machine, Name, Names, Observe,
-    Overrides, Peers, Plugin, Polling, Sandbox, Settings,
+    Board, BoardKind, Bucket, Capsules, Config, Data, Http, Limits, Listen, Log, Machine, Name,
+    Names, Observe, Overrides, Peers, Plugin, Polling, Sandbox, Settings,
 };
 pub use init::{InitOptions, Initialised, init};
 pub use join::{JoinOptions, Joined, join};

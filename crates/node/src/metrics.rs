@@ -4,7 +4,10 @@ use crate::host::Host;
 use althing_protocol::{Error, Result};
 use prometheus_client::encoding::{EncodeLabelSet, text::encode};
 use prometheus_client::metrics::{
-    counter::Counter, family::Family, gauge::Gauge, histogram::Histogram,
+    counter::{ConstCounter, Counter},
+    family::Family,
+    gauge::Gauge,
+    histogram::Histogram,
 };
 use prometheus_client::registry::Registry;
 use serde_json::Value;
@@ -73,7 +76,7 @@ impl Metrics {
 }
 
 /// Everything, as text.
-pub(crate) fn render(host: &Host) -> Result<String> {
+pub(crate) fn render(host: &Host, capsules: &althing_capsules::Report) -> Result<String> {
     let mut registry = Registry::with_prefix("althing");
     let metrics = &host.metrics;
     registry.register("requests", "Requests by operation and result", metrics.requests.clone());
@@ -96,6 +99,7 @@ pub(crate) fn render(host: &Host) -> Result<String> {
     let failed = |error: &dyn std::fmt::Display| Error::internal(format!("metrics: {error}"));
     let status = serde_json::to_value(host.realm.status()?).map_err(|error| failed(&error))?;
     flatten("realm", &status, &mut numbers);
+    flatten("capsules", &serde_json::json!(capsules), &mut numbers);
     // The older name ends as that of a counter.
     if let Some(actors) = numbers.get("realm_actors_total").copied() {
         numbers.insert("realm_actors".to_owned(), actors);
@@ -106,6 +110,9 @@ pub(crate) fn render(host: &Host) -> Result<String> {
             counter.inc_by(*number as u64);
             registry.register(name, help, counter);
         }
+    }
+    for (name, help, count) in host.capsules.counters() {
+        registry.register(format!("capsules_{name}"), help, ConstCounter::new(count));
     }
     for (name, number) in numbers {
         let gauge = Gauge::<f64, AtomicU64>::default();

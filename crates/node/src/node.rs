@@ -12,6 +12,7 @@ use crate::server::{
     self,
     waiting::{self, Room},
 };
+use althing_capsules::Capsules;
 use althing_client::Keystore;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
@@ -79,6 +80,7 @@ impl Node {
             observer.guide(&opening);
         }
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
+        let capsules = Capsules::start(&realm, secret.clone(), settings.for_capsules(&dir)?)?;
         let drivers = match &observer {
             Some(_) => None,
             None => {
@@ -88,7 +90,7 @@ impl Node {
             }
         };
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
-        let host = Host::new(realm, callers, settings, drivers, (key, reach), observer)?;
+        let host = Host::new(realm, callers, settings, drivers, capsules, (key, reach), observer)?;
         write_address(&dir, address)?;
         tracing::info!(%address, realm = %host.realm.id(), "listening");
         let server = tokio::spawn(server::run(listener, Arc::clone(&host)));
@@ -132,13 +134,14 @@ impl Node {
         }
     }
 
-    /// The commands that grant this node what its plugins need to record readings. None if nothing is
-    /// missing, or if no plugin runs.
+    /// The commands that give an older realm the grants for capsules, and for the readings of this node's
+    /// plugins. None if nothing is missing.
     pub fn missing_grants(&self) -> Vec<String> {
-        match self.host.drivers {
-            Some(_) => althing_readings::missing_grants(&self.host.realm, &self.key),
-            None => Vec::new(),
+        let mut commands = althing_capsules::missing_grants(&self.host.realm, &self.key);
+        if self.host.drivers.is_some() {
+            commands.extend(althing_readings::missing_grants(&self.host.realm, &self.key));
         }
+        commands
     }
 
     /// Returns when the realm has stopped by itself, with the reason: it takes no writes any more,
@@ -173,6 +176,7 @@ impl Node {
             let stopped = tokio::task::spawn_blocking(move || drivers.stop()).await;
             stopped.map_err(|error| Error::internal(format!("stopping the plugins: {error}")))?;
         }
+        self.host.capsules.stop().await;
         data_dir::remove(&data_dir::address(&self.dir))?;
         self.host.realm.shutdown().await?;
         served.map_err(|error| Error::internal(format!("server of {}: {error}", self.address)))
@@ -183,6 +187,7 @@ impl Drop for Node {
     /// What was not shut down stops serving at least; the log has all that was acknowledged.
     fn drop(&mut self) {
         self.host.stopping.cancel();
+        drop(self.host.capsules.stop());
     }
 }
 
@@ -254,7 +259,7 @@ pub(crate) fn realm_options(
         key: Keystore::open(dir)?.load(data_dir::NODE_KEY)?,
         listen: settings.peers.listen.0,
         address: settings.peers.address()?,
-        labels: labels::all(&settings.node.labels, local, https),
+        labels: labels::all(&settings.node.labels, local, https, settings.capsules.keep),
     };
     Ok(Options {
         identity: Some(identity),

@@ -1,6 +1,7 @@
 //! Putting a snapshot in the place of a node's realm.
 
 use crate::callers::LOCAL;
+use crate::config::{Config, Overrides};
 use crate::data_dir::{self, Lock};
 use crate::init::{build_machine, is_vacant, make_directory, sync};
 use althing_client::Keystore;
@@ -21,6 +22,8 @@ pub struct Restored {
     pub previous: Option<PathBuf>,
     /// Whether the snapshot was of another machine, whose place this one takes.
     pub is_elsewhere: bool,
+    /// Paths of the snapshot's capsules of which this node lacks chunks.
+    pub incomplete: Vec<String>,
 }
 
 /// Makes the state of the node in `dir` that of the snapshot in `file`; the log begins behind it. What
@@ -42,7 +45,11 @@ pub async fn restore(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restor
             let (node, operator) = build_machine(building, &[])?;
             let options = Options::new(data_dir::realm(building));
             let owner = Some(Owner { node, operator });
-            runtime.block_on(Realm::restore(options, &file, None, owner))
+            runtime.block_on(with_capsules(
+                building,
+                &file,
+                Realm::restore(options, &file, None, owner),
+            ))
         };
         if is_for_good {
             return make_directory(&dir, build).map(|(_, restored)| restored);
@@ -54,9 +61,19 @@ pub async fn restore(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restor
         build(tried.path())
     };
     let made = tokio::task::spawn_blocking(make).await;
-    let Restoration { snapshot, is_elsewhere } =
-        made.map_err(|error| Error::internal(format!("restoring: {error}")))??;
-    Ok(Restored { snapshot, previous: None, is_elsewhere })
+    made.map_err(|error| Error::internal(format!("restoring: {error}")))?
+}
+
+/// Waits for the restore of the snapshot `file`, and looks for the chunks of its capsules on the node in `dir`.
+async fn with_capsules(
+    dir: &Path,
+    file: &Path,
+    restore: impl Future<Output = Result<Restoration>>,
+) -> Result<Restored> {
+    let Restoration { snapshot, is_elsewhere, member } = restore.await?;
+    let options = Config::load(dir, &Overrides::from_environment())?.settings.for_capsules(dir)?;
+    let incomplete = althing_capsules::incomplete(&options, file, member).await?;
+    Ok(Restored { snapshot, previous: None, is_elsewhere, incomplete })
 }
 
 /// Puts the realm of a snapshot in the place of the one in `dir`.
@@ -72,8 +89,8 @@ async fn replace(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> 
     let operator = Keystore::open(data_dir::callers(dir))?.show(LOCAL)?;
     let node = Keystore::open(dir)?.show(data_dir::NODE_KEY)?;
     let replaced = is_own.then_some(realm.as_path());
-    let restored = Realm::restore(options, file, replaced, Some(Owner { node, operator })).await;
-    let Restoration { snapshot, is_elsewhere } = match restored {
+    let restore = Realm::restore(options, file, replaced, Some(Owner { node, operator }));
+    let restored = match with_capsules(dir, file, restore).await {
         Ok(restored) => restored,
         Err(error) => {
             remove_leftover(&building)?;
@@ -82,7 +99,7 @@ async fn replace(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> 
     };
     if is_dry_run {
         remove_leftover(&building)?;
-        return Ok(Restored { snapshot, previous: None, is_elsewhere });
+        return Ok(restored);
     }
     let previous = free_name(dir)?;
     fs::rename(&building, &previous).map_err(data_dir::failed("rename", &building))?;
@@ -94,7 +111,7 @@ async fn replace(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> 
         return Err(not_replaced(&realm, error));
     }
     sync(dir)?;
-    Ok(Restored { snapshot, previous: Some(previous), is_elsewhere })
+    Ok(Restored { previous: Some(previous), ..restored })
 }
 
 /// Directories have no second name, as files may have, so a file system that cannot exchange two has

@@ -99,7 +99,7 @@ pub struct Context {
 impl Context {
     /// Whether the caller holds a grant for `need`. A node that has not come to the grant yet does not
     /// refuse: it waits until it is as fresh as what is to be read.
-    pub(crate) async fn allow(&self, need: &Need) -> Result<()> {
+    pub async fn allow(&self, need: &Need) -> Result<()> {
         match self.authority.allow(&self.caller, need) {
             Err(error) if error.kind == Kind::Denied && self.read != Freshness::Local => {
                 self.authority.reach(self.read).await?;

@@ -1,78 +1,23 @@
 //! Reads keys of `sys` from a view, and packs writes into transactions.
 
-use althing_machine::sys::decode_pair;
 use althing_protocol::{Error, Result, SYS, limits, sys, v1};
-use althing_state::{Key, Order, Range, View};
+use althing_state::{Order, Range, View};
 use std::fmt::Display;
-use std::ops::{Bound, ControlFlow};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::ops::Bound;
 
-/// Keys and values that are read at once, in bytes.
-const PAGE_BYTES_MAX: usize = 1 << 20;
+pub(crate) use althing_realm::{
+    blocking,
+    kv::{Stored, each, get},
+    now_us,
+};
+
 /// Writes of one transaction, in bytes: what is around them has room, too.
 const TXN_BYTES_MAX: usize = limits::INSTRUCTION_BYTES_MAX - (32 << 10);
 /// What a write takes beside its key and value, in bytes.
 const OP_BYTES: usize = 64;
 
-/// A value, and the entry that wrote it.
-#[derive(Clone, Debug)]
-pub(crate) struct Stored {
-    pub(crate) value: Vec<u8>,
-    pub(crate) modify: u64,
-}
-
-/// This machine's time, in microseconds since the Unix epoch.
-pub(crate) fn now_us() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
-}
-
-/// Runs what reads the disk, off the reactor.
-pub(crate) async fn blocking<T: Send + 'static>(
-    run: impl FnOnce() -> Result<T> + Send + 'static,
-) -> Result<T> {
-    tokio::task::spawn_blocking(run).await.map_err(failed)?
-}
-
 fn failed(error: impl Display) -> Error {
     Error::internal(format!("reading the state: {error}"))
-}
-
-fn stored(value: &[u8]) -> Result<Stored> {
-    let pair = decode_pair(value).map_err(failed)?;
-    Ok(Stored { value: pair.value.to_vec(), modify: pair.modify })
-}
-
-/// The value of `key`.
-pub(crate) fn get(view: &View, key: &str) -> Result<Option<Stored>> {
-    let found = view.get(&Key::new(SYS, key.as_bytes())).map_err(failed)?;
-    found.map(|value| stored(&value)).transpose()
-}
-
-/// Hands the keys that begin with `prefix` to `take`, in order, from `start` on, until it breaks.
-pub(crate) fn each(
-    view: &View,
-    prefix: &str,
-    start: Option<&str>,
-    mut take: impl FnMut(Vec<u8>, Stored) -> Result<ControlFlow<()>>,
-) -> Result<()> {
-    let mut start = start.map_or(Bound::Unbounded, |key| Bound::Included(key.as_bytes().to_vec()));
-    loop {
-        let from = start.as_ref().map(Vec::as_slice);
-        let pairs = limits::SCAN_PAIRS_MAX;
-        let page = view.scan(SYS, from, prefix.as_bytes(), pairs, PAGE_BYTES_MAX);
-        let page = page.map_err(failed)?;
-        let last = page.pairs.last().map(|(key, _)| key.clone());
-        for (key, value) in page.pairs {
-            if take(key, stored(&value)?)?.is_break() {
-                return Ok(());
-            }
-        }
-        match last {
-            Some(last) if page.more => start = Bound::Excluded(last),
-            _ => return Ok(()),
-        }
-    }
 }
 
 /// The first key that begins with `prefix` and is not before `start`, or the last one.

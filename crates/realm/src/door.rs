@@ -112,7 +112,7 @@ fn is_prepared(instruction: &v1::Instruction) -> bool {
 }
 
 /// The machine's clock, in microseconds since the Unix epoch.
-pub(crate) fn now_us() -> u64 {
+pub fn now_us() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
 }

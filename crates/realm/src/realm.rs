@@ -84,6 +84,8 @@ pub(crate) struct Core {
     pub(crate) queries: Queries,
     /// An entry is explained at a time.
     pub(crate) explaining: Arc<Semaphore>,
+    /// Shared by the snapshots that are being saved.
+    pub(crate) saving: RwLock<()>,
     pub(crate) counters: Counters,
     pub(crate) flusher: FlusherHandle,
     /// The last index that is replayed: nobody waits for those entries one by one. While the log

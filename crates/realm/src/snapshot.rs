@@ -2,8 +2,8 @@
 
 use crate::{Options, Realm, cluster, halt::internal, realm::state_path};
 use althing_blobs::Blobs;
-use althing_machine::adoption_writes;
-use althing_protocol::{Error, Hash, PublicKey, RealmId, Result, realm_id};
+use althing_machine::{adoption_writes, sys::decode_pair};
+use althing_protocol::{Error, Hash, PublicKey, RealmId, Result, SYS, realm_id};
 use althing_state::snapshot;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -48,6 +48,7 @@ impl Realm {
         let path = path.to_owned();
         let core = Arc::clone(&self.core);
         let save = move || {
+            let _saving = core.saving.read();
             let held = core.flusher.hold(&core.store);
             let at = |e: &dyn std::fmt::Display| {
                 Error::unavailable(format!("snapshot {}: {e}", path.display()))
@@ -90,6 +91,26 @@ impl Realm {
         tokio::task::spawn_blocking(restore).await.map_err(internal)?
     }
 
+    /// Blocks until the snapshots that are being saved have their files.
+    pub fn wait_for_snapshots(&self) {
+        drop(self.core.saving.write());
+    }
+
+    /// Hands each key of `sys` in a snapshot to `take`, with its value.
+    ///
+    /// # Errors
+    /// When the file cannot be read, or is damaged.
+    pub fn each_in_snapshot(file: &Path, mut take: impl FnMut(&[u8], &[u8])) -> Result<()> {
+        let read = snapshot::each(open(file)?, |key, stored| {
+            if key.keyspace() == SYS
+                && let Ok(pair) = decode_pair(stored)
+            {
+                take(key.key(), pair.value);
+            }
+        });
+        read.map_err(|error| broken(file, &error))
+    }
+
     /// The realm that a snapshot is of.
     ///
     /// # Errors
@@ -106,6 +127,8 @@ pub struct Restoration {
     pub snapshot: RestoredSnapshot,
     /// Whether the snapshot was of another machine, whose place the owner took.
     pub is_elsewhere: bool,
+    /// The number of the restored node among the members.
+    pub member: u64,
 }
 
 /// The machine that a realm comes to.
@@ -160,7 +183,7 @@ fn restore_state(
     cluster::is_member(&store, voter, Default::default())?;
     store.meta_put(RESTORED, b"yes").map_err(internal)?;
     crate::identity::write(dir, &realm_id(&header.genesis))?;
-    Ok(Restoration { snapshot: RestoredSnapshot::new(&header), is_elsewhere })
+    Ok(Restoration { snapshot: RestoredSnapshot::new(&header), is_elsewhere, member: voter })
 }
 
 fn open(file: &Path) -> Result<File> {

@@ -116,6 +116,7 @@ impl Parts {
             verified: Verified::default(),
             light: light.map(Light::new),
             stop: Stop::default(),
+            saving: Default::default(),
             explaining: Arc::new(Semaphore::new(1)),
             counters: Counters::default(),
             flusher: FlusherHandle::default(),

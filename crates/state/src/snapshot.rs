@@ -189,6 +189,18 @@ pub fn check(input: impl Read, genesis: Option<&[u8]>) -> Result<Header> {
     Ok(header)
 }
 
+/// Hands each pair of a snapshot to `take`.
+///
+/// # Errors
+/// When the snapshot is damaged. `take` may have got damaged pairs by then.
+pub fn each(input: impl Read, mut take: impl FnMut(&Key, &[u8])) -> Result<()> {
+    let Unpacking { header, input } = Unpacking::begin(input, None)?;
+    read_pairs(input, header.pairs, |key, value| {
+        take(key, value);
+        Ok(())
+    })
+}
+
 /// A snapshot whose header is read.
 pub(crate) struct Unpacking<R> {
     pub(crate) header: Header,

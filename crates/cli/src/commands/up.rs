@@ -254,7 +254,7 @@ fn tell_clock(context: &Context, node: &Node) -> Outcome {
     ))
 }
 
-/// A realm that is older than readings has not granted them to its nodes.
+/// A realm that is older than capsules or readings lacks their grants.
 fn tell_grants(context: &Context, node: &Node) -> Outcome {
     let missing = node.missing_grants();
     if missing.is_empty() {
@@ -262,8 +262,7 @@ fn tell_grants(context: &Context, node: &Node) -> Outcome {
     }
     let commands = missing.join("\n  ");
     context.out.say(format!(
-        "\nThe plugins of this machine cannot record their readings. Whoever may grant allows it to all \
-         nodes with:\n  {commands}"
+        "\nThis realm lacks grants that capsules or readings need. Its owner gives them with:\n  {commands}"
     ))
 }
 

@@ -4,6 +4,7 @@
 //! every other client say the same. [`read`] collects the facts.
 
 mod along;
+mod capsules;
 mod machines;
 mod needs;
 mod read;
@@ -143,6 +144,7 @@ pub(crate) struct Facts {
     pub(crate) letters: u64,
     /// Plugins that give no readings any more.
     pub(crate) silences: Vec<Silence>,
+    pub(crate) capsules: althing_capsules::Report,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,

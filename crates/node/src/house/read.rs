@@ -3,6 +3,7 @@
 use super::{Facts, House, MemberFacts};
 use crate::names;
 use crate::observer::Observer;
+use althing_capsules::Capsules;
 use althing_operations::{GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Silence;
@@ -47,6 +48,7 @@ pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
 /// Reads the house.
 pub(crate) struct Reader {
     realm: Arc<Realm>,
+    capsules: Arc<Capsules>,
     /// If this node only reads along, it knows the machines by the word of others.
     observer: Option<Arc<Observer>>,
     last: Mutex<Last>,
@@ -71,8 +73,12 @@ pub(crate) struct Seen {
 }
 
 impl Reader {
-    pub(crate) fn new(realm: Arc<Realm>, observer: Option<Arc<Observer>>) -> Arc<Self> {
-        Arc::new(Self { realm, observer, last: Mutex::default() })
+    pub(crate) fn new(
+        realm: Arc<Realm>,
+        capsules: Arc<Capsules>,
+        observer: Option<Arc<Observer>>,
+    ) -> Arc<Self> {
+        Arc::new(Self { realm, capsules, observer, last: Mutex::default() })
     }
 
     /// The house as it is.
@@ -117,7 +123,8 @@ impl Reader {
         let mut silences = althing_readings::silences(&self.realm).await.unwrap_or_default();
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
-        Ok(Facts { silences, ..last.facts(status, members, has_diverged) })
+        let capsules = self.capsules.report().await.unwrap_or_default();
+        Ok(Facts { silences, capsules, ..last.facts(status, members, has_diverged) })
     }
 }
 
@@ -168,6 +175,7 @@ impl Last {
             is_disk_low: status.is_disk_low,
             letters: status.actors.map_or(0, |actors| actors.letters),
             silences: Vec::new(),
+            capsules: Default::default(),
         }
     }
 }

@@ -39,6 +39,7 @@ fn well(voters: u64) -> Facts {
         is_disk_low: false,
         letters: 0,
         silences: Vec::new(),
+        capsules: Default::default(),
         leader: Some(1),
         leaderless_since_us: None,
         members: shown.into_iter().map(facts).collect(),

@@ -163,7 +163,8 @@ async fn operations(
 }
 
 async fn metrics(State(host): State<Arc<Host>>) -> Reply<Response> {
-    let text = off_reactor(move || metrics::render(&host)).await??;
+    let capsules = host.capsules.report().await.unwrap_or_default();
+    let text = off_reactor(move || metrics::render(&host, &capsules)).await??;
     Ok(([(header::CONTENT_TYPE, METRICS)], text).into_response())
 }
 

@@ -1,6 +1,7 @@
 //! The listener: connections, their limits and their end.
 
 pub(crate) mod board;
+mod capsules;
 mod connection;
 mod events;
 mod grpc;
@@ -97,6 +98,7 @@ pub(crate) async fn run(listener: TcpListener, host: Arc<Host>) {
 fn router(host: &Arc<Host>) -> Router {
     let router = http::routes(Arc::clone(host))
         .merge(identity::routes(Arc::clone(host)))
+        .merge(capsules::routes(Arc::clone(host)))
         .merge(source::routes(Arc::clone(host)))
         .merge(openapi::routes(Arc::clone(host)))
         .merge(grpc::routes(Arc::clone(host)));

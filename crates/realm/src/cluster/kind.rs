@@ -39,6 +39,9 @@ pub(crate) const SEED_PART: Kind = Kind(15);
 /// Who the members are, when the node knows more than the one that asks.
 pub(crate) const MEMBERS: Kind = Kind(16);
 
+/// A pipe: data that is too large for the log. The realm does not read it.
+pub(crate) const BULK: Kind = Kind(17);
+
 /// What the logs of members say to each other.
 pub(crate) const OF_THE_LOG: [Kind; 3] = [RAFT, APPENDS, SNAPSHOT];
 

@@ -9,11 +9,13 @@
 //!   ballot     the leader has checkpoints vouched  divergence where nodes differ
 //!   reseed     the state for a node that lost its own
 //!   ticks      what is due without an instruction
+//!   bulk       pipes for data that is too large for the log
 //!   office     what a leader sees to first        clock      whether this node's is that of the others
 //! ```
 
 mod ballot;
 mod book;
+mod bulk;
 mod catch_up;
 mod clock;
 mod depart;
@@ -39,6 +41,7 @@ mod snapshots;
 mod ticks;
 
 pub(crate) use ballot::run as hold_ballots;
+pub use bulk::Bulk;
 pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
 pub(crate) use divergence::run as compare;
@@ -68,7 +71,7 @@ use std::{
     collections::BTreeSet,
     net::SocketAddr,
     sync::{
-        Arc, OnceLock,
+        Arc, OnceLock, Weak,
         atomic::{AtomicBool, Ordering},
     },
 };
@@ -125,6 +128,8 @@ pub(crate) struct Cluster {
     ended: watch::Sender<Option<u64>>,
     /// Of an observer: how it learns the newest entry of the realm.
     pub(crate) guide: OnceLock<Guide>,
+    /// The keeper of bulk data. Weak, because the keeper holds the realm.
+    bulk: OnceLock<Weak<dyn Bulk>>,
     /// While the realm runs: the log's own state refers to all this.
     log: ArcSwapOption<RealmLog>,
 }
@@ -155,6 +160,7 @@ impl Cluster {
             diverged: watch::Sender::new(None),
             ended: watch::Sender::new(None),
             guide: OnceLock::new(),
+            bulk: OnceLock::new(),
             log: ArcSwapOption::empty(),
         })
     }

@@ -1,7 +1,7 @@
 //! What other nodes ask of this one.
 
 use super::{
-    ballot, divergence, images, join,
+    ballot, bulk, divergence, images, join,
     kind::{self, FOR_STRANGERS, OF_THE_LOG},
     links::exchange_here,
     reseed, roster, snapshots,
@@ -64,6 +64,7 @@ impl Handler for Service {
             match kind {
                 kind::APPENDS => exchange_here(&log, id, pipe).await,
                 kind::SNAPSHOT => snapshots::receive(&core, &log, id, pipe).await,
+                kind::BULK => bulk::serve(&core, pipe).await,
                 _ => tracing::warn!(?kind, from = id, "a member opened a connection of an unknown kind; run the same version on all nodes"),
             }
         }

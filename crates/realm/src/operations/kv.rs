@@ -1,7 +1,7 @@
 //! Reading keys of `sys`.
 
 use super::{blocking, page_limit};
-use crate::{Realm, halt::internal};
+use crate::{Realm, View, halt::internal};
 use althing_machine::sys::decode_pair;
 use althing_operations::{Context, GrantNeeded, Need, Operation, text};
 use althing_protocol::{Error, Result, SYS, limits};
@@ -89,6 +89,9 @@ struct Item {
     /// The value in base64. Present if the value is not text.
     #[serde(skip_serializing_if = "Option::is_none")]
     value_base64: Option<String>,
+    /// Present if the value is the record of a capsule: the size of the capsule, in bytes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    capsule_bytes: Option<u64>,
     /// Index of the entry that created the key.
     create: u64,
     /// Index of the entry that last changed the key.
@@ -104,15 +107,16 @@ struct Page {
     index: u64,
 }
 
-fn item(key: Vec<u8>, stored: &[u8], keys_only: bool) -> Result<Item> {
+fn item(realm: &Realm, view: &View, key: Vec<u8>, stored: &[u8], keys_only: bool) -> Result<Item> {
     let pair = decode_pair(stored).map_err(internal)?;
     let (create, modify) = (pair.create, pair.modify);
     let (value, value_base64) = match keys_only {
         true => (None, None),
         false => text::text_or_base64(pair.value.to_vec()),
     };
+    let capsule_bytes = realm.core.bulk().and_then(|bulk| bulk.size(view, &key, pair.value));
     let (key, key_base64) = text::text_or_base64(key);
-    Ok(Item { key, key_base64, value, value_base64, create, modify })
+    Ok(Item { key, key_base64, value, value_base64, capsule_bytes, create, modify })
 }
 
 async fn get(realm: Arc<Realm>, context: Context, input: GetInput) -> Result<Item> {
@@ -121,7 +125,7 @@ async fn get(realm: Arc<Realm>, context: Context, input: GetInput) -> Result<Ite
     blocking(move || {
         let stored = realm.core.machine.kv_get(&view, &key).map_err(internal)?;
         match stored {
-            Some(stored) => item(key, &stored, false),
+            Some(stored) => item(&realm, &view, key, &stored, false),
             None => Err(Error::not_found(format!("key {}: does not exist", key.escape_ascii()))),
         }
     })
@@ -136,7 +140,10 @@ async fn list(realm: Arc<Realm>, context: Context, input: ListInput) -> Result<P
     blocking(move || {
         let machine = &realm.core.machine;
         let page = machine.kv_list(&view, &prefix, after.as_deref(), limit).map_err(internal)?;
-        let items = page.pairs.into_iter().map(|(key, stored)| item(key, &stored, input.keys_only));
+        let items = page
+            .pairs
+            .into_iter()
+            .map(|(key, stored)| item(&realm, &view, key, &stored, input.keys_only));
         Ok(Page {
             items: items.collect::<Result<_>>()?,
             more: page.more,

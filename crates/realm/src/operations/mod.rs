@@ -63,7 +63,7 @@ fn page_limit(wanted: Option<u64>, max: usize) -> Result<usize> {
 }
 
 /// Runs what reads the disk or a guest, off the reactor.
-async fn blocking<T: Send + 'static>(
+pub async fn blocking<T: Send + 'static>(
     run: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
     tokio::task::spawn_blocking(run).await.map_err(crate::halt::internal)?

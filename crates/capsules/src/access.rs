@@ -1,0 +1,69 @@
+//! The grants that capsules need.
+
+use crate::path::{NODES, RESERVED};
+use althing_operations::Context;
+use althing_protocol::{NODE_ROLE, Need, PublicKey, Result, SYS, v1};
+use althing_realm::Realm;
+
+/// Reads a capsule without its `on-read` transforms.
+pub(crate) const GET_RAW: &str = "get_raw";
+/// Puts a capsule without its `on-write` transforms.
+pub(crate) const PUT_RAW: &str = "put_raw";
+/// Has a node prepare a write that another key signs.
+pub(crate) const SEAL: &str = "seal";
+
+const OF_NODES: &str = "get|put|delete";
+const OF_OWNERS: &str = "put|delete";
+
+pub(crate) fn need(method: &str, path: &str) -> Need {
+    Need::new(SYS, method).at(path)
+}
+
+/// The grant for a write at `path`. If the client signs, the realm checks the signer's grant later.
+pub fn write_need(path: &str, client_signs: bool) -> Need {
+    need(if client_signs { SEAL } else { "put" }, path)
+}
+
+/// Whether the caller may use `method` at `path`, by the grants that this node knows now.
+pub(crate) fn may(context: &Context, method: &str, path: &str) -> bool {
+    context.authority.allow(&context.caller, &need(method, path)).is_ok()
+}
+
+/// A node prepares a write before any key signs, and bytes take disk space then. So the caller needs a grant.
+pub(crate) async fn allow_preparing(context: &Context, method: &str, path: &str) -> Result<()> {
+    if may(context, SEAL, path) { Ok(()) } else { context.allow(&need(method, path)).await }
+}
+
+/// The grants of a new realm. They reserve policies and keys for `owners`, and give nodes their corner.
+pub fn grants(owners: &[PublicKey]) -> Vec<v1::Grant> {
+    let grant = |subject, method: &str, prefix: &str| v1::Grant {
+        subject,
+        program: SYS.into(),
+        method: method.into(),
+        prefix: prefix.into(),
+        exclusive: prefix == RESERVED,
+        expires_us: 0,
+    };
+    let owners = owners.iter().map(|key| grant(format!("key:{key}"), OF_OWNERS, RESERVED));
+    owners.chain([grant(format!("role:{NODE_ROLE}"), OF_NODES, NODES)]).collect()
+}
+
+/// The commands that give an older realm these grants. There are none if the realm lacks nothing.
+pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
+    let Ok((grants, now_us)) = realm.grants() else { return Vec::new() };
+    let mut commands = Vec::new();
+    // A node that has just joined has not applied its own membership yet.
+    if !grants.roles(node).any(|role| role == NODE_ROLE) {
+        return commands;
+    }
+    if !OF_OWNERS.split('|').all(|method| grants.is_reserved(&need(method, RESERVED), now_us)) {
+        commands.push(format!(
+            "althing grant local '{SYS}/{OF_OWNERS}' --prefix {RESERVED} --exclusive"
+        ));
+    }
+    if OF_NODES.split('|').any(|method| grants.allow(node, &need(method, NODES), now_us).is_err()) {
+        commands
+            .push(format!("althing grant role:{NODE_ROLE} '{SYS}/{OF_NODES}' --prefix {NODES}"));
+    }
+    commands
+}

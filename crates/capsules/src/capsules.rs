@@ -1,0 +1,109 @@
+//! The handle of the capsules on one node.
+
+use crate::{
+    BucketOptions, care,
+    catalog::Catalog,
+    change::Pending,
+    derive::{Cache, Chains},
+    keys::Keyring,
+    store::Store,
+    tasks::Tasks,
+    uploads::Uploads,
+};
+use althing_protocol::{Result, SecretKey};
+use althing_realm::{Freshness, Realm, View, blocking};
+use std::{path::PathBuf, sync::Arc, time::Duration};
+
+/// The settings of one node.
+#[derive(Clone)]
+pub struct Options {
+    /// The absolute path of the folder for chunks and caches. It is made when the first chunk comes.
+    pub dir: PathBuf,
+    /// Folders of saved snapshots, whose chunks must stay.
+    pub snapshot_dirs: Vec<PathBuf>,
+    /// A bucket for the chunks, in place of the disk.
+    pub bucket: Option<BucketOptions>,
+    /// Chunks and cache leave this much of the disk free.
+    pub free_bytes_min: u64,
+    /// The size of the cache for the results of transforms.
+    pub cache_bytes: u64,
+    /// Chains of transforms that run at once for reads, and as many for puts.
+    pub chains_max: usize,
+    /// The speed of filling and scrubbing. None for no limit.
+    pub background_bytes_per_second: Option<u64>,
+    /// The time between two collections. None for never.
+    pub collect_every: Option<Duration>,
+    /// The time between two scrubs. None for never.
+    pub scrub_every: Option<Duration>,
+}
+
+/// The capsules of a realm, on one node. Every public method that takes a context checks the caller's grants.
+pub struct Capsules {
+    pub(crate) realm: Arc<Realm>,
+    pub(crate) node: SecretKey,
+    pub(crate) options: Options,
+    pub(crate) tasks: Tasks,
+    pub(crate) keyring: Arc<Keyring>,
+    pub(crate) store: Arc<Store>,
+    pub(crate) catalog: Catalog,
+    pub(crate) chains: Chains,
+    pub(crate) cache: Arc<Cache>,
+    pub(crate) uploads: Uploads,
+    pub(crate) pending: Pending,
+    /// One collection runs on a node at a time.
+    pub(crate) collecting: tokio::sync::Mutex<()>,
+}
+
+impl Capsules {
+    /// Serves the other nodes, and starts the work in the background. `node` is this node's own key.
+    ///
+    /// # Errors
+    /// When the folder or the settings of the bucket cannot be used.
+    pub fn start(realm: &Arc<Realm>, node: SecretKey, options: Options) -> Result<Arc<Self>> {
+        let tasks = Tasks::default();
+        let store = Arc::new(Store::open(Arc::clone(realm), tasks.clone(), &options)?);
+        let capsules = Arc::new(Self {
+            realm: Arc::clone(realm),
+            keyring: Arc::new(Keyring::new(
+                Arc::clone(realm),
+                node.clone(),
+                options.dir.join("keys.json"),
+            )),
+            catalog: Catalog::default(),
+            chains: Chains::new(options.chains_max),
+            cache: Arc::new(Cache::new(store.shelf.disk.clone(), options.cache_bytes)),
+            uploads: Uploads::default(),
+            pending: Pending::default(),
+            collecting: tokio::sync::Mutex::default(),
+            node,
+            options,
+            tasks,
+            store,
+        });
+        realm.attach(Arc::<Self>::downgrade(&capsules));
+        if !realm.observes() {
+            care::start(&capsules);
+        }
+        Ok(capsules)
+    }
+
+    /// Tells all work to end, at once. The future waits until it has. Acknowledged capsules are on disk already.
+    pub fn stop(&self) -> impl Future<Output = ()> {
+        self.tasks.stop()
+    }
+
+    /// Name, help text and value of each counter of this node.
+    pub fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
+        self.store.counters.all()
+    }
+
+    /// Reads a state that is as fresh as `read`, off the reactor.
+    pub(crate) async fn look<T: Send + 'static>(
+        self: &Arc<Self>,
+        read: Freshness,
+        look: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let (this, view) = (Arc::clone(self), self.realm.view(read).await?);
+        blocking(move || look(&this, &view)).await
+    }
+}

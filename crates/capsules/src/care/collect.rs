@@ -1,0 +1,172 @@
+//! Deletes this node's chunks that no record, no snapshot and no running work needs.
+//!
+//! The order of the steps makes this safe beside puts; `docs/internals/capsules.md` says why.
+
+use super::saved;
+use crate::{
+    Capsules,
+    chunk::Link,
+    record::Record,
+    store::{Placement, Witness},
+    wire::{Line, Request},
+};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::{Freshness, View, blocking, kv};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{collections::HashSet, ops::ControlFlow, sync::Arc};
+
+/// The result of a collection on one node.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Collected {
+    /// Chunks that were deleted.
+    pub freed_chunks: u64,
+    /// Their stored bytes.
+    pub freed_bytes: u64,
+    /// Chunks that stay.
+    pub kept_chunks: u64,
+    /// Their stored bytes.
+    pub kept_bytes: u64,
+}
+
+impl Capsules {
+    pub(crate) async fn collect(self: &Arc<Self>) -> Result<Collected> {
+        let _alone = self.collecting.lock().await;
+        let here = self.store.shelf.list().await?;
+        let placement = self.fresh_placement().await?;
+        let unused = self.unused(&placement, here.iter().map(|(name, _)| *name).collect()).await?;
+        if self.fresh_placement().await? != placement {
+            return Err(Error::unavailable("gc: the members have changed meanwhile; run it again"));
+        }
+        let mut collected = Collected::default();
+        for (name, bytes) in here {
+            if unused.contains(&name) || self.is_surplus(&placement, name).await? {
+                self.store.shelf.remove(name).await?;
+                self.store.counters.freed_bytes.add(bytes);
+                collected.freed_chunks += 1;
+                collected.freed_bytes += bytes;
+            } else {
+                collected.kept_chunks += 1;
+                collected.kept_bytes += bytes;
+            }
+        }
+        if self.realm.leads() {
+            self.prune_measures().await?;
+        }
+        Ok(collected)
+    }
+
+    async fn fresh_placement(&self) -> Result<Placement> {
+        self.realm.view(Freshness::Linearizable).await?;
+        self.store.placement()
+    }
+
+    /// Those of `names` that nothing needs now, and that no later put can find.
+    async fn unused(
+        self: &Arc<Self>,
+        placement: &Placement,
+        mut names: HashSet<Hash>,
+    ) -> Result<HashSet<Hash>> {
+        let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
+        for &member in &placement.members {
+            if member != self.realm.me() {
+                let mut line =
+                    self.store.ask(member, &Request::Witness).await.map_err(silent(member))?;
+                line.hear::<()>().await.map_err(silent(member))?;
+                others.push((member, line));
+            }
+        }
+        let (index, recorded) =
+            self.look(Freshness::Linearizable, |_, view| recorded(view)).await?;
+        self.strike(&mut names, recorded).await?;
+        let unrecorded: Vec<_> = names.iter().copied().collect();
+        let mut needed = self.testify(witness, unrecorded.clone(), index).await?;
+        for (member, line) in others {
+            needed.extend(hear_witness(line, &unrecorded, index).await.map_err(silent(member))?);
+        }
+        self.strike(&mut names, needed).await?;
+        Ok(names)
+    }
+
+    /// Removes from `names` the chunks that `links` lead to.
+    async fn strike(&self, names: &mut HashSet<Hash>, links: HashSet<Link>) -> Result<()> {
+        for link in links {
+            names.remove(&link.name);
+            // If no member has a list, its capsule cannot be read whatever stays.
+            for leaf in self.store.leaves(link).await?.unwrap_or_default() {
+                names.remove(&leaf.name);
+            }
+        }
+        Ok(())
+    }
+
+    /// The links that this node's work and snapshots need.
+    async fn testify(
+        self: &Arc<Self>,
+        witness: Witness,
+        unrecorded: Vec<Hash>,
+        index: u64,
+    ) -> Result<HashSet<Link>> {
+        // A snapshot that is saved from now on has no record that the collection has not seen.
+        self.realm.view(Freshness::AtLeast(index)).await?;
+        let this = Arc::clone(self);
+        blocking(move || {
+            this.realm.wait_for_snapshots();
+            let mut links = saved::links(&this.options.snapshot_dirs)?;
+            links.extend(witness.retire(&unrecorded.into_iter().collect(), index));
+            Ok(links)
+        })
+        .await
+    }
+
+    /// This node's part in the collection of another node.
+    pub(crate) async fn serve_witness(self: &Arc<Self>, line: &mut Line) -> Result<()> {
+        let witness = self.store.ledger.witness();
+        line.say(&()).await?;
+        let index = line.hear_at_last().await?;
+        let links = self.testify(witness, line.names().await?, index).await?;
+        line.say(&()).await?;
+        line.send_list(Link::encode_all(&Vec::from_iter(links))).await
+    }
+
+    /// A former keeper lets go of a chunk once each keeper has shown a whole copy.
+    async fn is_surplus(&self, placement: &Placement, name: Hash) -> Result<bool> {
+        if placement.keepers.is_empty() || placement.keepers.contains(&self.realm.me()) {
+            return Ok(false);
+        }
+        for &keeper in &placement.keepers {
+            if self.store.fetch_from(keeper, name).await?.is_none() {
+                return Ok(false);
+            }
+        }
+        Ok(self.fresh_placement().await? == *placement)
+    }
+}
+
+/// The last entry of a state, and the links of its records. Seals are not checked: a lost key must not cost chunks.
+fn recorded(view: &View) -> Result<(u64, HashSet<Link>)> {
+    let mut links = HashSet::new();
+    kv::each(view, "/", None, |_, stored| {
+        links.extend(Record::claimed_links(&stored.value).unwrap_or_default());
+        Ok(ControlFlow::Continue(()))
+    })?;
+    Ok((view.applied().index, links))
+}
+
+async fn hear_witness(mut line: Line, unrecorded: &[Hash], index: u64) -> Result<Vec<Link>> {
+    line.say(&index).await?;
+    line.send_names(unrecorded).await?;
+    line.hear_at_last::<()>().await?;
+    Link::decode_all(&line.list().await?)
+        .ok_or_else(|| Error::invalid("list of chunks: is cut off"))
+}
+
+fn silent(member: u64) -> impl Fn(Error) -> Error {
+    move |error| {
+        Error::unavailable(format!(
+            "gc: member {member} does not say which chunks it needs ({}), so nothing was deleted; start it, or \
+             remove it from the realm",
+            error.message
+        ))
+    }
+}

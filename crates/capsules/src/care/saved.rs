@@ -1,0 +1,76 @@
+//! The capsules in saved snapshots. No key is needed for this.
+
+use crate::{
+    Options,
+    chunk::{self, Link},
+    record::Record,
+    store::{Shelf, found},
+};
+use althing_protocol::{Error, Result};
+use althing_realm::{Realm, blocking};
+use std::{
+    collections::HashSet,
+    fs,
+    path::{Path, PathBuf},
+};
+
+/// The path and the links of each record in a snapshot. Blocks.
+fn records(snapshot: &Path) -> Result<Vec<(String, Vec<Link>)>> {
+    let mut records = Vec::new();
+    Realm::each_in_snapshot(snapshot, |key, value| {
+        records.extend(
+            Record::claimed_links(value).map(|links| (String::from_utf8_lossy(key).into(), links)),
+        );
+    })?;
+    Ok(records)
+}
+
+/// The links of all snapshots in `dirs`. Blocks.
+pub(super) fn links(dirs: &[PathBuf]) -> Result<HashSet<Link>> {
+    let mut all = HashSet::new();
+    for dir in dirs {
+        let failed =
+            |error| Error::unavailable(format!("{}: {error}; check this disk", dir.display()));
+        for entry in found(fs::read_dir(dir)).map_err(failed)?.into_iter().flatten() {
+            let file = entry.map_err(failed)?.path();
+            if file.extension().is_some_and(|ending| ending == "snapshot") {
+                let records = records(&file).map_err(|error| {
+                    Error::conflict(format!(
+                        "{}; gc cannot tell which chunks it needs, so move it away",
+                        error.message
+                    ))
+                })?;
+                all.extend(records.into_iter().flat_map(|(_, links)| links));
+            }
+        }
+    }
+    Ok(all)
+}
+
+/// The paths of the capsules in `snapshot` of which the stopped node `member` lacks a chunk.
+///
+/// # Errors
+/// When the snapshot or the store cannot be read.
+pub async fn incomplete(options: &Options, snapshot: &Path, member: u64) -> Result<Vec<String>> {
+    let shelf = Shelf::open(options, &Realm::of_snapshot(snapshot)?, member)?;
+    let (snapshot, mut paths) = (snapshot.to_owned(), Vec::new());
+    for (path, links) in blocking(move || records(&snapshot)).await? {
+        if !has_all(&shelf, links).await? {
+            paths.push(path);
+        }
+    }
+    Ok(paths)
+}
+
+async fn has_all(shelf: &Shelf, links: Vec<Link>) -> Result<bool> {
+    let (lists, mut leaves): (Vec<_>, Vec<_>) = links.into_iter().partition(|link| link.is_list);
+    for list in lists {
+        let Some(more) = shelf.get(list.name).await?.and_then(|stored| chunk::unpack_list(&stored))
+        else {
+            return Ok(false);
+        };
+        leaves.extend(more);
+    }
+    let names = leaves.iter().map(|leaf| leaf.name).collect();
+    Ok(shelf.lacking(names).await?.is_empty())
+}

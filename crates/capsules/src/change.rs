@@ -1,0 +1,191 @@
+//! The second step of a write: a transaction that a node has prepared, and that the caller's key signs.
+
+use crate::{
+    Capsules,
+    limits::{IDLE_MAX, UNSIGNED_MAX},
+    store::Hold,
+    tasks::lock,
+};
+use althing_operations::{Context, text::encode_base64};
+use althing_protocol::{Error, Hash, Kind, Result, SecretKey, decode, sys, v1};
+use althing_realm::Realm;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::{Arc, Mutex},
+    time::Instant,
+};
+
+/// Writes that happen together or not at all. The chunks of its records stay for as long as the change lives.
+#[derive(Default)]
+#[must_use = "nothing changes before `Capsules::commit`"]
+pub struct Change {
+    expected: BTreeMap<String, u64>,
+    /// None deletes the key.
+    writes: BTreeMap<String, Option<Vec<u8>>>,
+    holds: Vec<Arc<Hold>>,
+}
+
+impl Change {
+    /// If there is a `revision`, the change happens only while `path` has it. An absent key has revision 0.
+    pub fn expect(mut self, path: &str, revision: Option<u64>) -> Self {
+        self.expected.extend(revision.map(|revision| (path.to_owned(), revision)));
+        self
+    }
+
+    pub(crate) fn put(mut self, path: &str, value: Vec<u8>) -> Self {
+        self.writes.insert(path.to_owned(), Some(value));
+        self
+    }
+
+    pub(crate) fn delete(mut self, path: &str) -> Self {
+        self.writes.insert(path.to_owned(), None);
+        self
+    }
+
+    pub(crate) fn holding(mut self, hold: Arc<Hold>) -> Self {
+        self.holds.push(hold);
+        self
+    }
+
+    fn instructions(&self) -> Vec<v1::Instruction> {
+        let conditions = self.expected.iter().map(|(key, revision)| v1::Condition {
+            key: key.clone().into(),
+            comparison: v1::condition::Comparison::Equal.into(),
+            target: Some(v1::condition::Target::Modify(*revision)),
+        });
+        let ops = self.writes.clone().into_iter().map(|(key, value)| match value {
+            Some(value) => v1::op::Op::Put(v1::Put { key: key.into(), value }),
+            None => v1::op::Op::Delete(v1::Delete { key: key.into() }),
+        });
+        let success = ops.map(|op| v1::Op { op: Some(op) }).collect();
+        vec![sys::txn(&v1::Txn { conditions: conditions.collect(), success, failure: Vec::new() })]
+    }
+
+    /// The same transaction, as the input of `action:kv.txn.v1`.
+    fn input(&self) -> Value {
+        let conditions =
+            self.expected.iter().map(|(key, revision)| json!({ "key": key, "modify": revision }));
+        let success = self.writes.iter().map(|(key, value)| match value {
+            Some(value) => json!({ "put": { "key": key, "value_base64": encode_base64(value) } }),
+            None => json!({ "delete": { "key": key } }),
+        });
+        json!({ "conditions": conditions.collect::<Value>(), "success": success.collect::<Value>() })
+    }
+
+    /// The entry that made the change.
+    fn entry(&self, mut outcomes: Vec<v1::Outcome>) -> Result<u64> {
+        let outcome = outcomes.pop().unwrap_or_default();
+        let result: v1::TxnResult = match &outcome.result {
+            Some(v1::outcome::Result::Failure(failure)) => return Err(failure.into()),
+            Some(v1::outcome::Result::Output(output)) => decode("output of sys/txn", output)?,
+            None => return Err(Error::internal("transaction: has no outcome")),
+        };
+        let paths = || self.expected.keys().cloned().collect::<Vec<_>>().join(" or ");
+        result.succeeded.then_some(outcome.index).ok_or_else(|| {
+            Error::conflict(format!(
+                "{}: does not have the expected revision; look at it, and try again",
+                paths()
+            ))
+        })
+    }
+
+    /// Makes the change in the name of this node.
+    pub(crate) async fn submit_as(self, realm: &Realm, node: &SecretKey) -> Result<()> {
+        self.entry(realm.submit_as(node, self.instructions()).await?).map(drop)
+    }
+}
+
+/// The fate of a change. One field is present, or none if there was nothing to change.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Concluded {
+    /// Index of the entry that made the change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub index: Option<u64>,
+    /// Present if the input said `sign`. Nothing has changed yet.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unsigned: Option<Unsigned>,
+}
+
+/// A change that waits for the client's own signature.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Unsigned {
+    /// The input for `action:kv.txn.v1`.
+    pub txn: Value,
+    /// The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node.
+    pub ticket: String,
+}
+
+/// Changes that may still enter the log, by ticket. Their chunks must stay.
+#[derive(Default)]
+pub(crate) struct Pending(Mutex<HashMap<String, (Instant, Change)>>);
+
+impl Pending {
+    fn add(&self, change: Change) -> Result<String> {
+        let mut all = lock(&self.0);
+        if all.len() >= UNSIGNED_MAX {
+            return Err(Error::exhausted(format!(
+                "transactions: {UNSIGNED_MAX} wait for a signature; confirm them, or try again later"
+            )));
+        }
+        let ticket = Hash(rand::random()).to_string();
+        all.insert(ticket.clone(), (Instant::now(), change));
+        Ok(ticket)
+    }
+
+    /// Ends the hold of a change. Success proves that no collection took the chunks before the record was written.
+    pub(crate) fn confirm(&self, ticket: &str) -> Result<()> {
+        lock(&self.0).remove(ticket).map(drop).ok_or_else(|| {
+            Error::not_found("ticket: has expired, or the node started anew, so chunks may be gone; repeat the command")
+        })
+    }
+
+    pub(crate) fn expire(&self) {
+        lock(&self.0).retain(|_, (since, _)| since.elapsed() < IDLE_MAX);
+    }
+}
+
+impl Capsules {
+    /// Makes a change with the key that this node keeps for the caller. Gives the index of the entry.
+    ///
+    /// # Errors
+    /// `conflict` when a path does not have the expected revision, and the refusals of the realm.
+    pub async fn commit(self: &Arc<Self>, context: &Context, change: Change) -> Result<u64> {
+        let (this, context) = (Arc::clone(self), context.clone());
+        // A task, because the holds must outlast a client that hangs up.
+        let commit = async move {
+            match context.authority.submit(&context.caller, change.instructions()).await {
+                Ok(outcomes) => change.entry(outcomes),
+                // The entry may be committed yet.
+                Err(error) if error.kind == Kind::Unavailable => {
+                    drop(this.pending.add(change));
+                    Err(error)
+                }
+                Err(error) => Err(error),
+            }
+        };
+        self.tasks.spawn(commit).await
+    }
+
+    /// Commits a change, or hands it to a client that signs with its own key.
+    ///
+    /// # Errors
+    /// As [`commit`](Self::commit).
+    pub async fn conclude(
+        self: &Arc<Self>,
+        context: &Context,
+        change: Change,
+        client_signs: bool,
+    ) -> Result<Concluded> {
+        if !client_signs {
+            return Ok(Concluded {
+                index: Some(self.commit(context, change).await?),
+                unsigned: None,
+            });
+        }
+        let unsigned = Unsigned { txn: change.input(), ticket: self.pending.add(change)? };
+        Ok(Concluded { index: None, unsigned: Some(unsigned) })
+    }
+}

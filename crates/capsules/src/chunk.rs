@@ -1,0 +1,234 @@
+//! The bytes of chunks and of references to them. `docs/formats.md` describes both.
+
+use crate::{
+    keys::{Keys, LABEL_BYTES, TAG_BYTES},
+    limits::CHUNK_BYTES_MAX,
+};
+use althing_protocol::{Error, Hash, Result};
+use althing_transforms::{Compression, Encryption, Policy};
+use bytes::Bytes;
+use ring::aead::{AES_256_GCM, Algorithm, CHACHA20_POLY1305};
+use std::borrow::Cow;
+
+const VERSION: u8 = 1;
+/// Version, kind, compression, encryption.
+const HEAD_BYTES: usize = 4;
+const DATA: u8 = 0;
+const LIST: u8 = 1;
+const PLAIN: u8 = 0;
+const ZSTD: u8 = 1;
+const LZ4: u8 = 2;
+const AES: u8 = 1;
+const CHACHA: u8 = 2;
+const LIST_HEAD: [u8; HEAD_BYTES] = [VERSION, LIST, PLAIN, PLAIN];
+const ZSTD_LEVEL: i32 = 1;
+/// If this much from the middle of a chunk does not shrink, the chunk is stored as it is.
+const SAMPLE_BYTES: usize = 16 << 10;
+/// A stored chunk, in bytes.
+pub(crate) const STORED_BYTES_MAX: usize = HEAD_BYTES + LABEL_BYTES + CHUNK_BYTES_MAX + TAG_BYTES;
+
+/// The keyed hash of a chunk's plaintext. Equal data has equal prints, although each chunk has its own salt.
+pub(crate) type Print = [u8; 16];
+
+/// A reference to a chunk.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Link {
+    /// The hash of the stored bytes.
+    pub(crate) name: Hash,
+    /// None if other capsules must not share the chunk.
+    pub(crate) print: Option<Print>,
+    /// Bytes of the capsule in the chunk, or in all chunks of the list.
+    pub(crate) size: u64,
+    pub(crate) is_list: bool,
+}
+
+impl Link {
+    pub(crate) const BYTES: usize = 32 + 16 + 8 + 1;
+
+    pub(crate) fn encode_all(links: &[Self]) -> Vec<u8> {
+        let mut out = Vec::with_capacity(links.len() * Self::BYTES);
+        for link in links {
+            out.extend(link.name.0);
+            out.extend(link.print.unwrap_or_default());
+            out.extend(link.size.to_le_bytes());
+            out.push(if link.is_list { LIST } else { DATA });
+        }
+        out
+    }
+
+    pub(crate) fn decode_all(bytes: &[u8]) -> Option<Vec<Self>> {
+        let decode = |bytes: &[u8]| {
+            let (name, rest) = bytes.split_first_chunk()?;
+            let (print, rest) = rest.split_first_chunk()?;
+            let (size, kind) = rest.split_first_chunk()?;
+            Some(Self {
+                name: Hash(*name),
+                print: (*print != Print::default()).then_some(*print),
+                size: u64::from_le_bytes(*size),
+                is_list: *kind.first()? == LIST,
+            })
+        };
+        bytes.chunks(Self::BYTES).map(decode).collect()
+    }
+}
+
+/// The part of a policy that says how chunks are stored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Packing {
+    pub(crate) compression: Compression,
+    pub(crate) encryption: Encryption,
+    pub(crate) dedupe: bool,
+}
+
+impl Packing {
+    pub(crate) fn of(policy: &Policy) -> Self {
+        Self {
+            compression: policy.compression,
+            encryption: policy.encryption,
+            dedupe: policy.dedupe,
+        }
+    }
+
+    pub(crate) fn encrypts(self) -> bool {
+        self.encryption != Encryption::None
+    }
+
+    /// An encrypted capsule must never share a chunk that lies in the clear, so the prints of the two differ.
+    pub(crate) fn print(self, keys: &Keys, plain: &[u8]) -> Option<Print> {
+        let purpose = if self.encrypts() { "encrypted chunk" } else { "plain chunk" };
+        self.dedupe.then(|| keys.hash(purpose, plain))?.0.first_chunk().copied()
+    }
+
+    /// The bytes to store for `plain`.
+    pub(crate) fn pack(self, keys: &Keys, plain: &[u8]) -> Result<Vec<u8>> {
+        let (compression, payload) = self.compress(plain);
+        let encryption = match self.encryption {
+            Encryption::None => PLAIN,
+            Encryption::Aes256Gcm => AES,
+            Encryption::ChaCha20Poly1305 => CHACHA,
+        };
+        let head = [VERSION, DATA, compression, encryption];
+        let Some(algorithm) = algorithm(encryption) else { return Ok(salted(head, &payload)) };
+        let mut stored = head.to_vec();
+        keys.encrypt(algorithm, &head, &payload, &mut stored).map(|()| stored)
+    }
+
+    fn compress(self, plain: &[u8]) -> (u8, Cow<'_, [u8]>) {
+        let shrink = |bytes: &[u8]| {
+            let (code, packed) = match self.compression {
+                Compression::None => return None,
+                Compression::Zstd => (ZSTD, zstd::bulk::compress(bytes, ZSTD_LEVEL).ok()?),
+                Compression::Lz4 => (LZ4, lz4_flex::block::compress(bytes)),
+            };
+            (packed.len() < bytes.len() - bytes.len() / 16).then_some((code, Cow::Owned(packed)))
+        };
+        let sample = plain[plain.len() / 2..].get(..SAMPLE_BYTES);
+        let may_pay = sample.is_none_or(|sample| shrink(sample).is_some());
+        may_pay.then(|| shrink(plain)).flatten().unwrap_or((PLAIN, Cow::Borrowed(plain)))
+    }
+}
+
+fn algorithm(encryption: u8) -> Option<&'static Algorithm> {
+    match encryption {
+        AES => Some(&AES_256_GCM),
+        CHACHA => Some(&CHACHA20_POLY1305),
+        _ => None,
+    }
+}
+
+/// A chunk in the clear has a salt too. So no put makes a name that a collection is about to delete.
+fn salted(head: [u8; HEAD_BYTES], payload: &[u8]) -> Vec<u8> {
+    [&head[..], &rand::random::<[u8; LABEL_BYTES]>(), payload].concat()
+}
+
+/// The `size` bytes of plaintext in a stored chunk.
+pub(crate) fn unpack(keys: &Keys, mut stored: Vec<u8>, size: u64) -> Result<Bytes> {
+    let unreadable = || Error::internal("chunk: is damaged, or a newer Althing wrote it");
+    let size = usize::try_from(size)
+        .ok()
+        .filter(|size| *size <= CHUNK_BYTES_MAX)
+        .ok_or_else(unreadable)?;
+    let (&mut head, rest) = stored.split_first_chunk_mut::<HEAD_BYTES>().ok_or_else(unreadable)?;
+    let [VERSION, DATA, compression, encryption] = head else {
+        return Err(unreadable());
+    };
+    let payload = match algorithm(encryption) {
+        Some(algorithm) => keys.decrypt(algorithm, &head, rest)?,
+        None => rest.get(LABEL_BYTES..).filter(|_| encryption == PLAIN),
+    };
+    let payload = payload.ok_or_else(unreadable)?;
+    let plain = match compression {
+        ZSTD => zstd::bulk::decompress(payload, size).ok().map(Bytes::from),
+        LZ4 => lz4_flex::block::decompress(payload, size).ok().map(Bytes::from),
+        PLAIN => {
+            let (start, length) = (HEAD_BYTES + LABEL_BYTES, payload.len());
+            Some(Bytes::from(stored).slice(start..start + length))
+        }
+        _ => None,
+    };
+    plain.filter(|plain| plain.len() == size).ok_or_else(unreadable)
+}
+
+/// A chunk that lists other chunks. It is not encrypted: a node needs no key to find the chunks that are in use.
+pub(crate) fn pack_list(links: &[Link]) -> Vec<u8> {
+    salted(LIST_HEAD, &Link::encode_all(links))
+}
+
+pub(crate) fn unpack_list(stored: &[u8]) -> Option<Vec<Link>> {
+    Link::decode_all(stored.strip_prefix(&LIST_HEAD)?.get(LABEL_BYTES..)?)
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::keys::Secret;
+
+    fn packings() -> impl Iterator<Item = Packing> {
+        let ciphers = [Encryption::None, Encryption::Aes256Gcm, Encryption::ChaCha20Poly1305];
+        [Compression::None, Compression::Zstd, Compression::Lz4].into_iter().flat_map(
+            move |compression| {
+                ciphers.map(|encryption| Packing { compression, encryption, dedupe: true })
+            },
+        )
+    }
+
+    #[test]
+    fn each_packing_gives_the_bytes_back_and_compresses_only_where_it_pays() {
+        let keys = Keys::of(Secret::random());
+        let mut noise = vec![0; 100_000];
+        blake3::Hasher::new().finalize_xof().fill(&mut noise);
+        for packing in packings() {
+            for (plain, shrinks) in
+                [(&b"word ".repeat(20_000), true), (&noise, false), (&vec![1], false)]
+            {
+                let stored = packing.pack(&keys, plain).unwrap();
+                assert_eq!(stored[2] != PLAIN, shrinks && packing.compression != Compression::None);
+                assert_ne!(
+                    stored,
+                    packing.pack(&keys, plain).unwrap(),
+                    "each chunk has its own salt"
+                );
+                assert_eq!(unpack(&keys, stored, plain.len() as u64).unwrap(), plain);
+            }
+        }
+    }
+
+    #[test]
+    fn a_flipped_or_cut_chunk_and_a_wrong_key_give_no_bytes() {
+        let keys = Keys::of(Secret::random());
+        for packing in packings().filter(|packing| packing.encrypts()) {
+            let stored = packing.pack(&keys, &[7; 200]).unwrap();
+            assert!(unpack(&Keys::of(Secret::random()), stored.clone(), 200).is_err());
+            for at in 0..stored.len() {
+                let mut flipped = stored.clone();
+                flipped[at] ^= 1;
+                assert!(unpack(&keys, flipped, 200).is_err(), "{packing:?} flipped at {at}");
+                assert!(
+                    unpack(&keys, stored[..at].to_vec(), 200).is_err(),
+                    "{packing:?} cut at {at}"
+                );
+            }
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! Copying, moving and removing capsules.
+
+use crate::{Attributes, Capsules, Change, WHOLE, access, path};
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, now_us};
+use std::sync::Arc;
+
+impl Capsules {
+    /// The change that gives the original at `from` the path `to` as well, perhaps with other `attributes`. Bytes are
+    /// stored anew only if the policy of `to` demands encryption or transforms that the original has not had.
+    ///
+    /// # Errors
+    /// `denied` unless the caller may read the original; those of [`receive`](Self::receive).
+    pub async fn copy(
+        self: &Arc<Self>,
+        context: &Context,
+        from: &str,
+        to: &str,
+        attributes: Option<Attributes>,
+    ) -> Result<Change> {
+        attributes.iter().try_for_each(Attributes::check)?;
+        // An old state could have a laxer policy for the source.
+        let fresh = Context { read: Freshness::Linearizable, ..context.clone() };
+        let source = self.open(&fresh, from, true).await?;
+        let mut target = self.target(context, to, false).await?;
+        let mut record = source.record.clone();
+        if let Some(attributes) = attributes {
+            record.details.content_type = attributes.content_type(&target.path);
+            record.details.metadata = attributes.metadata;
+            record.details.modified_us = now_us();
+        }
+        let details = record.details.clone();
+        target.is_raw = target.rule.writer() == details.written_by;
+        let change =
+            if target.transforms() || (target.packing().encrypts() && !details.is_encrypted) {
+                let received = self.store_for(target, self.original(&source, WHOLE)).await?;
+                let (content_type, etag) = (Some(details.content_type), Some(details.etag));
+                self.seal(
+                    context,
+                    &received,
+                    Attributes { content_type, metadata: details.metadata, etag },
+                )
+                .await?
+            } else {
+                target.write(&record)?.holding(self.store.ledger.hold(&record.links))
+            };
+        // The source proves that the chunks are still there.
+        Ok(change.expect(&source.path, Some(source.revision)))
+    }
+
+    /// The change that copies a capsule and removes its old path.
+    pub(crate) async fn rename(
+        self: &Arc<Self>,
+        context: &Context,
+        from: &str,
+        to: &str,
+    ) -> Result<Change> {
+        let from = path::parse(from)?;
+        path::check_is_free(&from)?;
+        if from == path::rooted(to) {
+            return Err(Error::invalid(format!(
+                "capsule {from}: is at this path already; name another path"
+            )));
+        }
+        Ok(self.copy(context, &from, to, None).await?.delete(&from))
+    }
+
+    /// The change that removes one path of a capsule. The chunks go with the next collection.
+    ///
+    /// # Errors
+    /// `denied`; `not-found` when the path holds no capsule.
+    pub async fn remove(self: &Arc<Self>, context: &Context, path: &str) -> Result<Change> {
+        let path = path::parse(path)?;
+        path::check_is_free(&path)?;
+        access::allow_preparing(context, "delete", &path).await?;
+        let found =
+            self.look(Freshness::Linearizable, move |this, view| this.require(view, &path)).await?;
+        Ok(Change::default().delete(&found.path))
+    }
+}

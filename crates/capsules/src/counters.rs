@@ -1,0 +1,41 @@
+//! Counts of the work that this node has done since its start.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+#[derive(Default)]
+pub(crate) struct Counter(AtomicU64);
+
+impl Counter {
+    pub(crate) fn add(&self, amount: u64) {
+        self.0.fetch_add(amount, Ordering::Relaxed);
+    }
+}
+
+macro_rules! counters {
+    ($($name:ident: $help:literal,)*) => {
+        #[derive(Default)]
+        pub(crate) struct Counters {
+            $(pub(crate) $name: Counter,)*
+        }
+
+        impl Counters {
+            /// Name, help text and value of each counter.
+            pub(crate) fn all(&self) -> Vec<(&'static str, &'static str, u64)> {
+                vec![$((stringify!($name), $help, self.$name.0.load(Ordering::Relaxed)),)*]
+            }
+        }
+    };
+}
+
+counters! {
+    put_bytes: "Bytes that puts brought",
+    shared_bytes: "Bytes of puts that the store had already",
+    stored_bytes: "Bytes of chunks that this node wrote",
+    read_bytes: "Bytes of originals that were read",
+    peer_sent_bytes: "Bytes that went to other nodes",
+    peer_received_bytes: "Bytes that came from other nodes",
+    mended_chunks: "Missing or damaged chunks that other nodes replaced",
+    freed_bytes: "Bytes of chunks that collections deleted",
+    chain_runs: "Runs of a chain of transforms",
+    cache_hits: "Reads that the run of another read served",
+}

@@ -1,0 +1,250 @@
+//! The cache of results. A run writes its result to a file, and any number of readers follow the file as it grows.
+//!
+//! The files are encrypted with a key that lives only in memory, so a start begins with an empty cache.
+
+use crate::{
+    Body,
+    chunk::{self, Packing},
+    keys::{Keys, Secret},
+    limits::CACHED_RESULTS_MAX,
+    store::Disk,
+    tasks::lock,
+};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::blocking;
+use althing_transforms::{Compression, Encryption};
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, future, stream};
+use std::{
+    collections::HashMap,
+    fs::File,
+    ops::Range,
+    os::unix::fs::FileExt,
+    sync::{
+        Arc, Mutex, OnceLock,
+        atomic::{AtomicU64, Ordering::Relaxed},
+    },
+    time::Instant,
+};
+use tempfile::TempPath;
+use tokio::sync::watch;
+
+const PACKING: Packing =
+    Packing { compression: Compression::None, encryption: Encryption::Aes256Gcm, dedupe: false };
+/// Pieces of a chain that one block takes, if they are there at once.
+const BLOCK_PIECES_MAX: usize = 16;
+/// A small block counts as this many bytes, which bounds the number of blocks in memory.
+const BLOCK_COST_BYTES_MIN: u64 = 4 << 10;
+
+pub(crate) struct Cache {
+    disk: Disk,
+    keys: Keys,
+    bytes_max: u64,
+    /// The cost of all runs, also of those that only a reader still holds.
+    bytes: Arc<AtomicU64>,
+    /// Each run, with the time of its last use.
+    runs: Mutex<HashMap<Hash, (Instant, Arc<Run>)>>,
+}
+
+struct Run {
+    file: OnceLock<TempPath>,
+    progress: watch::Sender<Progress>,
+    cost: AtomicU64,
+    cache_bytes: Arc<AtomicU64>,
+}
+
+impl Drop for Run {
+    fn drop(&mut self) {
+        self.cache_bytes.fetch_sub(self.cost.load(Relaxed), Relaxed);
+    }
+}
+
+#[derive(Default)]
+struct Progress {
+    blocks: Vec<Block>,
+    end: Option<End>,
+}
+
+#[derive(Clone, Default)]
+struct Block {
+    in_result: Range<u64>,
+    in_file: Range<u64>,
+}
+
+#[derive(Clone)]
+enum End {
+    Whole,
+    Failed(Error),
+    /// The cache has no room for the rest.
+    Partial,
+}
+
+impl Cache {
+    pub(crate) fn new(disk: Disk, bytes_max: u64) -> Self {
+        Self {
+            disk,
+            keys: Keys::of(Secret::random()),
+            bytes_max,
+            bytes: Arc::default(),
+            runs: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn bytes(&self) -> u64 {
+        self.bytes.load(Relaxed)
+    }
+
+    /// One large result must not push out all others.
+    pub(super) fn takes(&self, bytes: u64) -> bool {
+        bytes < self.bytes_max / 2
+    }
+
+    /// The entry of a result to read. If the entry is new, it comes a second time, to be filled.
+    pub(super) fn open(self: &Arc<Self>, result: Hash) -> (Entry, Option<Entry>) {
+        if lock(&self.runs).len() >= CACHED_RESULTS_MAX {
+            self.evict();
+        }
+        let mut runs = lock(&self.runs);
+        let known = runs.remove(&result).map(|(_, run)| run);
+        let is_new = known.is_none();
+        let run = known.unwrap_or_else(|| {
+            let (progress, cache_bytes) = (watch::Sender::default(), Arc::clone(&self.bytes));
+            Arc::new(Run { file: OnceLock::new(), progress, cost: AtomicU64::new(0), cache_bytes })
+        });
+        runs.insert(result, (Instant::now(), Arc::clone(&run)));
+        let entry = Entry { cache: Arc::clone(self), result, run };
+        (entry.clone(), is_new.then_some(entry))
+    }
+
+    /// Drops the idle run that was used least recently. False if all runs are in use.
+    fn evict(&self) -> bool {
+        let mut runs = lock(&self.runs);
+        let idle = runs.iter().filter(|(_, (_, run))| Arc::strong_count(run) == 1);
+        let oldest = idle.min_by_key(|(_, (used, _))| *used).map(|(result, _)| *result);
+        let evicted = oldest.and_then(|result| runs.remove(&result));
+        // The file is deleted outside the lock.
+        drop(runs);
+        evicted.is_some()
+    }
+}
+
+/// One result in the cache.
+#[derive(Clone)]
+pub(super) struct Entry {
+    cache: Arc<Cache>,
+    result: Hash,
+    run: Arc<Run>,
+}
+
+impl Entry {
+    /// Writes `body` into the entry. Only a whole result stays in the cache.
+    pub(super) async fn fill(self, body: Body) {
+        let end = self.write(body).await.unwrap_or_else(End::Failed);
+        if !matches!(end, End::Whole) {
+            self.forget();
+        }
+        self.run.progress.send_modify(|progress| progress.end = Some(end));
+    }
+
+    fn forget(&self) {
+        let mut runs = lock(&self.cache.runs);
+        if runs.get(&self.result).is_some_and(|(_, run)| Arc::ptr_eq(run, &self.run)) {
+            runs.remove(&self.result);
+        }
+    }
+
+    async fn write(&self, body: Body) -> Result<End> {
+        let mut batches = body.ready_chunks(BLOCK_PIECES_MAX);
+        while let Some(batch) = batches.next().await {
+            let (this, pieces) = (self.clone(), batch.into_iter().collect::<Result<Vec<Bytes>>>()?);
+            if blocking(move || Ok(this.append(&pieces.concat()))).await?.is_none() {
+                return Ok(End::Partial);
+            }
+        }
+        Ok(End::Whole)
+    }
+
+    /// None if the cache or the disk does not take the block. Blocks.
+    fn append(&self, plain: &[u8]) -> Option<()> {
+        let Self { cache, run, .. } = self;
+        let stored = PACKING.pack(&cache.keys, plain).ok()?;
+        let cost = BLOCK_COST_BYTES_MIN.max(stored.len() as u64);
+        cache.bytes.fetch_add(cost, Relaxed);
+        cache.takes(run.cost.fetch_add(cost, Relaxed)).then_some(())?;
+        while cache.bytes() > cache.bytes_max || cache.disk.check_room(cost).is_err() {
+            cache.evict().then_some(())?;
+        }
+        if run.file.get().is_none() {
+            run.file.set(cache.disk.temporary().ok()?.into_temp_path()).ok()?;
+        }
+        let last = run.progress.borrow().blocks.last().cloned().unwrap_or_default();
+        let behind = |range: Range<u64>, bytes: &[u8]| range.end..range.end + bytes.len() as u64;
+        let block = Block {
+            in_result: behind(last.in_result, plain),
+            in_file: behind(last.in_file, &stored),
+        };
+        File::options()
+            .write(true)
+            .open(run.file.get()?)
+            .ok()?
+            .write_all_at(&stored, block.in_file.start)
+            .ok()?;
+        run.progress.send_modify(|progress| progress.blocks.push(block));
+        Some(())
+    }
+
+    /// The bytes in `range`, as soon as the run has them. `compute` gives the bytes that the cache cannot give.
+    pub(super) fn read(
+        self,
+        range: Range<u64>,
+        compute: impl FnOnce(Range<u64>) -> Body + Send + 'static,
+    ) -> Body {
+        let parts = stream::try_unfold(Some((self, range, compute)), |state| async move {
+            let Some((entry, range, compute)) = state else { return Ok(None) };
+            match entry.piece(&range).await {
+                Ok(piece) => {
+                    let rest = range.start + piece.len() as u64..range.end;
+                    Ok(Some((
+                        stream::once(future::ok(piece)).boxed(),
+                        Some((entry, rest, compute)),
+                    )))
+                }
+                Err(End::Whole) => Ok(None),
+                Err(End::Failed(error)) => Err(error),
+                Err(End::Partial) => Ok(Some((compute(range), None))),
+            }
+        });
+        parts.try_flatten().boxed()
+    }
+
+    /// The first bytes of `range`, or the reason why there are none.
+    async fn piece(&self, range: &Range<u64>) -> Result<Bytes, End> {
+        if range.is_empty() {
+            return Err(End::Whole);
+        }
+        let (this, block) = (self.clone(), self.block_at(range.start).await?);
+        let Range { start, end } = block.in_result;
+        let Ok(Some(plain)) = blocking(move || Ok(this.load(&block))).await else {
+            self.forget();
+            return Err(End::Partial);
+        };
+        Ok(plain.slice((range.start - start) as usize..(range.end.min(end) - start) as usize))
+    }
+
+    async fn block_at(&self, offset: u64) -> Result<Block, End> {
+        let find = |progress: &Progress| {
+            let at = progress.blocks.partition_point(|block| block.in_result.end <= offset);
+            progress.blocks.get(at).cloned().map(Ok).or_else(|| progress.end.clone().map(Err))
+        };
+        let mut progress = self.run.progress.subscribe();
+        let progress = progress.wait_for(|progress| find(progress).is_some()).await;
+        progress.ok().and_then(|progress| find(&progress)).unwrap_or(Err(End::Partial))
+    }
+
+    /// None if the file is damaged. Blocks.
+    fn load(&self, Block { in_result, in_file }: &Block) -> Option<Bytes> {
+        let mut stored = vec![0; (in_file.end - in_file.start) as usize];
+        File::open(self.run.file.get()?).ok()?.read_exact_at(&mut stored, in_file.start).ok()?;
+        chunk::unpack(&self.cache.keys, stored, in_result.end - in_result.start).ok()
+    }
+}

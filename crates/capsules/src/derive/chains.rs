@@ -1,0 +1,140 @@
+//! Compiles the transforms of policies, and bounds how many of them run.
+
+use crate::{
+    Body, Capsules, Rule, WHOLE,
+    chunk::Link,
+    json,
+    keys::Keys,
+    tasks::{in_time, lock, turn},
+};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::{Freshness, blocking};
+use althing_transforms::{Chain, Transform, Transforms, Trigger, limits::IMAGE_BYTES_MAX};
+use futures::{FutureExt, StreamExt, TryStreamExt, future, stream};
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex},
+};
+use tokio::sync::{OnceCell, OwnedSemaphorePermit, Semaphore, mpsc};
+
+/// Compiled chains in memory. The engine keeps their code on disk, too.
+const COMPILED_MAX: usize = 32;
+/// Reads that other nodes transform for this one at once. Each takes a pipe of the log's connection.
+const ELSEWHERE_MAX: usize = 32;
+/// Pieces between a chain and its reader.
+const PIECES_MAX: usize = 16;
+
+pub(crate) struct Chains {
+    /// Made at the first use: most nodes never run a transform.
+    engine: OnceCell<Arc<Transforms>>,
+    compiled: Mutex<HashMap<Hash, Arc<OnceCell<Chain>>>>,
+    /// Reads and puts have their own places, because a copy needs one of each.
+    reading: Arc<Semaphore>,
+    writing: Arc<Semaphore>,
+    pub(super) elsewhere: Arc<Semaphore>,
+}
+
+impl Chains {
+    pub(crate) fn new(runs_max: usize) -> Self {
+        let room = |places: usize| Arc::new(Semaphore::new(places.min(Semaphore::MAX_PERMITS)));
+        Self {
+            engine: OnceCell::new(),
+            compiled: Mutex::default(),
+            reading: room(runs_max),
+            writing: room(runs_max),
+            elsewhere: room(ELSEWHERE_MAX),
+        }
+    }
+
+    fn slot(&self, transforms: &[Transform]) -> Arc<OnceCell<Chain>> {
+        let (name, mut compiled) = (Hash::of(&json::encode(&transforms)), lock(&self.compiled));
+        if compiled.len() >= COMPILED_MAX && !compiled.contains_key(&name) {
+            compiled.clear();
+        }
+        Arc::clone(compiled.entry(name).or_default())
+    }
+}
+
+impl Capsules {
+    /// The transforms of a rule that the realm has, compiled.
+    pub(crate) async fn chain(self: &Arc<Self>, rule: &Rule, trigger: Trigger) -> Result<Chain> {
+        let transforms = rule.transforms(trigger);
+        let load = || async {
+            let mut modules = HashMap::new();
+            for transform in &transforms {
+                let path = rule.image(transform);
+                let found =
+                    self.look(Freshness::Local, move |this, view| this.find(view, &path)).await?;
+                let found = found.ok_or_else(|| gone(rule, transform))?;
+                modules.insert(
+                    transform.image.clone(),
+                    self.module(&found.keys, &found.record.links).await?,
+                );
+            }
+            self.compile(transforms.clone(), Arc::new(modules)).await
+        };
+        self.chains.slot(&transforms).get_or_try_init(load).await.cloned()
+    }
+
+    /// The bytes of a module in the store.
+    pub(crate) async fn module(&self, keys: &Arc<Keys>, links: &[Link]) -> Result<Vec<u8>> {
+        if links.iter().map(|link| link.size).sum::<u64>() > IMAGE_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "image: has more than {IMAGE_BYTES_MAX} bytes; name a transform"
+            )));
+        }
+        self.store.read(keys, links, WHOLE).map_ok(Vec::from).try_concat().await
+    }
+
+    /// `modules` has the bytes for the field `image` of each transform.
+    pub(crate) async fn compile(
+        &self,
+        transforms: Vec<Transform>,
+        modules: Arc<HashMap<String, Vec<u8>>>,
+    ) -> Result<Chain> {
+        let dir = self.options.dir.join("compiled");
+        let engine = self
+            .chains
+            .engine
+            .get_or_try_init(|| blocking(move || Transforms::new(&dir).map(Arc::new)));
+        let engine = Arc::clone(engine.await?);
+        let module = move |transform: &Transform| {
+            Ok(modules.get(&transform.image).cloned().unwrap_or_default())
+        };
+        blocking(move || engine.chain(transforms, module)).await
+    }
+
+    /// Sends `input` through `chain`, once a place is free.
+    pub(crate) async fn run(&self, chain: &Chain, trigger: Trigger, input: Body) -> Result<Body> {
+        let room =
+            if trigger == Trigger::OnRead { &self.chains.reading } else { &self.chains.writing };
+        let place = turn(room, "transforms (capsules.chains_max)").await?;
+        self.store.counters.chain_runs.add(1);
+        Ok(self.lend(place, chain.stream(input)))
+    }
+
+    /// Keeps `place` while `body` is read. A reader that stalls loses the place, and gets an error.
+    pub(super) fn lend(&self, place: OwnedSemaphorePermit, mut body: Body) -> Body {
+        let (sender, mut pieces) = mpsc::channel(PIECES_MAX);
+        let pump = self.tasks.spawn(async move {
+            let _place = place;
+            loop {
+                let piece = tokio::select! {
+                    piece = body.try_next() => piece?,
+                    () = sender.closed() => None,
+                };
+                let Some(piece) = piece else { return Ok(()) };
+                in_time("reader", sender.send(Ok(piece)).map(|_| Ok(()))).await?;
+            }
+        });
+        let failure = stream::once(pump).filter_map(|ended| future::ready(ended.err().map(Err)));
+        stream::poll_fn(move |context| pieces.poll_recv(context)).chain(failure).boxed()
+    }
+}
+
+fn gone(rule: &Rule, transform: &Transform) -> Error {
+    Error::conflict(format!(
+        "transform {}: its module is no longer in the realm; try again, or set the policy of {} again",
+        transform.name, rule.prefix
+    ))
+}

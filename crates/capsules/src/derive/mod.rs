@@ -1,0 +1,138 @@
+//! The results of `on-read` transforms: where they are computed, and how often.
+//!
+//! ```text
+//!   chains   compiles the transforms of a policy, and bounds their runs
+//!   cache    lets one run serve many readers
+//!   measure  size and ETag of a result, kept in the realm
+//!   digest   hashes a stream that passes by
+//! ```
+
+mod cache;
+mod chains;
+mod digest;
+mod measure;
+
+pub(crate) use cache::Cache;
+pub(crate) use chains::Chains;
+pub(crate) use digest::Digest;
+pub use measure::Measure;
+pub(crate) use measure::Measured;
+
+use crate::{
+    Body, Capsules, Found, WHOLE,
+    get::started,
+    tasks::turn,
+    wire::{Line, Request},
+};
+use althing_protocol::{Error, Hash, Kind, Result};
+use althing_realm::Freshness;
+use althing_transforms::Trigger;
+use futures::{StreamExt, TryStreamExt, stream};
+use std::{ops::Range, sync::Arc};
+
+impl Capsules {
+    /// The bytes that a read of `found` gives. No grant is checked.
+    pub(crate) async fn bytes(self: &Arc<Self>, found: &Found, range: Range<u64>) -> Result<Body> {
+        let Some(result) = found.result else { return Ok(self.original(found, range)) };
+        found.trust.clone()?;
+        if !self.store.is_keeper()? {
+            for keeper in self.store.placement()?.keepers {
+                match self.derive_at(keeper, found, result, range.clone()).await {
+                    // The keeper is away, or has a newer capsule. At worst, the chunks come here.
+                    Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Conflict) => {}
+                    answer => return answer,
+                }
+            }
+        }
+        Ok(self.derive(found, result, range))
+    }
+
+    /// Has a keeper run the transforms, so that only their result travels.
+    async fn derive_at(
+        &self,
+        keeper: u64,
+        found: &Found,
+        result: Hash,
+        range: Range<u64>,
+    ) -> Result<Body> {
+        let place = turn(&self.chains.elsewhere, "transformed reads").await?;
+        let request = Request::Run {
+            path: found.path.clone(),
+            index: found.index,
+            result: result.to_string(),
+            range,
+        };
+        let line = self.store.ask(keeper, &request).await?;
+        let frames = stream::try_unfold(line, |mut line| async move {
+            Ok(line.next().await?.map(|frame| (frame, line)))
+        });
+        started(self.lend(place, frames.boxed())).await
+    }
+
+    /// The keeper's side of [`derive_at`](Self::derive_at).
+    pub(crate) async fn serve_run(
+        self: &Arc<Self>,
+        line: &mut Line,
+        path: String,
+        index: u64,
+        result: &str,
+        range: Range<u64>,
+    ) -> Result<()> {
+        let result = result.parse()?;
+        let found =
+            self.look(Freshness::AtLeast(index), move |this, view| this.find(view, &path)).await?;
+        let found = found.filter(|found| found.result == Some(result));
+        let found = found
+            .ok_or_else(|| Error::conflict("capsule: has changed meanwhile; read it again"))?;
+        let mut body = self.derive(&found, result, range);
+        while let Some(piece) = body.try_next().await? {
+            line.send(piece).await?;
+        }
+        Ok(())
+    }
+
+    fn derive(self: &Arc<Self>, found: &Found, result: Hash, range: Range<u64>) -> Body {
+        let is_direct = found.rule.seekable && range != WHOLE;
+        if is_direct || !self.cache.takes(found.size().unwrap_or(found.record.size())) {
+            return self.compute(found, range);
+        }
+        let (reader, filler) = self.cache.open(result);
+        match filler {
+            Some(filler) => self.tasks.detach(filler.fill(self.compute(found, WHOLE))),
+            None => self.store.counters.cache_hits.add(1),
+        }
+        let (this, found) = (Arc::clone(self), found.clone());
+        // Transforms have no clock and no chance, so a second run goes on where the cache ends.
+        reader.read(range, move |rest| this.compute(&found, rest))
+    }
+
+    /// A run of the transforms for one reader.
+    fn compute(self: &Arc<Self>, found: &Found, range: Range<u64>) -> Body {
+        let (before, after) = if found.rule.seekable { (range, WHOLE) } else { (WHOLE, range) };
+        let (this, rule, input) =
+            (Arc::clone(self), found.rule.clone(), self.original(found, before));
+        let start = async move {
+            let chain = this.chain(&rule, Trigger::OnRead).await?;
+            this.run(&chain, Trigger::OnRead, input).await
+        };
+        cut(stream::once(start).try_flatten().boxed(), after)
+    }
+}
+
+/// The bytes of `body` in `range`.
+fn cut(body: Body, range: Range<u64>) -> Body {
+    let next = |(mut body, mut range): (Body, Range<u64>)| async move {
+        while !range.is_empty() {
+            let Some(piece) = body.try_next().await? else { break };
+            let length = piece.len() as u64;
+            let part =
+                piece.slice(range.start.min(length) as usize..range.end.min(length) as usize);
+            range = range.start.saturating_sub(length)..range.end.saturating_sub(length);
+            if !part.is_empty() {
+                return Ok(Some((part, (body, range))));
+            }
+        }
+        Ok(None)
+    };
+    stream::try_unfold((body, range), next).boxed()
+}

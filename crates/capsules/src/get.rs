@@ -1,0 +1,211 @@
+//! Finding a capsule, and reading it.
+
+use crate::{
+    Body, Capsules, Measure, Rule,
+    access::{self, GET_RAW, need},
+    derive::Measured,
+    json,
+    keys::Keys,
+    path,
+    record::Record,
+};
+use althing_operations::Context;
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::{View, kv};
+use althing_transforms::Trigger;
+use futures::{StreamExt, TryStreamExt, stream};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
+
+/// The range of all bytes.
+pub const WHOLE: Range<u64> = 0..u64::MAX;
+
+/// A capsule at one of its paths.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Capsule {
+    /// The path.
+    pub path: String,
+    /// The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew.
+    pub id: String,
+    /// Bytes of the original.
+    pub size: u64,
+    /// BLAKE3 of the original. Absent if the caller may not read the original.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hash: Option<String>,
+    /// The media type, like `image/jpeg`.
+    pub content_type: String,
+    /// Names and values that the writer gave.
+    pub metadata: BTreeMap<String, String>,
+    /// The time of the put, in microseconds since the Unix epoch.
+    pub modified_us: u64,
+    /// Index of the entry that wrote the record.
+    pub revision: u64,
+    /// Whether the chunks are encrypted.
+    pub encrypted: bool,
+    /// The prefix of the policy that holds. Absent where no policy is set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub policy: Option<String>,
+    /// Names of the transforms that a read runs.
+    pub transforms: Vec<String>,
+    /// Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub result: Option<Measure>,
+    /// The error of the transforms, if they failed on this capsule.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
+}
+
+/// A capsule with its policy, as one state has them. Later writes do not change it.
+#[derive(Clone)]
+pub struct Found {
+    pub(crate) path: String,
+    pub(crate) record: Record,
+    pub(crate) revision: u64,
+    /// The last entry of that state.
+    pub(crate) index: u64,
+    pub(crate) keys: Arc<Keys>,
+    pub(crate) rule: Rule,
+    pub(crate) trust: Result<()>,
+    /// Names the result of the `on-read` transforms. None if a read gives the original.
+    pub(crate) result: Option<Hash>,
+    pub(crate) measured: Option<Measured>,
+}
+
+impl Found {
+    /// The capsule as the caller may see it.
+    pub fn show(&self, context: &Context) -> Capsule {
+        let details = self.record.details.clone();
+        let transforms = self.rule.transforms(Trigger::OnRead);
+        // With the hash, a reader could test guesses at the text that a transform hides.
+        let shows_hash = transforms.is_empty() || access::may(context, GET_RAW, &self.path);
+        Capsule {
+            path: self.path.clone(),
+            id: details.id.to_string(),
+            size: self.record.size(),
+            hash: shows_hash.then_some(details.hash),
+            content_type: details.content_type,
+            metadata: details.metadata,
+            modified_us: details.modified_us,
+            revision: self.revision,
+            encrypted: details.is_encrypted,
+            policy: Some(self.rule.prefix.clone()).filter(|prefix| !prefix.is_empty()),
+            transforms: transforms.into_iter().map(|transform| transform.name).collect(),
+            result: self.measure(),
+            failure: self.measured.as_ref().and_then(Measured::failure),
+        }
+    }
+
+    /// The number of bytes that a read gives, if that is known without running transforms.
+    pub fn size(&self) -> Option<u64> {
+        let measured = self.measure().map(|measure| measure.size);
+        measured.or(self.rule.seekable.then(|| self.record.size()))
+    }
+
+    /// Names the bytes that a read gives. Unlike the ETag of S3, this name is known before transforms run.
+    pub fn version(&self) -> String {
+        self.result.map_or_else(|| self.record.details.hash.clone(), |result| result.to_string())
+    }
+
+    /// The same capsule without its `on-read` transforms.
+    pub(crate) async fn raw(self, context: &Context) -> Result<Self> {
+        if self.result.is_some() {
+            context.allow(&need(GET_RAW, &self.path)).await?;
+        }
+        Ok(Self { result: None, measured: None, ..self })
+    }
+}
+
+impl Capsules {
+    /// Finds the capsule at `path`. With `raw`, reads give the original.
+    ///
+    /// # Errors
+    /// `denied`; `not-found`; the reason why this node lacks the realm keys.
+    pub async fn open(self: &Arc<Self>, context: &Context, path: &str, raw: bool) -> Result<Found> {
+        let path = path::parse(path)?;
+        context.allow(&need("get", &path)).await?;
+        let found = self.look(context.read, move |this, view| this.require(view, &path)).await?;
+        if raw { found.raw(context).await } else { Ok(found) }
+    }
+
+    /// The bytes in `range`, after the transforms. Returns once the first bytes are there. A later failure is the
+    /// last item of the body.
+    ///
+    /// # Errors
+    /// `denied`, `guest-failed`, or a chunk that no node gives.
+    pub async fn read(
+        self: &Arc<Self>,
+        context: &Context,
+        found: &Found,
+        range: Range<u64>,
+    ) -> Result<Body> {
+        let (context, need, path) = (context.clone(), need("get", &found.path), found.path.clone());
+        context.allow(&need).await?;
+        let named = move |error: Error| Error {
+            message: format!("capsule {path}: {}", error.message),
+            ..error
+        };
+        let body = self.bytes(found, range).await.map_err(&named)?.map_err(named);
+        // A token that is revoked ends its downloads.
+        let allowed =
+            body.map(move |piece| context.authority.allow(&context.caller, &need).and(piece));
+        started(allowed.boxed()).await
+    }
+
+    pub(crate) fn original(&self, found: &Found, range: Range<u64>) -> Body {
+        self.store.read(&found.keys, &found.record.links, range)
+    }
+
+    /// The capsule at `path`, if there is one. Blocks.
+    pub(crate) fn find(&self, view: &View, path: &str) -> Result<Option<Found>> {
+        let Some(stored) = kv::get(view, path)? else { return Ok(None) };
+        let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
+        let Some(record) = Record::open(&keys, path.as_bytes(), &stored.value)? else {
+            return Ok(None);
+        };
+        let rule = Rule::of(view, path)?;
+        // The name covers input, modules, arguments and limits. So no result outlives a change of its policy.
+        let result = rule.has(Trigger::OnRead).then(|| {
+            keys.hash(
+                "result",
+                &json::encode(&(&record.details.hash, rule.transforms(Trigger::OnRead))),
+            )
+        });
+        let measured =
+            result.map(|result| Measured::get(view, &keys, &result)).transpose()?.flatten();
+        let (revision, index, trust) =
+            (stored.modify, view.applied().index, rule.check_trust(view));
+        Ok(Some(Found {
+            path: path.to_owned(),
+            record,
+            revision,
+            index,
+            keys,
+            rule,
+            trust,
+            result,
+            measured,
+        }))
+    }
+
+    /// The capsule at `path`, or `not-found`. Blocks.
+    pub(crate) fn require(&self, view: &View, path: &str) -> Result<Found> {
+        self.find(view, path)?.ok_or_else(|| {
+            Error::not_found(match kv::get(view, path) {
+                Ok(Some(_)) => {
+                    format!("capsule {path}: the key holds plain bytes; use `althing kv` for it")
+                }
+                _ => format!(
+                    "capsule {path}: does not exist; `althing capsule list` shows the capsules"
+                ),
+            })
+        })
+    }
+}
+
+/// Waits for the first piece, so that an early failure is an ordinary error and no broken stream.
+pub(crate) async fn started(body: Body) -> Result<Body> {
+    let mut body = body.fuse();
+    let first = body.try_next().await?;
+    Ok(stream::iter(first.map(Ok)).chain(body).boxed())
+}

@@ -1,0 +1,153 @@
+//! The realm keys of this node: makes the first key, shares the keys with new members, rotates them.
+
+use super::{Keys, Secret, wrapped::Wrapped};
+use crate::{Change, access, json, path::KEYS, store::write_whole, tasks::lock};
+use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey};
+use althing_realm::{Freshness, Realm, View, blocking, kv};
+use std::{
+    fs,
+    path::PathBuf,
+    sync::{Arc, Mutex},
+};
+
+pub(crate) struct Keyring {
+    realm: Arc<Realm>,
+    node: SecretKey,
+    /// A copy of the wrapped keys. Without the copy, one careless `kv del` would cost all capsules.
+    spare: PathBuf,
+    /// The keys, and the entry that wrote them.
+    opened: Mutex<Option<(u64, Arc<Keys>)>>,
+}
+
+impl Keyring {
+    pub(crate) fn new(realm: Arc<Realm>, node: SecretKey, spare: PathBuf) -> Self {
+        Self { realm, node, spare, opened: Mutex::default() }
+    }
+
+    /// The keys in `view`. None in a realm that never had a capsule. Blocks.
+    ///
+    /// # Errors
+    /// When the realm has keys, and this node lacks them.
+    pub(crate) fn get(&self, view: &View) -> Result<Option<Arc<Keys>>> {
+        let Some(stored) = kv::get(view, KEYS)? else { return Ok(self.spared().map(Arc::new)) };
+        let mut opened = lock(&self.opened);
+        if let Some((_, keys)) = opened.as_ref().filter(|(modify, _)| *modify >= stored.modify) {
+            return Ok(Some(Arc::clone(keys)));
+        }
+        let wrapped: Wrapped = json::decode(KEYS, &stored.value)?;
+        let keys =
+            wrapped.open(&self.realm.id(), &self.node).ok_or_else(|| self.lacking(&wrapped))?;
+        if let Err(error) = write_whole(&self.spare, &stored.value) {
+            tracing::warn!(%error, "the spare copy of the wrapped realm keys was not written");
+        }
+        Ok(Some(Arc::clone(&opened.insert((stored.modify, Arc::new(keys))).1)))
+    }
+
+    fn spared(&self) -> Option<Keys> {
+        let wrapped: Wrapped = json::decode(KEYS, &fs::read(&self.spare).ok()?).ok()?;
+        wrapped.open(&self.realm.id(), &self.node)
+    }
+
+    fn lacking(&self, wrapped: &Wrapped) -> Error {
+        if self.realm.observes() {
+            return Error::conflict(
+                "realm keys: an observer has none; ask a member of the realm for capsules",
+            );
+        }
+        if self.members().is_ok_and(|members| members.iter().any(|key| wrapped.is_for(key))) {
+            let waits = "realm keys: this node waits for them; start a member that has them";
+            return Error::unavailable(waits).retry_after_ms(500);
+        }
+        Error::conflict(
+            "realm keys: no member has them, so no capsule can be read; run `althing keys import FILE` with the \
+             file of `althing keys export`",
+        )
+    }
+
+    fn members(&self) -> Result<Vec<PublicKey>> {
+        self.realm.members()?.iter().map(|member| member.key.as_slice().try_into()).collect()
+    }
+
+    /// The keys for a write. The first write of a realm makes the first key.
+    pub(crate) async fn provide(self: &Arc<Self>) -> Result<(View, Arc<Keys>)> {
+        loop {
+            let view = self.realm.view(Freshness::Linearizable).await?;
+            let missing = access::missing_grants(&self.realm, &self.node.public());
+            if !missing.is_empty() {
+                let commands = missing.join(" && ");
+                return Err(Error::denied(format!(
+                    "capsules: this realm lacks their grants; run: {commands}"
+                )));
+            }
+            let (this, at) = (Arc::clone(self), view.clone());
+            if let Some(keys) = blocking(move || this.get(&at)).await? {
+                return Ok((view, keys));
+            }
+            self.offer(self.replace(0, &Keys::of(Secret::random()))?).await?;
+        }
+    }
+
+    /// Wraps the keys for members that lack them. If the state has lost the keys, puts them back.
+    pub(crate) async fn share(self: &Arc<Self>) -> Result<()> {
+        let (this, view) = (Arc::clone(self), self.realm.view(Freshness::Local).await?);
+        let change = blocking(move || {
+            let Ok(Some(keys)) = this.get(&view) else { return Ok(None) };
+            let Some((modify, mut wrapped)) = stored(&view)? else {
+                return this.replace(0, &keys).map(Some);
+            };
+            let is_more = wrapped.add(&this.realm.id(), &keys, &this.members()?)?;
+            Ok(is_more.then(|| written(modify, &wrapped)))
+        });
+        match change.await? {
+            Some(change) => self.offer(change).await,
+            None => Ok(()),
+        }
+    }
+
+    /// All nodes may try the same change. The first one wins.
+    async fn offer(&self, change: Change) -> Result<()> {
+        match change.submit_as(&self.realm, &self.node).await {
+            Err(error) if error.kind == Kind::Conflict && !self.realm.observes() => Ok(()),
+            done => done,
+        }
+    }
+
+    fn replace(&self, modify: u64, keys: &Keys) -> Result<Change> {
+        Ok(written(modify, &Wrapped::new(&self.realm.id(), keys, &self.members()?)?))
+    }
+
+    /// Adds `imported`, and then a new key that only the members of now get. None in a realm without keys. Blocks.
+    pub(crate) fn rotate(&self, view: &View, imported: Vec<Secret>) -> Result<Option<Change>> {
+        let Some((modify, wrapped)) = stored(view)? else { return Ok(None) };
+        let held = match self.get(view) {
+            Ok(keys) => keys.map(|keys| keys.held.clone()).unwrap_or_default(),
+            // While a member has the keys, an old export must not replace them.
+            Err(error) if imported.is_empty() || error.kind != Kind::Conflict => return Err(error),
+            Err(_) => Vec::new(),
+        };
+        let is_foreign = !imported.is_empty() && wrapped.among(imported.iter().cloned()).is_none();
+        let keys = wrapped.among(held.into_iter().chain(imported)).filter(|_| !is_foreign);
+        let mut keys = keys.ok_or_else(|| {
+            Error::invalid(
+                "keys: none of them is a key of this realm; import an export of this realm",
+            )
+        })?;
+        keys.held.push(Secret::random());
+        self.replace(modify, &keys).map(Some)
+    }
+
+    /// Whether a former member has the newest key. Blocks.
+    pub(crate) fn needs_rotation(&self, view: &View) -> Result<bool> {
+        let Some((_, wrapped)) = stored(view)? else { return Ok(false) };
+        Ok(wrapped.is_known_beyond(&self.members()?))
+    }
+}
+
+fn stored(view: &View) -> Result<Option<(u64, Wrapped)>> {
+    let Some(stored) = kv::get(view, KEYS)? else { return Ok(None) };
+    Ok(Some((stored.modify, json::decode(KEYS, &stored.value)?)))
+}
+
+fn written(modify: u64, wrapped: &Wrapped) -> Change {
+    Change::default().expect(KEYS, Some(modify)).put(KEYS, json::encode(wrapped))
+}

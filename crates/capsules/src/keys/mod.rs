@@ -1,0 +1,155 @@
+//! The realm keys, and encryption with them.
+//!
+//! No realm key encrypts anything itself. Each message has a random salt, and a key that is derived with the salt.
+//! So no key is used twice, and the nonce can be constant.
+
+mod keyring;
+mod wrapped;
+
+pub(crate) use keyring::Keyring;
+
+use althing_protocol::{Error, Hash, Result};
+use data_encoding::HEXLOWER;
+use ring::aead::{Aad, Algorithm, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
+use zeroize::Zeroizing;
+
+const ID_BYTES: usize = 8;
+const SALT_BYTES: usize = 24;
+/// Id of the key and salt, in front of each encrypted message.
+pub(crate) const LABEL_BYTES: usize = ID_BYTES + SALT_BYTES;
+/// The tag behind each encrypted message.
+pub(crate) const TAG_BYTES: usize = 16;
+
+/// One realm key.
+#[derive(Clone)]
+pub(crate) struct Secret {
+    bytes: Zeroizing<[u8; 32]>,
+    id: [u8; ID_BYTES],
+}
+
+impl Secret {
+    pub(crate) fn new(bytes: [u8; 32]) -> Self {
+        let hash = blake3::derive_key("althing realm key id v1", &bytes);
+        Self { bytes: Zeroizing::new(bytes), id: std::array::from_fn(|at| hash[at]) }
+    }
+
+    pub(crate) fn random() -> Self {
+        Self::new(rand::random())
+    }
+
+    pub(crate) fn id(&self) -> String {
+        HEXLOWER.encode(&self.id)
+    }
+
+    pub(crate) fn expose(&self) -> &[u8; 32] {
+        &self.bytes
+    }
+
+    fn hash(&self, purpose: &str, bytes: &[u8]) -> Hash {
+        // Two steps: a prefix in front of long input would take the input off BLAKE3's fast path.
+        let key = blake3::keyed_hash(&self.bytes, purpose.as_bytes());
+        Hash(blake3::keyed_hash(key.as_bytes(), bytes).into())
+    }
+
+    fn cipher(&self, algorithm: &'static Algorithm, label: &[u8]) -> Result<LessSafeKey> {
+        let key = Zeroizing::new(self.hash("message", label).0);
+        UnboundKey::new(algorithm, &*key).map(LessSafeKey::new).map_err(failed)
+    }
+}
+
+/// The realm keys that a node has, the oldest first. There is at least one.
+#[derive(Clone)]
+pub(crate) struct Keys {
+    held: Vec<Secret>,
+    /// Ids of the realm's keys that no import has brought back.
+    lost: Vec<String>,
+}
+
+impl Keys {
+    pub(crate) fn of(secret: Secret) -> Self {
+        Self { held: vec![secret], lost: Vec::new() }
+    }
+
+    pub(crate) fn all(&self) -> &[Secret] {
+        &self.held
+    }
+
+    fn newest(&self) -> &Secret {
+        &self.held[self.held.len() - 1]
+    }
+
+    /// A hash that tells nothing without the keys. The oldest key makes it, so a rotation does not change it.
+    pub(crate) fn hash(&self, purpose: &str, bytes: &[u8]) -> Hash {
+        self.held[0].hash(purpose, bytes)
+    }
+
+    /// Appends `plain` to `out`, encrypted with the newest key and bound to `context`.
+    pub(crate) fn encrypt(
+        &self,
+        algorithm: &'static Algorithm,
+        context: &[u8],
+        plain: &[u8],
+        out: &mut Vec<u8>,
+    ) -> Result<()> {
+        let (secret, start) = (self.newest(), out.len());
+        out.reserve_exact(LABEL_BYTES + plain.len() + TAG_BYTES);
+        out.extend(secret.id);
+        out.extend(rand::random::<[u8; SALT_BYTES]>());
+        out.extend_from_slice(plain);
+        let (label, text) = out[start..].split_at_mut(LABEL_BYTES);
+        let cipher = secret.cipher(algorithm, label)?;
+        let tag = cipher.seal_in_place_separate_tag(nonce(), Aad::from(context), text);
+        out.extend_from_slice(tag.map_err(failed)?.as_ref());
+        Ok(())
+    }
+
+    /// Decrypts in place. None if no key of this realm made `message` for `context`.
+    pub(crate) fn decrypt<'a>(
+        &self,
+        algorithm: &'static Algorithm,
+        context: &[u8],
+        message: &'a mut [u8],
+    ) -> Result<Option<&'a [u8]>> {
+        let Some((label, text)) = message.split_at_mut_checked(LABEL_BYTES) else {
+            return Ok(None);
+        };
+        let Some(secret) = self.held.iter().find(|secret| label.starts_with(&secret.id)) else {
+            let id = HEXLOWER.encode(&label[..ID_BYTES]);
+            return if self.lost.contains(&id) { Err(lost(&id)) } else { Ok(None) };
+        };
+        let opened =
+            secret.cipher(algorithm, label)?.open_in_place(nonce(), Aad::from(context), text);
+        Ok(opened.ok().map(|plain| &*plain))
+    }
+
+    /// Encrypts a small value.
+    pub(crate) fn seal(&self, context: &[u8], plain: &[u8]) -> Result<Vec<u8>> {
+        let mut sealed = Vec::new();
+        self.encrypt(&CHACHA20_POLY1305, context, plain, &mut sealed).map(|()| sealed)
+    }
+
+    /// The value that [`seal`](Self::seal) got, if the seal is valid for `context`.
+    pub(crate) fn unseal(
+        &self,
+        context: &[u8],
+        sealed: &[u8],
+    ) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        let mut message = Zeroizing::new(sealed.to_vec());
+        let plain = self.decrypt(&CHACHA20_POLY1305, context, &mut message)?;
+        Ok(plain.map(|plain| plain.to_vec().into()))
+    }
+}
+
+fn nonce() -> Nonce {
+    Nonce::assume_unique_for_key([0; 12])
+}
+
+fn failed(_: ring::error::Unspecified) -> Error {
+    Error::internal("encryption: the cipher refused its input")
+}
+
+fn lost(id: &str) -> Error {
+    Error::conflict(format!(
+        "realm key {id}: is newer than the keys that were imported; run `althing keys import` with a later export"
+    ))
+}

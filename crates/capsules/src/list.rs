@@ -1,0 +1,108 @@
+//! Lists of capsules, with folders.
+
+use crate::{
+    Capsules, Found,
+    access::{self, need},
+    limits::PAGE_ITEMS_MAX,
+    path::{self, RESERVED},
+};
+use althing_operations::Context;
+use althing_protocol::Result;
+use althing_realm::{Freshness, View};
+use std::{ops::Bound, sync::Arc};
+
+/// Chooses one page of a list.
+#[derive(Clone, Debug, Default)]
+pub struct Selection {
+    /// Only paths that begin with this text.
+    pub prefix: String,
+    /// Paths that have this text behind the prefix become one folder, which ends with the text.
+    pub delimiter: Option<String>,
+    /// Only capsules and folders after this path.
+    pub after: Option<String>,
+    /// Capsules and folders together, up to [`PAGE_ITEMS_MAX`].
+    pub limit: usize,
+    /// Whether the originals are meant.
+    pub raw: bool,
+}
+
+impl Selection {
+    /// The folder that stands for `path` in the list, if one does.
+    fn folder<'a>(&self, path: &'a str) -> Option<&'a str> {
+        let delimiter = self.delimiter.as_deref().filter(|text| !text.is_empty())?;
+        let at = path.strip_prefix(&self.prefix)?.find(delimiter)?;
+        Some(&path[..self.prefix.len() + at + delimiter.len()])
+    }
+}
+
+/// One page of a list, in the order of the paths' bytes.
+#[derive(Default)]
+pub struct Listing {
+    /// The capsules.
+    pub capsules: Vec<Found>,
+    /// The folders.
+    pub folders: Vec<String>,
+    /// If there is another page, its `after`.
+    pub next: Option<String>,
+}
+
+impl Capsules {
+    /// One page of the capsules that the caller may list. The reserved path shows only if the prefix names it.
+    ///
+    /// # Errors
+    /// `denied` without a grant for the prefix.
+    pub async fn list(
+        self: &Arc<Self>,
+        context: &Context,
+        mut selection: Selection,
+    ) -> Result<Listing> {
+        selection.prefix = path::rooted(&selection.prefix);
+        context.allow(&need("list", &selection.prefix)).await?;
+        self.catch_up(context.read).await?;
+        let (is_raw, caller) = (selection.raw, context.clone());
+        let mut listing = self
+            .look(Freshness::Local, move |this, view| this.page(&caller, view, &selection))
+            .await?;
+        if is_raw {
+            for found in std::mem::take(&mut listing.capsules) {
+                listing.capsules.push(found.raw(context).await?);
+            }
+        }
+        Ok(listing)
+    }
+
+    fn page(&self, context: &Context, view: &View, selection: &Selection) -> Result<Listing> {
+        let after = selection.after.as_deref().unwrap_or_default();
+        let mut start = Bound::Included(after.max(&selection.prefix).to_owned());
+        let (mut listing, mut last) = (Listing::default(), None);
+        loop {
+            let next =
+                self.catalog.index().from(start.as_ref().map(String::as_str)).next().cloned();
+            let Some(path) = next.filter(|path| path.starts_with(&selection.prefix)) else {
+                return Ok(listing);
+            };
+            let folder = selection.folder(&path);
+            // One step leaves the whole folder behind.
+            let behind = folder.map(|folder| format!("{folder}{}", char::MAX)).unwrap_or_default();
+            start = Bound::Excluded(behind.max(path.to_string()));
+            let item = folder.unwrap_or(&path);
+            let is_hidden = path::is_reserved(&path) && !selection.prefix.starts_with(RESERVED);
+            // The prefix /a matches /ab too, and a grant for /a does not.
+            if item <= last.as_deref().unwrap_or(after)
+                || is_hidden
+                || !access::may(context, "list", item)
+            {
+                continue;
+            }
+            if listing.capsules.len() + listing.folders.len() >= selection.limit.min(PAGE_ITEMS_MAX)
+            {
+                return Ok(Listing { next: last, ..listing });
+            }
+            match folder {
+                Some(folder) => listing.folders.push(folder.to_owned()),
+                None => listing.capsules.extend(self.find(view, &path)?),
+            }
+            last = Some(item.to_owned());
+        }
+    }
+}

@@ -1,0 +1,284 @@
+//! Operations on capsules. The bytes travel by HTTP, because operations carry JSON only.
+
+use super::{Nothing, on_sys, with};
+use crate::{
+    Attributes, Capsule, Capsules, Concluded, Selection, UploadId,
+    access::{SEAL, need, write_need},
+    limits::{PAGE_ITEMS_MAX, PATHS_SHOWN_MAX},
+    path::rooted,
+};
+use althing_operations::{Context, Operation};
+use althing_protocol::{Error, Kind, Result};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{collections::BTreeMap, sync::Arc};
+
+const PAGE_ITEMS_DEFAULT: usize = 100;
+
+pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            "query:capsule.stat.v1",
+            "Describes a capsule, and names its paths.",
+            on_sys("get").at("path"),
+            |input: &StatInput| Ok(need("get", &rooted(&input.path))),
+            with(capsules, stat),
+        )
+        .example(json!({"path": "/photos/a.jpg"})),
+        Operation::query(
+            "query:capsule.list.v1",
+            "Lists capsules and folders under a prefix, in order, a page at a time.",
+            on_sys("list").at("prefix"),
+            |input: &ListInput| Ok(need("list", &rooted(&input.prefix))),
+            with(capsules, list),
+        )
+        .example(json!({"prefix": "/photos/"})),
+        Operation::query(
+            "query:capsule.upload.v1",
+            "Says at which offset an upload goes on.",
+            on_sys("put").at("path"),
+            |input: &UploadInput| Ok(write_need(&rooted(&input.path), input.sign)),
+            with(capsules, upload),
+        )
+        .example(json!({"path": "/photos/a.jpg", "upload": "first"})),
+    ]
+}
+
+pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    let writes = |input: &CopyInput| Ok(write_need(&rooted(&input.to), input.sign));
+    vec![
+        Operation::local_action(
+            "action:capsule.put.v1",
+            "Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent.",
+            on_sys("put").at("path"),
+            |input: &PutInput| Ok(write_need(&rooted(&input.path), input.sign)),
+            with(capsules, put),
+        )
+        .example(json!({"path": "/photos/a.jpg", "upload": "first", "size": 1024})),
+        Operation::local_action(
+            "action:capsule.copy.v1",
+            "Gives a capsule one more path. The caller must be allowed to read the original.",
+            on_sys("put").at("to"),
+            writes,
+            with(capsules, copy),
+        )
+        .example(json!({"from": "/photos/a.jpg", "to": "/best/a.jpg"})),
+        Operation::local_action(
+            "action:capsule.move.v1",
+            "Copies a capsule and removes its old path, in one transaction.",
+            on_sys("put").at("to"),
+            writes,
+            with(capsules, rename),
+        )
+        .example(json!({"from": "/photos/a.jpg", "to": "/photos/b.jpg"})),
+        Operation::local_action(
+            "action:capsule.remove.v1",
+            "Removes one path of a capsule.",
+            on_sys("delete").at("path"),
+            |input: &RemoveInput| {
+                Ok(need(if input.sign { SEAL } else { "delete" }, &rooted(&input.path)))
+            },
+            with(capsules, remove),
+        )
+        .example(json!({"path": "/photos/a.jpg"})),
+        Operation::local_action(
+            "action:capsule.confirm.v1",
+            "Ends a change that the client has signed. Success says that the node kept the chunks until now.",
+            on_sys("sessions"),
+            |_: &ConfirmInput| Ok(need("sessions", "")),
+            with(capsules, confirm),
+        ),
+    ]
+}
+
+/// A capsule.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct StatInput {
+    /// Its path, or its UUID.
+    path: String,
+}
+
+/// A capsule with all its paths.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Stat {
+    /// The capsule at the path that was asked for.
+    pub capsule: Capsule,
+    /// The first 100 of its paths that the caller may read.
+    pub paths: Vec<String>,
+}
+
+async fn stat(capsules: Arc<Capsules>, context: Context, input: StatInput) -> Result<Stat> {
+    let found =
+        capsules.open(&context, &capsules.locate(&context, &input.path).await?, false).await?;
+    let mut paths = capsules.paths_of(&context, found.record.details.id).await?;
+    paths.truncate(PATHS_SHOWN_MAX);
+    Ok(Stat { capsule: found.show(&context), paths })
+}
+
+/// A page of capsules.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ListInput {
+    /// Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
+    #[serde(default)]
+    prefix: String,
+    /// List the capsules of deeper folders too, and no folders.
+    #[serde(default)]
+    recursive: bool,
+    /// The `next` of the page before.
+    after: Option<String>,
+    /// Most capsules and folders to return, up to 1,000. Default: 100.
+    limit: Option<usize>,
+}
+
+/// Capsules and folders, each in the order of their paths.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct CapsulePage {
+    /// The capsules. An empty capsule whose path ends with a slash marks a folder, for clients of S3.
+    pub capsules: Vec<Capsule>,
+    /// The folders, each with a slash at its end.
+    pub folders: Vec<String>,
+    /// If there is another page, its `after`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
+
+async fn list(capsules: Arc<Capsules>, context: Context, input: ListInput) -> Result<CapsulePage> {
+    let limit = input.limit.unwrap_or(PAGE_ITEMS_DEFAULT);
+    if !(1..=PAGE_ITEMS_MAX).contains(&limit) {
+        return Err(Error::invalid(format!("limit {limit}: use 1 to {PAGE_ITEMS_MAX}")));
+    }
+    let delimiter = (!input.recursive).then(|| "/".to_owned());
+    let selection =
+        Selection { prefix: input.prefix, delimiter, after: input.after, limit, raw: false };
+    let listing = capsules.list(&context, selection).await?;
+    let shown = listing.capsules.iter().map(|found| found.show(&context)).collect();
+    Ok(CapsulePage { capsules: shown, folders: listing.folders, next: listing.next })
+}
+
+/// An upload of the caller at this node.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct UploadInput {
+    /// The path of the capsule to be.
+    path: String,
+    /// The name that the caller gave the upload.
+    upload: String,
+    /// Whether the client will sign the put with its own key.
+    #[serde(default)]
+    sign: bool,
+}
+
+/// The progress of an upload.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Uploaded {
+    /// The number of bytes that the node has. 0 for an upload that the node does not know.
+    pub offset: u64,
+}
+
+async fn upload(capsules: Arc<Capsules>, context: Context, input: UploadInput) -> Result<Uploaded> {
+    Ok(Uploaded {
+        offset: capsules.uploads.offset(&UploadId::new(&context, &input.path, &input.upload)?),
+    })
+}
+
+/// An upload that is complete, and the attributes of its capsule.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct PutInput {
+    /// The path for which the bytes were sent.
+    path: String,
+    /// The name of the upload.
+    upload: String,
+    /// The number of bytes that were sent. If the node has another number, nothing is written.
+    size: u64,
+    /// The media type. Default: by the ending of the path.
+    content_type: Option<String>,
+    /// Names and values to keep with the capsule.
+    #[serde(default)]
+    metadata: BTreeMap<String, String>,
+    /// Write only while the path has this revision. 0 stands for a free path.
+    if_revision: Option<u64>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Result<Concluded> {
+    let id = UploadId::new(&context, &input.path, &input.upload)?;
+    let attributes =
+        Attributes { content_type: input.content_type, metadata: input.metadata, etag: None };
+    let received = capsules.uploads.finish(&id, input.size).await?;
+    let write = async {
+        let change = capsules.seal(&context, &received, attributes).await?;
+        capsules
+            .conclude(&context, change.expect(&rooted(&input.path), input.if_revision), input.sign)
+            .await
+    };
+    let written = write.await;
+    // After an election, the client need not send the bytes again.
+    if !written
+        .as_ref()
+        .is_err_and(|error| matches!(error.kind, Kind::Unavailable | Kind::Exhausted))
+    {
+        capsules.uploads.forget(&id);
+    }
+    written
+}
+
+/// A capsule, and its new path.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct CopyInput {
+    /// The path of the capsule.
+    from: String,
+    /// The new path. A value that is there is replaced.
+    to: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn copy(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> Result<Concluded> {
+    let change = capsules.copy(&context, &input.from, &input.to, None).await?;
+    capsules.conclude(&context, change, input.sign).await
+}
+
+async fn rename(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> Result<Concluded> {
+    let change = capsules.rename(&context, &input.from, &input.to).await?;
+    capsules.conclude(&context, change, input.sign).await
+}
+
+/// The path to remove.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RemoveInput {
+    /// The path of a capsule.
+    path: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn remove(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: RemoveInput,
+) -> Result<Concluded> {
+    let change = capsules.remove(&context, &input.path).await?;
+    capsules.conclude(&context, change, input.sign).await
+}
+
+/// A change whose transaction the client has submitted.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ConfirmInput {
+    /// The ticket that came with the transaction.
+    ticket: String,
+}
+
+async fn confirm(capsules: Arc<Capsules>, _: Context, input: ConfirmInput) -> Result<Nothing> {
+    capsules.pending.confirm(&input.ticket).map(|()| Nothing {})
+}

@@ -1,0 +1,118 @@
+//! Operations on the realm keys.
+
+use super::{Nothing, of_owner, with};
+use crate::{Capsules, Concluded, access::write_need, keys::Secret, path::RESERVED};
+use althing_operations::{Context, Operation};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::Freshness;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    vec![
+        Operation::local_action(
+            "action:keys.rotate.v1",
+            "Makes a new realm key that only the members of now get. A realm without keys stays as it is.",
+            of_owner(),
+            |input: &RotateInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, rotate),
+        ),
+        Operation::local_action(
+            "action:keys.export.v1",
+            "Gives the realm keys in the clear. With them, anybody can read the chunks of this realm.",
+            of_owner(),
+            |_: &Nothing| Ok(write_need(RESERVED, false)),
+            with(capsules, export),
+        ),
+        Operation::local_action(
+            "action:keys.import.v1",
+            "Gives exported realm keys to the members, and rotates the keys.",
+            of_owner(),
+            |input: &ImportInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, import),
+        ),
+    ]
+}
+
+/// The signer of the rotation.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RotateInput {
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn rotate(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: RotateInput,
+) -> Result<Concluded> {
+    match capsules
+        .look(Freshness::Linearizable, |this, view| this.keyring.rotate(view, Vec::new()))
+        .await?
+    {
+        Some(change) => capsules.conclude(&context, change, input.sign).await,
+        None => Ok(Concluded::default()),
+    }
+}
+
+/// The realm keys in the clear.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Export {
+    /// The id of the realm.
+    pub realm: String,
+    /// The keys in hexadecimal, the oldest first.
+    pub keys: Vec<String>,
+}
+
+async fn export(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Export> {
+    let (_, keys) = capsules.keyring.provide().await?;
+    let keys = keys.all().iter().map(|key| Hash(*key.expose()).to_string()).collect();
+    Ok(Export { realm: capsules.realm.id().to_string(), keys })
+}
+
+/// Keys to bring back.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ImportInput {
+    /// The output of `action:keys.export.v1`.
+    export: Export,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn import(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: ImportInput,
+) -> Result<Concluded> {
+    let realm = capsules.realm.id();
+    if input.export.realm.parse() != Ok(realm) {
+        return Err(Error::invalid(format!(
+            "keys: are of another realm; import an export of realm {realm}"
+        )));
+    }
+    // The error of the parser would repeat the secret.
+    let parse = |text: &String| text.parse().ok().map(|Hash(bytes)| Secret::new(bytes));
+    let secrets = input
+        .export
+        .keys
+        .iter()
+        .map(parse)
+        .collect::<Option<Vec<_>>>()
+        .filter(|all| !all.is_empty());
+    let secrets = secrets.ok_or_else(|| {
+        Error::invalid("keys: wants keys of 64 hexadecimal digits; the export is damaged")
+    })?;
+    let change = capsules
+        .look(Freshness::Linearizable, |this, view| this.keyring.rotate(view, secrets))
+        .await?;
+    let change = change.ok_or_else(|| {
+        Error::conflict("keys: this state has no capsules; restore a later snapshot first")
+    })?;
+    capsules.conclude(&context, change, input.sign).await
+}

@@ -1,0 +1,57 @@
+//! The operations on capsules, policies, publishers and keys. Their outputs are public, for the command line.
+//!
+//! An action here needs the realm keys, so a node prepares it. With `sign`, the action changes nothing, and gives
+//! the transaction for the client's own key.
+
+pub mod capsule;
+pub mod keys;
+pub mod policy;
+pub mod store;
+pub mod trust;
+
+use crate::Capsules;
+use althing_operations::{Context, GrantNeeded, Operation};
+use althing_protocol::{Result, SYS};
+use futures::{FutureExt, future::BoxFuture};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// All operations of this crate.
+pub fn all(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    let lists = [
+        capsule::queries,
+        capsule::actions,
+        policy::operations,
+        trust::operations,
+        keys::operations,
+        store::operations,
+    ];
+    lists.into_iter().flat_map(|list| list(capsules)).collect()
+}
+
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Nothing {}
+
+fn on_sys(method: &str) -> GrantNeeded {
+    GrantNeeded::new(SYS, method)
+}
+
+/// The grant of the realm's owner.
+fn of_owner() -> GrantNeeded {
+    on_sys("put at /.althing")
+}
+
+/// Gives `run` the capsules as its first argument.
+fn with<I, O, F, R>(
+    capsules: &Arc<Capsules>,
+    run: R,
+) -> impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + use<I, O, F, R>
+where
+    R: Fn(Arc<Capsules>, Context, I) -> F,
+    F: Future<Output = Result<O>> + Send + 'static,
+{
+    let capsules = Arc::clone(capsules);
+    move |context, input| run(Arc::clone(&capsules), context, input).boxed()
+}

@@ -1,0 +1,228 @@
+//! Operations on policies.
+
+use super::{Nothing, of_owner, on_sys, with};
+use crate::{
+    Capsules, Concluded, Found, Rule, UploadId, WHOLE,
+    access::{self, GET_RAW, need, write_need},
+    json,
+    path::{self, IMAGES, POLICIES, RESERVED, rooted},
+    pin::{self, Pinned},
+};
+use althing_operations::{Context, Operation};
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, View, kv};
+use althing_transforms::{Policy, Trigger};
+use futures::{TryStreamExt, future};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
+
+/// Capsules on which a test runs the transforms.
+const SAMPLES_MAX: usize = 10;
+
+pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    let example = json!({"prefix": "/videos", "policy": {"compression": "none"}});
+    vec![
+        Operation::local_action(
+            "action:policy.set.v1",
+            "Sets the policy of a prefix, and pins its modules.",
+            of_owner(),
+            |input: &SetInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, set),
+        )
+        .example(example.clone()),
+        Operation::local_action(
+            "action:policy.test.v1",
+            "Shows the changes that a policy would make. The policy is not set.",
+            of_owner(),
+            |input: &SetInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, test),
+        )
+        .example(example),
+        Operation::local_action(
+            "action:policy.remove.v1",
+            "Removes the policy of a prefix.",
+            of_owner(),
+            |input: &RemoveInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, remove),
+        )
+        .example(json!({"prefix": "/videos"})),
+        Operation::query(
+            "query:policy.get.v1",
+            "Gives the policy that holds for a path.",
+            on_sys("get").at("path"),
+            |input: &GetInput| Ok(need("get", &rooted(&input.path))),
+            with(capsules, get),
+        )
+        .example(json!({"path": "/photos/a.jpg"})),
+        Operation::query(
+            "query:policy.list.v1",
+            "Lists all policies.",
+            on_sys("list at /.althing/policies"),
+            |_: &Nothing| Ok(need("list", POLICIES)),
+            with(capsules, list),
+        ),
+    ]
+}
+
+/// A policy for a prefix.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SetInput {
+    /// The policy holds at this path and below it, unless a longer prefix has a policy.
+    prefix: String,
+    /// The policy.
+    policy: Policy,
+    /// For each `file://` image of the policy, the name of an upload for the path `/.althing/images`.
+    #[serde(default)]
+    uploads: BTreeMap<String, String>,
+    /// Whether the client signs with its own key.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn pinned(capsules: &Arc<Capsules>, context: &Context, input: &SetInput) -> Result<Pinned> {
+    let pinned = capsules.pin(context, &input.prefix, input.policy.clone(), &input.uploads).await;
+    for upload in input.uploads.values() {
+        capsules.uploads.forget(&UploadId::new(context, IMAGES, upload)?);
+    }
+    pinned
+}
+
+async fn set(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Result<Concluded> {
+    let pinned = pinned(&capsules, &context, &input).await?;
+    capsules.conclude(&context, pinned.change, input.sign).await
+}
+
+/// The changes that a policy would make.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Trial {
+    /// The policy that holds at the prefix now.
+    pub before: Rule,
+    /// The policy as it would be set.
+    pub after: Rule,
+    /// The number of capsules for which it would hold.
+    pub capsules: u64,
+    /// Reads of the first ten of them.
+    pub samples: Vec<Sample>,
+}
+
+/// A read of one capsule, now and under the new policy.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Sample {
+    /// The path.
+    pub path: String,
+    /// Bytes that a read gives now. Null if the read fails.
+    pub before_bytes: Option<u64>,
+    /// Bytes that a read would give. Null if the read would fail.
+    pub after_bytes: Option<u64>,
+    /// The reason why the read would fail.
+    pub failure: Option<String>,
+}
+
+async fn test(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Result<Trial> {
+    let Pinned { rule, on_read, .. } = pinned(&capsules, &context, &input).await?;
+    capsules.catch_up(Freshness::Local).await?;
+    let prefix = rule.prefix.clone();
+    let reach = capsules.look(Freshness::Local, move |this, view| {
+        Ok((Rule::nearest(view, &prefix)?, reach(this, view, &context, &prefix)?))
+    });
+    let (before, (count, first)) = reach.await?;
+    let mut samples = Vec::new();
+    for found in first {
+        let before_bytes = capsules.measure(&found).await.ok().map(|measure| measure.size);
+        let after = if rule.has(Trigger::OnRead) {
+            let body =
+                capsules.run(&on_read, Trigger::OnRead, capsules.original(&found, WHOLE)).await?;
+            body.try_fold(0, |size, piece| future::ok(size + piece.len() as u64)).await
+        } else {
+            Ok(found.record.size())
+        };
+        let (after_bytes, failure) = (after.clone().ok(), after.err().map(|error| error.message));
+        samples.push(Sample { path: found.path, before_bytes, after_bytes, failure });
+    }
+    Ok(Trial { before, after: rule, capsules: count, samples })
+}
+
+/// The number of capsules for which a policy at `prefix` would hold, and the first of them that the caller may read.
+fn reach(
+    capsules: &Capsules,
+    view: &View,
+    context: &Context,
+    prefix: &str,
+) -> Result<(u64, Vec<Found>)> {
+    let (mut count, mut first) = (0, Vec::new());
+    let paths = capsules.catalog.index().under(prefix);
+    for path in paths.iter().filter(|path| Rule::applies_to(path)) {
+        if Rule::nearest(view, path)?.prefix.len() <= prefix.len() {
+            count += 1;
+            if first.len() < SAMPLES_MAX
+                && ["get", GET_RAW].iter().all(|method| access::may(context, method, path))
+            {
+                first.extend(capsules.find(view, path)?);
+            }
+        }
+    }
+    Ok((count, first))
+}
+
+/// The policy to remove.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RemoveInput {
+    /// The prefix for which the policy was set.
+    prefix: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn remove(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: RemoveInput,
+) -> Result<Concluded> {
+    let prefix = path::prefix(&input.prefix)?;
+    let change = capsules.look(Freshness::Linearizable, move |_, view| {
+        match kv::get(view, &Rule::key(&prefix))? {
+            Some(_) => pin::removal(view, &prefix),
+            None => Err(Error::not_found(format!(
+                "policy of {prefix}: does not exist; `althing policy list` shows all"
+            ))),
+        }
+    });
+    capsules.conclude(&context, change.await?, input.sign).await
+}
+
+/// A place in the tree.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct GetInput {
+    /// The path of a capsule or a folder. It need not exist.
+    path: String,
+}
+
+async fn get(capsules: Arc<Capsules>, context: Context, input: GetInput) -> Result<Rule> {
+    let path = path::prefix(&input.path)?;
+    capsules.look(context.read, move |_, view| Rule::nearest(view, &path)).await
+}
+
+/// All policies.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Policies {
+    /// The policies, in the order of their prefixes.
+    pub policies: Vec<Rule>,
+}
+
+async fn list(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Policies> {
+    let all = capsules.look(context.read, |_, view| {
+        let mut policies = Vec::new();
+        kv::each(view, &Rule::key("/"), None, |key, stored| {
+            policies.push(json::decode(&String::from_utf8_lossy(&key), &stored.value)?);
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(Policies { policies })
+    });
+    all.await
+}

@@ -1,0 +1,117 @@
+//! Operations that ask the store of every member.
+
+use super::{Nothing, on_sys, with};
+use crate::{Capsules, Checked, Collected, Report, access::need, path, tasks::turn, wire::Request};
+use althing_operations::{Context, Operation};
+use althing_protocol::{Error, Result};
+use futures::future::{join, join_all};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use std::{sync::Arc, time::Duration};
+use tokio::time::timeout;
+
+/// A page must not wait long for a member that is off.
+const REPORT_WAIT: Duration = Duration::from_secs(3);
+
+pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            "query:capsule.status.v1",
+            "Says which members keep capsules, and how far their copies are.",
+            on_sys("status"),
+            |_: &Nothing| Ok(need("status", "")),
+            with(capsules, status),
+        ),
+        Operation::local_action(
+            "action:capsule.verify.v1",
+            "Has every keeper read its chunks, and replace damaged ones from other members.",
+            on_sys("verify").at("prefix"),
+            |input: &VerifyInput| Ok(need("verify", &path::rooted(&input.prefix))),
+            with(capsules, verify),
+        ),
+        Operation::local_action(
+            "action:capsule.gc.v1",
+            "Has every member delete the chunks that no capsule and no saved snapshot needs.",
+            on_sys("gc"),
+            |_: &Nothing| Ok(need("gc", "")),
+            with(capsules, collect),
+        ),
+    ]
+}
+
+/// The answers of all members that know capsules.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "{T}Answers")]
+pub struct Answers<T> {
+    /// The answers, in the order of the members' numbers.
+    pub members: Vec<Answer<T>>,
+}
+
+/// The answer of one member, or its error.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "{T}Answer")]
+pub struct Answer<T> {
+    /// The number of the member.
+    pub member: u64,
+    /// The answer. Null if there is an error.
+    pub answer: Option<T>,
+    /// The reason why there is no answer.
+    pub error: Option<String>,
+}
+
+/// Sends `request` to the other members, while this node does the same work `here`.
+async fn ask_all<T: DeserializeOwned>(
+    capsules: &Capsules,
+    request: &Request,
+    wait: Duration,
+    here: impl Future<Output = Result<T>>,
+) -> Result<Answers<T>> {
+    if capsules.realm.observes() {
+        return Err(Error::conflict("capsules: an observer has none; ask a member of the realm"));
+    }
+    let (me, mut others) = (capsules.realm.me(), capsules.store.placement()?.members);
+    others.retain(|member| *member != me);
+    let ask = |member| async move {
+        let answer = timeout(wait, async {
+            let _place = turn(&capsules.store.questions, "questions to other nodes").await?;
+            capsules.store.ask(member, request).await?.hear_at_last().await
+        });
+        (member, answer.await.unwrap_or_else(|_| Err(Error::unavailable("does not answer"))))
+    };
+    let (mut answers, own) = join(join_all(others.into_iter().map(ask)), here).await;
+    answers.push((me, own));
+    answers.sort_by_key(|(member, _)| *member);
+    let members = answers.into_iter().map(|(member, answer)| match answer {
+        Ok(answer) => Answer { member, answer: Some(answer), error: None },
+        Err(error) => Answer { member, answer: None, error: Some(error.message) },
+    });
+    Ok(Answers { members: members.collect() })
+}
+
+async fn status(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Answers<Report>> {
+    let index = capsules.realm.view(context.read).await?.applied().index;
+    ask_all(&capsules, &Request::Report { index }, REPORT_WAIT, capsules.report_at(index)).await
+}
+
+/// The capsules to check.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct VerifyInput {
+    /// A capsule or a folder. Default: all capsules.
+    #[serde(default)]
+    prefix: String,
+}
+
+async fn verify(
+    capsules: Arc<Capsules>,
+    _: Context,
+    input: VerifyInput,
+) -> Result<Answers<Checked>> {
+    let prefix = path::prefix(&input.prefix)?;
+    let request = Request::Verify { prefix: prefix.clone() };
+    ask_all(&capsules, &request, Duration::MAX, capsules.verify(&prefix, None)).await
+}
+
+async fn collect(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Answers<Collected>> {
+    ask_all(&capsules, &Request::Collect, Duration::MAX, capsules.collect()).await
+}

@@ -1,0 +1,128 @@
+//! Operations on the publishers whose signatures the realm accepts for transforms.
+
+use super::{Nothing, of_owner, on_sys, with};
+use crate::{
+    Capsules, Change, Concluded,
+    access::{need, write_need},
+    path::{PUBLISHERS, RESERVED},
+};
+use althing_operations::{Context, Operation, text};
+use althing_protocol::{Error, PublicKey, Result};
+use althing_realm::{Freshness, View, kv};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{ops::ControlFlow, sync::Arc};
+
+const NAME_BYTES_MAX: usize = 128;
+
+pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    vec![
+        Operation::local_action(
+            "action:trust.add.v1",
+            "Trusts a publisher of transforms.",
+            of_owner(),
+            |input: &AddInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, add),
+        ),
+        Operation::local_action(
+            "action:trust.remove.v1",
+            "Ends the trust in a publisher. Policies with a signature of this publisher stop running.",
+            of_owner(),
+            |input: &RemoveInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, remove),
+        ),
+        Operation::query(
+            "query:trust.list.v1",
+            "Lists the trusted publishers.",
+            on_sys("list at /.althing/publishers"),
+            |_: &Nothing| Ok(need("list", PUBLISHERS)),
+            with(capsules, list),
+        ),
+    ]
+}
+
+/// A publisher to trust.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct AddInput {
+    /// The publisher's public key, in hexadecimal.
+    key: String,
+    /// A name for people.
+    #[serde(default)]
+    name: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn add(capsules: Arc<Capsules>, context: Context, input: AddInput) -> Result<Concluded> {
+    let key = text::public_key("key", &input.key)?;
+    if input.name.len() > NAME_BYTES_MAX {
+        return Err(Error::invalid(format!(
+            "name: is too long; use at most {NAME_BYTES_MAX} bytes"
+        )));
+    }
+    let change = Change::default().put(&format!("{PUBLISHERS}{key}"), input.name.into());
+    capsules.conclude(&context, change, input.sign).await
+}
+
+/// A publisher that the realm trusts.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RemoveInput {
+    /// The publisher's public key, in hexadecimal.
+    key: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn remove(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: RemoveInput,
+) -> Result<Concluded> {
+    let key = text::public_key("key", &input.key)?;
+    if !capsules.look(Freshness::Linearizable, |_, view| keys(view)).await?.contains(&key) {
+        return Err(Error::not_found(format!(
+            "publisher {key}: is not trusted; `althing trust list` shows all"
+        )));
+    }
+    capsules
+        .conclude(&context, Change::default().delete(&format!("{PUBLISHERS}{key}")), input.sign)
+        .await
+}
+
+/// All trusted publishers.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Trusted {
+    /// The publishers, in the order of their keys.
+    pub publishers: Vec<Publisher>,
+}
+
+/// A trusted publisher.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Publisher {
+    /// The public key, in hexadecimal.
+    pub key: String,
+    /// The name for people. It may be empty.
+    pub name: String,
+}
+
+async fn list(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Trusted> {
+    Ok(Trusted { publishers: capsules.look(context.read, |_, view| publishers(view)).await? })
+}
+
+fn publishers(view: &View) -> Result<Vec<Publisher>> {
+    let (mut all, text) = (Vec::new(), |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned());
+    kv::each(view, PUBLISHERS, None, |key, stored| {
+        all.push(Publisher { key: text(&key[PUBLISHERS.len()..]), name: text(&stored.value) });
+        Ok(ControlFlow::Continue(()))
+    })?;
+    Ok(all)
+}
+
+/// The keys of the trusted publishers. Blocks.
+pub(crate) fn keys(view: &View) -> Result<Vec<PublicKey>> {
+    Ok(publishers(view)?.iter().filter_map(|publisher| publisher.key.parse().ok()).collect())
+}

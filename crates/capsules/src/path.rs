@@ -1,0 +1,93 @@
+//! Paths of capsules, and the reserved part of the tree.
+
+use crate::limits::PATH_BYTES_MAX;
+use althing_protocol::{Error, Result, is_prefix};
+
+/// Only the realm's owner writes below this path.
+pub const RESERVED: &str = "/.althing";
+/// The module of a policy is uploaded for this path, where no policy changes it.
+pub const IMAGES: &str = "/.althing/images";
+pub(crate) const POLICIES: &str = "/.althing/policies";
+pub(crate) const PUBLISHERS: &str = "/.althing/publishers/";
+pub(crate) const SECRETS: &str = "/.althing/secrets/";
+/// Nodes write below this path, too.
+pub(crate) const NODES: &str = "/.althing/nodes";
+pub(crate) const KEYS: &str = "/.althing/nodes/keys";
+pub(crate) const RESULTS: &str = "/.althing/nodes/results/";
+
+/// `text` with a slash in front.
+pub fn rooted(text: &str) -> String {
+    if text.starts_with('/') { text.to_owned() } else { format!("/{text}") }
+}
+
+/// The path of a capsule. Only a missing slash in front is added: `a//b` and `a/b` are two paths, as in S3.
+///
+/// # Errors
+/// `invalid`, with the reason.
+pub fn parse(text: &str) -> Result<String> {
+    let path = rooted(text);
+    if path.len() > PATH_BYTES_MAX {
+        return Err(Error::invalid(format!(
+            "path: has {} bytes; use at most {PATH_BYTES_MAX}",
+            path.len()
+        )));
+    }
+    let fault = if path == "/" {
+        "has no name; use a path like /photos/a.jpg"
+    } else if path.chars().any(char::is_control) {
+        "has a control character; leave it out"
+    } else if path.split('/').any(|part| matches!(part, "." | "..")) {
+        "has a part . or .., which browsers and file systems take for another path; write the path out"
+    } else {
+        return Ok(path);
+    };
+    Err(Error::invalid(format!("path {path:?}: {fault}")))
+}
+
+/// The prefix of a policy: `/`, or a path without a slash at its end.
+pub(crate) fn prefix(text: &str) -> Result<String> {
+    match text.trim_end_matches('/') {
+        "" => Ok("/".into()),
+        text => parse(text),
+    }
+}
+
+/// `path` and the folders above it, the longest first.
+pub(crate) fn prefixes(path: &str) -> impl Iterator<Item = &str> {
+    let above = path.rmatch_indices('/').map(|(at, _)| &path[..at.max(1)]);
+    std::iter::once(path).chain(above)
+}
+
+pub(crate) fn is_reserved(path: &str) -> bool {
+    is_prefix(RESERVED.as_bytes(), path.as_bytes())
+}
+
+/// Refuses a reserved path. Even the owner must not replace the realm keys by a photo.
+pub(crate) fn check_is_free(path: &str) -> Result<()> {
+    match is_reserved(path) {
+        true => Err(Error::invalid(format!(
+            "path {path}: {RESERVED} holds the policies and keys of the realm; choose another path"
+        ))),
+        false => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_path_gains_a_slash_and_nothing_else() {
+        for text in ["a", "a/b", "a//b", "é +%", "a/", "..a"] {
+            assert_eq!(parse(text), Ok(format!("/{text}")));
+        }
+        for text in ["", "/", "a/../b", "./a", "a\nb", &"a".repeat(PATH_BYTES_MAX)] {
+            assert!(parse(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn prefixes_are_whole_segments() {
+        assert_eq!(prefixes("/a/bc/d").collect::<Vec<_>>(), ["/a/bc/d", "/a/bc", "/a", "/"]);
+    }
+}

@@ -1,0 +1,229 @@
+//! The first step of a write: a node takes the bytes and seals a record.
+
+use crate::{
+    Body, Capsules, Change, Content, Rule, WHOLE,
+    access::{self, PUT_RAW, need},
+    chunk::Packing,
+    derive::Digest,
+    keys::Keys,
+    limits::{METADATA_BYTES_MAX, TYPE_BYTES_MAX},
+    path,
+    record::{Details, Record},
+    tasks::timed,
+};
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+use althing_realm::{blocking, now_us};
+use althing_transforms::{Policy, Trigger};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// The things that a writer says about a capsule.
+#[derive(Clone, Debug, Default)]
+pub struct Attributes {
+    /// The media type. Without one, the ending of the path decides.
+    pub content_type: Option<String>,
+    /// Names and values.
+    pub metadata: BTreeMap<String, String>,
+    /// The ETag that a client of S3 expects for the bytes that it sent, without quotes.
+    pub etag: Option<String>,
+}
+
+impl Attributes {
+    /// Checks the limits. Call it before the bytes are received, to refuse early.
+    ///
+    /// # Errors
+    /// `invalid`, naming the attribute.
+    pub fn check(&self) -> Result<()> {
+        let fits_header = |text: &String| {
+            text.len() <= TYPE_BYTES_MAX
+                && text.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic())
+        };
+        if !self.content_type.as_ref().is_none_or(fits_header) {
+            return Err(Error::invalid(format!(
+                "type: wants at most {TYPE_BYTES_MAX} printable characters of ASCII, like image/jpeg"
+            )));
+        }
+        let bytes: usize = self.metadata.iter().map(|(name, value)| name.len() + value.len()).sum();
+        if bytes > METADATA_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "metadata: has {bytes} bytes; use at most {METADATA_BYTES_MAX}"
+            )));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn content_type(&self, path: &str) -> String {
+        let guessed = || mime_guess::from_path(path).first_or_octet_stream().to_string();
+        self.content_type.clone().filter(|given| !given.is_empty()).unwrap_or_else(guessed)
+    }
+}
+
+/// A path to which the caller may send bytes, with its policy.
+#[derive(Clone)]
+pub(crate) struct Target {
+    pub(crate) path: String,
+    pub(crate) keys: Arc<Keys>,
+    pub(crate) rule: Rule,
+    /// Whether the bytes have passed the `on-write` transforms already.
+    pub(crate) is_raw: bool,
+}
+
+impl Target {
+    pub(crate) fn packing(&self) -> Packing {
+        Packing::of(&self.rule.policy)
+    }
+
+    pub(crate) fn transforms(&self) -> bool {
+        !self.is_raw && self.rule.has(Trigger::OnWrite)
+    }
+
+    /// The change that writes `record` here.
+    pub(crate) fn write(&self, record: &Record) -> Result<Change> {
+        let path = &self.path;
+        path::check_is_free(path)?;
+        if path.ends_with('/') && record.size() > 0 {
+            return Err(Error::invalid(format!(
+                "path {path}: ends with a slash, like a folder; add the name of the file"
+            )));
+        }
+        Ok(Change::default().put(path, record.seal(&self.keys, path)?))
+    }
+}
+
+/// The bytes of a put, transformed and flushed. No reader sees them before [`Capsules::seal`] and a commit.
+#[derive(Clone)]
+pub struct Received {
+    pub(crate) target: Target,
+    pub(crate) content: Content,
+    /// If transforms ran: BLAKE3 of their input, and MD5 of their output.
+    transformed: Option<(String, String)>,
+}
+
+impl Received {
+    pub(crate) fn record(&self, attributes: Attributes) -> Record {
+        let hash = self.content.hash.to_string();
+        let content_type = attributes.content_type(&self.target.path);
+        // MD5 would be the slowest stage of a put. Clients of S3 do not take an ETag with a dash for an MD5.
+        let etag_of = |hash: &str| attributes.etag.unwrap_or_else(|| format!("{}-1", &hash[..32]));
+        let (etag, sent) = match &self.transformed {
+            Some((sent, md5)) if *sent != hash => {
+                (md5.clone(), Some((sent.clone(), etag_of(sent))))
+            }
+            _ => (etag_of(&hash), None),
+        };
+        let details = Details {
+            id: uuid::Builder::from_random_bytes(rand::random()).into_uuid(),
+            hash,
+            etag,
+            content_type,
+            metadata: attributes.metadata,
+            modified_us: now_us(),
+            is_encrypted: self.target.packing().encrypts(),
+            written_by: self.target.rule.writer(),
+            sent,
+        };
+        Record { links: self.content.links.clone(), details }
+    }
+}
+
+impl Capsules {
+    /// Stores `body` as the policy of `path` says. With `raw`, the `on-write` transforms do not run.
+    ///
+    /// # Errors
+    /// Those of `body`; `denied`, `guest-failed`; `exhausted` for a full disk; `unavailable` for too few keepers.
+    pub async fn receive(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+        raw: bool,
+        body: Body,
+    ) -> Result<Received> {
+        self.store_for(self.target(context, path, raw).await?, timed(body)).await
+    }
+
+    /// Stores a part of a later put at `path`. No transform runs.
+    ///
+    /// # Errors
+    /// As [`receive`](Self::receive).
+    pub async fn receive_part(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+        body: Body,
+    ) -> Result<Content> {
+        let target = self.target(context, path, false).await?;
+        // Bytes that a transform has yet to redact never lie in the clear.
+        let packing =
+            if target.transforms() { Packing::of(&Policy::default()) } else { target.packing() };
+        self.store.write(target.keys, packing, timed(body)).await
+    }
+
+    /// The bytes of a part. A put of these bytes shares most chunks with the part.
+    pub fn read_part(&self, part: &Content) -> Body {
+        self.store.read(&part.keys, &part.links, WHOLE)
+    }
+
+    /// The change that makes a capsule of received bytes.
+    ///
+    /// # Errors
+    /// `invalid` for the attributes; `conflict` when the policy has changed since the first byte.
+    pub async fn seal(
+        self: &Arc<Self>,
+        context: &Context,
+        received: &Received,
+        attributes: Attributes,
+    ) -> Result<Change> {
+        attributes.check()?;
+        let before = &received.target;
+        let now = self.target(context, &before.path, false).await?;
+        if (now.rule.writer(), now.packing()) != (before.rule.writer(), before.packing()) {
+            return Err(Error::conflict(format!(
+                "capsule {}: its policy changed during the put; put it again",
+                now.path
+            )));
+        }
+        Ok(now.write(&received.record(attributes))?.holding(Arc::clone(&received.content.hold)))
+    }
+
+    pub(crate) async fn target(
+        &self,
+        context: &Context,
+        path: &str,
+        is_raw: bool,
+    ) -> Result<Target> {
+        let path = path::parse(path)?;
+        access::allow_preparing(context, "put", &path).await?;
+        let (view, keys) = self.keyring.provide().await?;
+        self.store.check_is_known()?;
+        let find = move || {
+            let target = Target { rule: Rule::of(&view, &path)?, path, keys, is_raw };
+            if target.transforms() {
+                target.rule.check_trust(&view)?;
+            }
+            Ok(target)
+        };
+        let target = blocking(find).await?;
+        if is_raw && target.rule.has(Trigger::OnWrite) {
+            context.allow(&need(PUT_RAW, &target.path)).await?;
+        }
+        Ok(target)
+    }
+
+    pub(crate) async fn store_for(
+        self: &Arc<Self>,
+        target: Target,
+        mut body: Body,
+    ) -> Result<Received> {
+        let digests = target.transforms().then(|| (Digest::blake3(), Digest::md5()));
+        if let Some((sent, made)) = &digests {
+            let chain = self.chain(&target.rule, Trigger::OnWrite).await?;
+            body = made.watch(self.run(&chain, Trigger::OnWrite, sent.watch(body)).await?);
+        }
+        let content = self.store.write(Arc::clone(&target.keys), target.packing(), body).await?;
+        Ok(Received {
+            target,
+            content,
+            transformed: digests.map(|(sent, made)| (sent.hex(), made.hex())),
+        })
+    }
+}

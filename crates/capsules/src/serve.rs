@@ -1,0 +1,49 @@
+//! Answers the realm, and through it the other nodes.
+
+use crate::{
+    Capsules,
+    record::Record,
+    wire::{Line, Request},
+};
+use althing_peers::Pipe;
+use althing_protocol::Result;
+use althing_realm::{Bulk, View};
+use futures::{FutureExt, future::BoxFuture};
+use std::sync::Arc;
+
+impl Bulk for Capsules {
+    fn serve(self: Arc<Self>, pipe: Pipe) -> BoxFuture<'static, ()> {
+        let mut line = Line::new(pipe, Arc::clone(&self.store.counters));
+        let served = self.tasks.clone().spawn(async move {
+            let outcome = self.answer(&mut line).await;
+            line.end(outcome).await
+        });
+        served.map(drop).boxed()
+    }
+
+    fn size(&self, view: &View, key: &[u8], value: &[u8]) -> Option<u64> {
+        // Most values are no records, and need no look at the keys.
+        Record::claimed_links(value)?;
+        let keys = self.keyring.get(view).ok()??;
+        Some(Record::open(&keys, key, value).ok()??.size())
+    }
+}
+
+impl Capsules {
+    async fn answer(self: &Arc<Self>, line: &mut Line) -> Result<()> {
+        match line.hear().await? {
+            Request::Keep => self.store.serve_keep(line).await,
+            Request::Fetch { name } => {
+                let chunk = self.store.shelf.get(name.parse()?).await?;
+                line.send(chunk.unwrap_or_default().into()).await
+            }
+            Request::Run { path, index, result, range } => {
+                self.serve_run(line, path, index, &result, range).await
+            }
+            Request::Witness => self.serve_witness(line).await,
+            Request::Collect => line.say(&self.collect().await?).await,
+            Request::Verify { prefix } => line.say(&self.verify(&prefix, None).await?).await,
+            Request::Report { index } => line.say(&self.report_at(index).await?).await,
+        }
+    }
+}

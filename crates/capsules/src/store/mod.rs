@@ -1,0 +1,115 @@
+//! The chunks of the whole realm, as one node reaches them. The store knows no path and no grant.
+//!
+//! ```text
+//!   write      bytes -> chunks                     read       chunks -> bytes
+//!   copies     sends chunks to the keepers, and fetches them
+//!   placement  the keepers                         ledger     prints for dedupe, and holds
+//!   shelf      the chunks of this node: disk, or bucket
+//! ```
+
+mod bucket;
+mod copies;
+mod disk;
+mod ledger;
+mod placement;
+mod read;
+mod shelf;
+mod write;
+
+pub use bucket::BucketOptions;
+pub(crate) use disk::{Disk, found, write_whole};
+pub(crate) use ledger::{Hold, Witness};
+pub(crate) use placement::Placement;
+pub use placement::{KEEPS, LABEL, PASSES};
+pub(crate) use shelf::Shelf;
+pub use write::Content;
+
+use crate::{
+    Options,
+    counters::Counters,
+    limits::PUTS_MAX,
+    tasks::Tasks,
+    wire::{Line, Request},
+};
+use althing_protocol::{Hash, Result};
+use althing_realm::Realm;
+use bytes::Bytes;
+use ledger::Ledger;
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex, atomic::AtomicU64},
+};
+use tokio::sync::Semaphore;
+
+/// A put cuts, sends and flushes about this many bytes at once.
+const BATCH_BYTES: usize = 6 << 20;
+/// Full batches that all puts of a node work on at once.
+const BATCHES_MAX: usize = 3;
+/// Answers of other members that operations wait for at once.
+const QUESTIONS_MAX: usize = 32;
+
+/// Stored bytes, and their hash.
+#[derive(Clone)]
+pub(crate) struct Chunk {
+    name: Hash,
+    bytes: Bytes,
+}
+
+impl Chunk {
+    fn of(bytes: impl Into<Bytes>) -> Self {
+        let bytes = bytes.into();
+        Self { name: Hash::of(&bytes), bytes }
+    }
+}
+
+pub(crate) struct Store {
+    realm: Arc<Realm>,
+    tasks: Tasks,
+    pub(crate) shelf: Shelf,
+    pub(crate) ledger: Ledger,
+    pub(crate) counters: Arc<Counters>,
+    puts: Arc<Semaphore>,
+    batches: Arc<Semaphore>,
+    /// Bounds the bytes on their way to each keeper.
+    lanes: Mutex<HashMap<u64, Arc<Semaphore>>>,
+    /// Bounds the chunks on their way here.
+    fetches: Arc<Semaphore>,
+    /// Bounds the pipes that operations open.
+    pub(crate) questions: Arc<Semaphore>,
+    /// The member that gave the last chunk. It is asked first, so a dead member costs one wait.
+    source: AtomicU64,
+}
+
+impl Store {
+    pub(crate) fn open(realm: Arc<Realm>, tasks: Tasks, options: &Options) -> Result<Self> {
+        let shelf = Shelf::open(options, &realm.id(), realm.me())?;
+        shelf.disk.clear_scratch()?;
+        Ok(Self {
+            realm,
+            tasks,
+            shelf,
+            ledger: Ledger::default(),
+            counters: Arc::default(),
+            puts: Arc::new(Semaphore::new(PUTS_MAX)),
+            batches: Arc::new(Semaphore::new(BATCHES_MAX)),
+            lanes: Mutex::default(),
+            fetches: Arc::new(Semaphore::new(copies::FETCHES_MAX)),
+            questions: Arc::new(Semaphore::new(QUESTIONS_MAX)),
+            source: AtomicU64::default(),
+        })
+    }
+
+    pub(crate) fn placement(&self) -> Result<Placement> {
+        Ok(Placement::of(&self.realm.members()?))
+    }
+
+    pub(crate) fn is_keeper(&self) -> Result<bool> {
+        Ok(self.placement()?.keepers.contains(&self.realm.me()))
+    }
+
+    /// Opens a line to another member, and says the request.
+    pub(crate) async fn ask(&self, member: u64, request: &Request) -> Result<Line> {
+        let mut line = Line::new(self.realm.pipe(member).await?, Arc::clone(&self.counters));
+        line.say(request).await.map(|()| line)
+    }
+}

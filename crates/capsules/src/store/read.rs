@@ -1,0 +1,93 @@
+//! From links to a stream of bytes.
+
+use super::Store;
+use crate::{
+    Body,
+    chunk::{self, Link},
+    keys::Keys,
+};
+use althing_protocol::{Error, Result};
+use althing_realm::blocking;
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
+use std::{ops::Range, sync::Arc};
+
+/// Chunks that a read loads at once.
+const AHEAD: usize = 3;
+
+impl Store {
+    /// The bytes in `range` of the content that `links` name. Only the chunks in the range are read.
+    pub(crate) fn read(
+        self: &Arc<Self>,
+        keys: &Arc<Keys>,
+        links: &[Link],
+        range: Range<u64>,
+    ) -> Body {
+        let (store, hold) = (Arc::clone(self), self.ledger.hold(links));
+        let leaves = stream::iter(within(links, &range)).then(move |(link, range)| {
+            let store = Arc::clone(&store);
+            async move {
+                let leaves = store.leaves(link).await?.ok_or_else(|| lost(&link))?;
+                Ok::<_, Error>(stream::iter(within(&leaves, &range)).map(Ok))
+            }
+        });
+        let (store, keys) = (Arc::clone(self), Arc::clone(keys));
+        let loads = leaves.try_flatten().map_ok(move |(link, range)| {
+            let _until_the_stream_ends = &hold;
+            store.tasks.spawn(Arc::clone(&store).load(Arc::clone(&keys), link, range))
+        });
+        loads.try_buffered(AHEAD).boxed()
+    }
+
+    async fn load(
+        self: Arc<Self>,
+        keys: Arc<Keys>,
+        link: Link,
+        range: Range<u64>,
+    ) -> Result<Bytes> {
+        let stored = self.get(link.name).await?.ok_or_else(|| lost(&link))?;
+        let plain = blocking(move || chunk::unpack(&keys, stored, link.size)).await?;
+        self.counters.read_bytes.add(range.end - range.start);
+        Ok(plain.slice(range.start as usize..range.end as usize))
+    }
+
+    /// The chunks of data that `link` stands for. None if `link` names a list that no member has.
+    pub(crate) async fn leaves(&self, link: Link) -> Result<Option<Vec<Link>>> {
+        match link.is_list {
+            true => Ok(self.get(link.name).await?.and_then(|stored| chunk::unpack_list(&stored))),
+            false => Ok(Some(vec![link])),
+        }
+    }
+
+    /// All chunks of a record, lists included. None if a list is lost.
+    pub(crate) async fn expand(&self, links: &[Link]) -> Result<Option<Vec<Link>>> {
+        let mut all = links.to_vec();
+        for link in links {
+            if link.is_list {
+                let Some(leaves) = self.leaves(*link).await? else { return Ok(None) };
+                all.extend(leaves);
+            }
+        }
+        Ok(Some(all))
+    }
+}
+
+/// The links that `range` touches, each with the part of the range inside the link.
+fn within(links: &[Link], range: &Range<u64>) -> Vec<(Link, Range<u64>)> {
+    let mut start = 0;
+    let part = |link: &Link| {
+        let inside =
+            range.start.saturating_sub(start)..range.end.saturating_sub(start).min(link.size);
+        start += link.size;
+        (!inside.is_empty()).then_some((*link, inside))
+    };
+    links.iter().filter_map(part).collect()
+}
+
+/// Not `not-found`: a client that mirrors a folder would take the capsule for deleted.
+fn lost(link: &Link) -> Error {
+    Error::internal(format!(
+        "chunk {}: is missing or damaged on every node; put the file again, and run `althing capsule verify`",
+        link.name
+    ))
+}

@@ -1,0 +1,191 @@
+//! From a stream of bytes to flushed chunks. One batch is received and cut while earlier batches are packed and sent.
+
+use super::{BATCH_BYTES, BATCHES_MAX, Chunk, Hold, LABEL, Store};
+use crate::{
+    Body,
+    chunk::{self, Link, Packing},
+    keys::Keys,
+    limits::{CAPSULE_BYTES_MAX, CHUNK_BYTES_MAX},
+    tasks::turn,
+};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::blocking;
+use bytes::Bytes;
+use fastcdc::v2020::FastCDC;
+use futures::TryStreamExt;
+use std::{collections::VecDeque, mem, sync::Arc};
+
+/// Other sizes would move the cuts, and new capsules would share no chunk with old ones.
+const CHUNK_BYTES_MIN: usize = 512 << 10;
+const CHUNK_BYTES_USUAL: usize = 1 << 20;
+/// A record names this many chunks itself. A larger capsule has lists.
+const RECORD_LINKS_MAX: usize = 8;
+const LIST_LINKS_MAX: usize = 4_096;
+
+/// Bytes in the store that no record names yet. They stay for as long as this value lives.
+#[derive(Clone)]
+pub struct Content {
+    pub(crate) links: Vec<Link>,
+    pub(crate) hash: Hash,
+    pub(crate) hold: Arc<Hold>,
+    pub(crate) keys: Arc<Keys>,
+    size: u64,
+}
+
+impl Content {
+    /// The number of bytes.
+    pub fn size(&self) -> u64 {
+        self.size
+    }
+}
+
+impl Store {
+    /// Stores all of `body` on a majority of the keepers.
+    pub(crate) async fn write(
+        self: &Arc<Self>,
+        keys: Arc<Keys>,
+        packing: Packing,
+        mut body: Body,
+    ) -> Result<Content> {
+        let _place = turn(&self.puts, "puts").await?;
+        let writer = Writer { store: Arc::clone(self), keys, packing, hold: self.ledger.hold(&[]) };
+        let (mut cutter, mut batches, mut links) =
+            (Box::<Cutter>::default(), VecDeque::new(), Vec::new());
+        while !cutter.has_ended {
+            cutter.fill(&mut body).await?;
+            let place = match cutter.buffer.len() > CHUNK_BYTES_MIN {
+                true => Some(Arc::clone(&self.batches).acquire_owned().await),
+                false => None,
+            };
+            let pieces;
+            (pieces, cutter) = blocking(move || Ok((cutter.cut(), cutter))).await?;
+            let writer = writer.clone();
+            batches.push_back(self.tasks.spawn(async move {
+                let _place = place;
+                writer.store_batch(pieces).await
+            }));
+            let ahead = if cutter.has_ended { 0 } else { BATCHES_MAX - 1 };
+            for batch in batches.drain(..batches.len().saturating_sub(ahead)) {
+                links.extend(batch.await?);
+            }
+        }
+        let links = writer.store_lists(links).await?;
+        let (hash, size) = (Hash(cutter.hasher.finalize().into()), cutter.hasher.count());
+        Ok(Content { links, hash, size, hold: writer.hold, keys: writer.keys })
+    }
+
+    /// A collection asks only the members with the label for their holds.
+    pub(crate) fn check_is_known(&self) -> Result<()> {
+        if self.placement()?.members.contains(&self.realm.me()) {
+            return Ok(());
+        }
+        let error = Error::unavailable(format!(
+            "node: has not told the realm its label `{LABEL}` yet; try again, and if this lasts, set fewer node.labels"
+        ));
+        Err(error.retry_after_ms(500))
+    }
+}
+
+/// Cuts a stream where its content says.
+#[derive(Default)]
+struct Cutter {
+    buffer: Vec<u8>,
+    /// The part of the last piece for which the buffer had no room.
+    rest: Bytes,
+    hasher: blake3::Hasher,
+    has_ended: bool,
+}
+
+impl Cutter {
+    async fn fill(&mut self, body: &mut Body) -> Result<()> {
+        while self.buffer.len() < BATCH_BYTES && !self.has_ended {
+            if self.rest.is_empty() {
+                let piece = body.try_next().await?;
+                self.has_ended = piece.is_none();
+                self.rest = piece.unwrap_or_default();
+            }
+            let room = BATCH_BYTES - self.buffer.len();
+            self.buffer.extend_from_slice(&self.rest.split_to(room.min(self.rest.len())));
+        }
+        if self.hasher.count() + self.buffer.len() as u64 > CAPSULE_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "capsule: has more than {CAPSULE_BYTES_MAX} bytes; split the file"
+            )));
+        }
+        Ok(())
+    }
+
+    fn cut(&mut self) -> Vec<Bytes> {
+        let all = Bytes::from(mem::take(&mut self.buffer));
+        let cuts = FastCDC::new(&all, CHUNK_BYTES_MIN, CHUNK_BYTES_USUAL, CHUNK_BYTES_MAX);
+        let mut pieces: Vec<_> =
+            cuts.map(|cut| all.slice(cut.offset..cut.offset + cut.length)).collect();
+        // The end of the buffer is no cut of the content, so the last piece waits for more bytes.
+        if !self.has_ended {
+            self.buffer.reserve_exact(BATCH_BYTES);
+            self.buffer.extend_from_slice(&pieces.pop().unwrap_or_default());
+        }
+        self.hasher.update(&all[..all.len() - self.buffer.len()]);
+        pieces
+    }
+}
+
+/// The things that all batches of one put share.
+#[derive(Clone)]
+struct Writer {
+    store: Arc<Store>,
+    keys: Arc<Keys>,
+    packing: Packing,
+    hold: Arc<Hold>,
+}
+
+impl Writer {
+    async fn store_batch(self, pieces: Vec<Bytes>) -> Result<Vec<Link>> {
+        let (mut links, mut chunks) = (Vec::new(), Vec::new());
+        for piece in pieces {
+            let (link, chunk) = self.chunk(piece).await?;
+            if !links.contains(&link) {
+                chunks.push(chunk);
+            }
+            links.push(link);
+        }
+        self.store.spread(chunks).await?;
+        self.hold.share(&links);
+        Ok(links)
+    }
+
+    async fn chunk(&self, piece: Bytes) -> Result<(Link, Chunk)> {
+        let (keys, packing, size) = (Arc::clone(&self.keys), self.packing, piece.len() as u64);
+        self.store.counters.put_bytes.add(size);
+        let (print, keys, piece) =
+            blocking(move || Ok((packing.print(&keys, &piece), keys, piece))).await?;
+        // The known chunk is read: a new capsule must not inherit damage.
+        if let Some(link) = print.and_then(|print| self.hold.find(print, size))
+            && let Ok(Some(bytes)) = self.store.get(link.name).await
+        {
+            self.store.counters.shared_bytes.add(size);
+            return Ok((link, Chunk { name: link.name, bytes: bytes.into() }));
+        }
+        let chunk = blocking(move || packing.pack(&keys, &piece).map(Chunk::of)).await?;
+        let link = Link { name: chunk.name, print, size, is_list: false };
+        self.hold.add(link);
+        Ok((link, chunk))
+    }
+
+    /// The links for the record.
+    async fn store_lists(&self, links: Vec<Link>) -> Result<Vec<Link>> {
+        if links.len() <= RECORD_LINKS_MAX {
+            return Ok(links);
+        }
+        let mut lists = Vec::new();
+        for part in links.chunks(LIST_LINKS_MAX) {
+            let chunk = Chunk::of(chunk::pack_list(part));
+            let size = part.iter().map(|link| link.size).sum();
+            let link = Link { name: chunk.name, print: None, size, is_list: true };
+            self.hold.add(link);
+            self.store.spread(vec![chunk]).await?;
+            lists.push(link);
+        }
+        Ok(lists)
+    }
+}

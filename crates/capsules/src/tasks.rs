@@ -1,0 +1,78 @@
+//! Tasks that end with the node, and turns for bounded work.
+
+use crate::{Body, limits::STALL_MAX};
+use althing_protocol::{Error, Result};
+use futures::{FutureExt, StreamExt, TryStreamExt, future::BoxFuture, stream};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use tokio::{
+    sync::{OwnedSemaphorePermit, Semaphore},
+    time::timeout,
+};
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
+
+/// The result of a task. The task goes on if nobody waits for the result.
+pub(crate) type Task<T> = BoxFuture<'static, Result<T>>;
+
+/// Each task holds the realm, whose files stay open until the last task has ended.
+#[derive(Clone, Default)]
+pub(crate) struct Tasks {
+    tracker: TaskTracker,
+    stopping: CancellationToken,
+}
+
+impl Tasks {
+    pub(crate) fn spawn<T: Send + 'static>(
+        &self,
+        work: impl Future<Output = Result<T>> + Send + 'static,
+    ) -> Task<T> {
+        let task =
+            self.tracker.spawn(self.stopping.clone().run_until_cancelled_owned(work.boxed()));
+        async move {
+            let ended =
+                task.await.map_err(|error| Error::internal(format!("capsules: {error}")))?;
+            ended
+                .ok_or_else(|| Error::unavailable("node: is stopping; try again once it is back"))?
+        }
+        .boxed()
+    }
+
+    /// Starts work that reports by other means than its result.
+    pub(crate) fn detach(&self, work: impl Future<Output = ()> + Send + 'static) {
+        drop(self.spawn(work.map(Ok)));
+    }
+
+    pub(crate) fn stop(&self) -> impl Future<Output = ()> {
+        self.stopping.cancel();
+        self.tracker.close();
+        self.tracker.wait()
+    }
+}
+
+/// Waits for a place in `room`. `work` names the work that fills the room.
+pub(crate) async fn turn(room: &Arc<Semaphore>, work: &str) -> Result<OwnedSemaphorePermit> {
+    let place = timeout(STALL_MAX, Arc::clone(room).acquire_owned()).await;
+    place.ok().and_then(Result::ok).ok_or_else(|| {
+        Error::exhausted(format!("{work}: too many run on this node; try again"))
+            .retry_after_ms(1_000)
+    })
+}
+
+/// Fails if `step` takes longer than [`STALL_MAX`]. `party` names the other side.
+pub(crate) async fn in_time<T>(party: &str, step: impl Future<Output = Result<T>>) -> Result<T> {
+    timeout(STALL_MAX, step).await.map_err(|_| {
+        Error::unavailable(format!("{party}: was silent for {} s; try again", STALL_MAX.as_secs()))
+    })?
+}
+
+/// The body of a client, which fails if the client stalls.
+pub(crate) fn timed(body: Body) -> Body {
+    let next = |mut body: Body| async move {
+        Ok(in_time("sender", body.try_next()).await?.map(|piece| (piece, body)))
+    };
+    stream::try_unfold(body, next).boxed()
+}
+
+/// No code panics under these locks, so poison says nothing about the value.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

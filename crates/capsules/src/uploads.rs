@@ -1,0 +1,216 @@
+//! Puts that outlive a connection. The client names an upload, and sends its bytes in any number of requests.
+//!
+//! An upload is an ordinary put whose body is a channel. It lives in the memory of one node, because the state of an
+//! `on-write` transform cannot be saved.
+
+use crate::{
+    Body, Capsules, Received, access,
+    limits::{IDLE_MAX, STALL_MAX, UPLOADS_MAX},
+    path,
+    put::Target,
+    tasks::{Task, lock, timed},
+};
+use althing_operations::Context;
+use althing_protocol::{Error, PublicKey, Result};
+use bytes::Bytes;
+use futures::{FutureExt, StreamExt, TryStreamExt, future::Shared, stream};
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex},
+    time::Instant,
+};
+use tokio::sync::mpsc;
+
+const NAME_BYTES_MAX: usize = 128;
+/// Pieces between a request and the put.
+const PIECES_MAX: usize = 16;
+
+/// Names an upload. No other caller reaches it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct UploadId {
+    caller: PublicKey,
+    path: String,
+    name: String,
+}
+
+impl UploadId {
+    /// The caller's upload for `path`, with a `name` of the caller's choice.
+    ///
+    /// # Errors
+    /// `invalid` for the path or the name.
+    pub fn new(context: &Context, path: &str, name: &str) -> Result<Self> {
+        if !(1..=NAME_BYTES_MAX).contains(&name.len()) {
+            return Err(Error::invalid(format!(
+                "upload: wants a name of 1 to {NAME_BYTES_MAX} bytes"
+            )));
+        }
+        Ok(Self { caller: context.caller.key, path: path::parse(path)?, name: name.to_owned() })
+    }
+
+    fn check_offset(&self, has: u64, said: u64) -> Result<()> {
+        match has == said {
+            true => Ok(()),
+            false => Err(Error::conflict(format!(
+                "upload for {}: this node has {has} bytes of it, not {said}; go on at offset {has}",
+                self.path
+            ))),
+        }
+    }
+}
+
+struct Upload {
+    /// None says that the bytes are complete. A channel that just closes fails the put.
+    pieces: mpsc::Sender<Option<Bytes>>,
+    put: Shared<Task<Received>>,
+    offset: u64,
+    is_complete: bool,
+    touched: Instant,
+}
+
+#[derive(Default)]
+pub(crate) struct Uploads(Mutex<HashMap<UploadId, Upload>>);
+
+impl Uploads {
+    /// The number of bytes that have come; 0 for an upload that this node does not know.
+    pub(crate) fn offset(&self, id: &UploadId) -> u64 {
+        lock(&self.0).get(id).map_or(0, |upload| upload.offset)
+    }
+
+    pub(crate) fn count(&self) -> usize {
+        lock(&self.0).len()
+    }
+
+    pub(crate) fn forget(&self, id: &UploadId) {
+        lock(&self.0).remove(id);
+    }
+
+    pub(crate) fn expire(&self) {
+        lock(&self.0).retain(|_, upload| upload.touched.elapsed() < IDLE_MAX);
+    }
+
+    fn with<T>(&self, id: &UploadId, work: impl FnOnce(&mut Upload) -> Result<T>) -> Result<T> {
+        let mut all = lock(&self.0);
+        let upload = all.get_mut(id).ok_or_else(|| {
+            Error::conflict(format!(
+                "upload for {}: is not on this node; send it again from offset 0",
+                id.path
+            ))
+        })?;
+        upload.touched = Instant::now();
+        work(upload)
+    }
+
+    /// The channel and the put of an upload that has `offset` bytes.
+    fn at(
+        &self,
+        id: &UploadId,
+        offset: u64,
+    ) -> Result<(mpsc::Sender<Option<Bytes>>, Shared<Task<Received>>)> {
+        self.with(id, |upload| {
+            id.check_offset(upload.offset, offset)?;
+            Ok((upload.pieces.clone(), upload.put.clone()))
+        })
+    }
+
+    /// Each piece checks its offset. So a request that hangs blocks no other one, and adds nothing once it is overtaken.
+    fn push(
+        &self,
+        id: &UploadId,
+        offset: u64,
+        place: mpsc::OwnedPermit<Option<Bytes>>,
+        piece: Option<Bytes>,
+    ) -> Result<()> {
+        self.with(id, |upload| {
+            id.check_offset(upload.offset, offset)?;
+            if !place.same_channel_as_sender(&upload.pieces)
+                || (upload.is_complete && piece.is_some())
+            {
+                return Err(taken_over(id));
+            }
+            upload.offset += piece.as_ref().map_or(0, |piece| piece.len() as u64);
+            upload.is_complete = piece.is_none();
+            place.send(piece);
+            Ok(())
+        })
+    }
+
+    /// Ends an upload of `size` bytes, and waits until the bytes are flushed. A second call gives the same result.
+    pub(crate) async fn finish(&self, id: &UploadId, size: u64) -> Result<Received> {
+        let (pieces, put) = self.at(id, size)?;
+        if let Ok(place) = pieces.reserve_owned().await {
+            self.push(id, size, place, None)?;
+        }
+        put.await.inspect_err(|_| self.forget(id))
+    }
+}
+
+fn taken_over(id: &UploadId) -> Error {
+    Error::conflict(format!(
+        "upload for {}: another request has ended it; send it again from offset 0",
+        id.path
+    ))
+}
+
+impl Capsules {
+    /// Adds `body` to an upload at `offset`, and gives the next offset. Offset 0 begins the upload anew; only there
+    /// does `raw` count. If `body` breaks, the bytes before the break stay.
+    ///
+    /// # Errors
+    /// `conflict` for another offset than the node's; those of [`receive`](Self::receive).
+    pub async fn append(
+        self: &Arc<Self>,
+        context: &Context,
+        id: &UploadId,
+        raw: bool,
+        mut offset: u64,
+        body: Body,
+    ) -> Result<u64> {
+        match offset {
+            0 => self.begin(id, self.target(context, &id.path, raw).await?)?,
+            _ => access::allow_preparing(context, "put", &id.path).await?,
+        }
+        let ((pieces, put), mut body) = (self.uploads.at(id, offset)?, timed(body));
+        while let Some(piece) = body.try_next().await? {
+            let Ok(place) = pieces.clone().reserve_owned().await else {
+                put.await.inspect_err(|_| self.uploads.forget(id))?;
+                return Err(taken_over(id));
+            };
+            let length = piece.len() as u64;
+            self.uploads.push(id, offset, place, Some(piece))?;
+            offset += length;
+        }
+        Ok(offset)
+    }
+
+    fn begin(self: &Arc<Self>, id: &UploadId, target: Target) -> Result<()> {
+        let mut all = lock(&self.uploads.0);
+        all.remove(id);
+        if all.len() >= UPLOADS_MAX {
+            // Uploads that were given up must not lock out those that run.
+            all.retain(|_, upload| upload.touched.elapsed() < STALL_MAX);
+        }
+        if all.len() >= UPLOADS_MAX {
+            let full = format!("uploads: {UPLOADS_MAX} run on this node; try again");
+            return Err(Error::exhausted(full).retry_after_ms(1_000));
+        }
+        let (pieces, received) = mpsc::channel(PIECES_MAX);
+        let body = stream::try_unfold(
+            received,
+            |mut received: mpsc::Receiver<Option<Bytes>>| async move {
+                let piece = received
+                    .recv()
+                    .await
+                    .ok_or_else(|| Error::unavailable("upload: was given up"))?;
+                Ok(piece.map(|piece| (piece, received)))
+            },
+        );
+        let this = Arc::clone(self);
+        let put =
+            self.tasks.spawn(async move { this.store_for(target, body.boxed()).await }).shared();
+        all.insert(
+            id.clone(),
+            Upload { pieces, put, offset: 0, is_complete: false, touched: Instant::now() },
+        );
+        Ok(())
+    }
+}

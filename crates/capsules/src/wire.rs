@@ -1,0 +1,126 @@
+//! Messages between the nodes of a realm. Each request has a pipe of its own.
+
+use crate::{counters::Counters, json, tasks::in_time};
+use althing_peers::Pipe;
+use althing_protocol::{Error, Hash, Result};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use std::{ops::Range, sync::Arc};
+
+/// A long list travels in frames of this size.
+const FRAME_BYTES: usize = 1 << 20;
+/// A list of names or links, in bytes.
+const LIST_BYTES_MAX: usize = 1 << 30;
+const PEER: &str = "other node";
+
+/// The first frame of a pipe.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub(crate) enum Request {
+    /// Store and flush the chunks that follow.
+    Keep,
+    /// Send a chunk, or an empty frame.
+    Fetch { name: String },
+    /// Send a range of the result of a capsule's transforms, as the state at entry `index` has them.
+    Run { path: String, index: u64, result: String, range: Range<u64> },
+    /// Take part in the sender's collection.
+    Witness,
+    /// Delete your unused chunks.
+    Collect,
+    /// Read your chunks of the capsules under a prefix.
+    Verify { prefix: String },
+    /// Say how your store is, as of entry `index` or later.
+    Report { index: u64 },
+}
+
+/// A pipe that counts its bytes, and does not wait for a stalled node.
+pub(crate) struct Line {
+    pipe: Pipe,
+    counters: Arc<Counters>,
+}
+
+impl Line {
+    pub(crate) fn new(pipe: Pipe, counters: Arc<Counters>) -> Self {
+        Self { pipe, counters }
+    }
+
+    pub(crate) async fn send(&mut self, frame: Bytes) -> Result<()> {
+        self.counters.peer_sent_bytes.add(frame.len() as u64);
+        in_time(PEER, self.pipe.send(frame)).await
+    }
+
+    /// The next frame, however long the other node works on it. A dead connection ends the wait.
+    pub(crate) async fn next(&mut self) -> Result<Option<Bytes>> {
+        let frame = self.pipe.recv().await.transpose()?;
+        Ok(frame.inspect(|frame| self.counters.peer_received_bytes.add(frame.len() as u64)))
+    }
+
+    async fn awaited(&mut self) -> Result<Bytes> {
+        self.next().await?.ok_or_else(|| Error::unavailable(format!("{PEER}: hung up; try again")))
+    }
+
+    pub(crate) async fn frame(&mut self) -> Result<Bytes> {
+        in_time(PEER, self.awaited()).await
+    }
+
+    pub(crate) async fn say(&mut self, message: &(impl Serialize + Sync)) -> Result<()> {
+        self.send(json::encode(message).into()).await
+    }
+
+    pub(crate) async fn hear<T: DeserializeOwned>(&mut self) -> Result<T> {
+        in_time(PEER, self.hear_at_last()).await
+    }
+
+    /// The answer to work that may take hours.
+    pub(crate) async fn hear_at_last<T: DeserializeOwned>(&mut self) -> Result<T> {
+        json::decode("message of another node", &self.awaited().await?)
+    }
+
+    /// A frame that is not full ends the list.
+    pub(crate) async fn send_list(&mut self, list: Vec<u8>) -> Result<()> {
+        let mut list = Bytes::from(list);
+        while list.len() >= FRAME_BYTES {
+            self.send(list.split_to(FRAME_BYTES)).await?;
+        }
+        self.send(list).await
+    }
+
+    pub(crate) async fn list(&mut self) -> Result<Vec<u8>> {
+        let mut list = Vec::new();
+        while list.len() < LIST_BYTES_MAX {
+            let frame = self.frame().await?;
+            list.extend_from_slice(&frame);
+            if frame.len() < FRAME_BYTES {
+                return Ok(list);
+            }
+        }
+        Err(Error::invalid(format!("list of chunks: has more than {LIST_BYTES_MAX} bytes")))
+    }
+
+    pub(crate) async fn send_names(&mut self, names: &[Hash]) -> Result<()> {
+        let list = names.iter().flat_map(|name| name.0).collect();
+        self.send_list(list).await
+    }
+
+    pub(crate) async fn names(&mut self) -> Result<Vec<Hash>> {
+        self.list().await?.chunks(size_of::<Hash>()).map(Hash::try_from).collect()
+    }
+
+    /// Tells the other node how its request has ended, and waits until that node hangs up.
+    pub(crate) async fn end(mut self, outcome: Result<()>) -> Result<()> {
+        let end = async {
+            match outcome {
+                Ok(()) => self.pipe.finish().await?,
+                Err(error) => self.pipe.fail(&error).await?,
+            }
+            while self.next().await?.is_some() {}
+            Ok(())
+        };
+        in_time(PEER, end).await
+    }
+}
+
+/// Names the member in an error that came from it, or from the way to it.
+pub(crate) fn of_member(member: u64) -> impl Fn(Error) -> Error {
+    move |error| Error { message: format!("member {member}: {}", error.message), ..error }
+}

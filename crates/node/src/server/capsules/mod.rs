@@ -1,0 +1,79 @@
+//! `/v1/capsules/PATH`: the bytes of capsules, as streams.
+
+mod get;
+mod put;
+
+use super::http::parameters;
+use super::refusal::Refusal;
+use crate::host::Host;
+use althing_operations::{Caller, Freshness};
+use althing_protocol::{Error, Result};
+use axum::extract::{Request, State};
+use axum::http::{Method, StatusCode, Uri, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::any;
+use axum::{Extension, Json, Router};
+use percent_encoding::percent_decode_str;
+use serde::Deserialize;
+use serde_json::json;
+use std::sync::Arc;
+
+const ROOT: &str = "/v1/capsules";
+
+pub(super) fn routes(host: Arc<Host>) -> Router {
+    Router::new().route("/v1/capsules/{*path}", any(serve)).with_state(host)
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct NoParameters {}
+
+async fn serve(
+    State(host): State<Arc<Host>>,
+    Extension(caller): Extension<Caller>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let path = path(request.uri())?;
+    let (head, body) = request.into_parts();
+    let answer = match head.method {
+        Method::GET | Method::HEAD => {
+            host.stream("capsule.get", caller, |context, place| {
+                get::get(&host, context, place, &path, &head)
+            })
+            .await
+        }
+        Method::PUT => {
+            let put = |context, place| async {
+                let _place = place;
+                put::put(&host, context, &path, &head, body).await
+            };
+            host.stream("capsule.put", caller, put).await
+        }
+        Method::DELETE => {
+            let NoParameters {} = parameters(&head.uri)?;
+            let removed = host.call(
+                caller,
+                "action:capsule.remove.v1",
+                json!({ "path": path }),
+                Freshness::default(),
+            );
+            Ok(Json(removed.await?).into_response())
+        }
+        _ => {
+            let error = Error::invalid(format!(
+                "{ROOT}: does not take this method; use GET, HEAD, PUT or DELETE"
+            ));
+            let refusal = Refusal::with_status(error, StatusCode::METHOD_NOT_ALLOWED);
+            Ok(([(header::ALLOW, "GET, HEAD, PUT, DELETE")], refusal).into_response())
+        }
+    };
+    Ok(answer?)
+}
+
+fn path(uri: &Uri) -> Result<String> {
+    let encoded = uri.path().strip_prefix(ROOT).unwrap_or_default();
+    let path = percent_decode_str(encoded).decode_utf8();
+    path.map(Into::into).map_err(|_| {
+        Error::invalid(format!("path {encoded}: is not UTF-8; percent-encode it as UTF-8"))
+    })
+}

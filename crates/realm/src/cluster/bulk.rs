@@ -1,0 +1,56 @@
+//! The seam for data that is too large for the log: keys hold records, and the bytes go from node to node.
+
+use super::kind;
+use crate::{Realm, realm::Core};
+use althing_peers::Pipe;
+use althing_protocol::{Error, Result};
+use althing_state::View;
+use futures::future::BoxFuture;
+use std::sync::{Arc, Weak};
+
+/// Keeps the bulk data of a node.
+pub trait Bulk: Send + Sync {
+    /// Serves a pipe that another member opened.
+    fn serve(self: Arc<Self>, pipe: Pipe) -> BoxFuture<'static, ()>;
+
+    /// If the value of `key` is the record of a capsule, the size of the capsule in bytes.
+    fn size(&self, view: &View, key: &[u8], value: &[u8]) -> Option<u64>;
+}
+
+impl Realm {
+    /// Names the keeper of this node's bulk data. Only the first call counts.
+    pub fn attach(&self, bulk: Weak<dyn Bulk>) {
+        self.core.cluster.bulk.get_or_init(|| bulk);
+    }
+
+    /// Opens a pipe to the [`Bulk`] of another member.
+    ///
+    /// # Errors
+    /// `unavailable` when the member cannot be reached.
+    pub async fn pipe(&self, member: u64) -> Result<Pipe> {
+        Box::pin(self.core.cluster.links.pipe(member, kind::BULK)).await
+    }
+
+    /// The number of this node among the members.
+    pub fn me(&self) -> u64 {
+        self.core.cluster.me
+    }
+
+    /// Whether this node leads. The answer may be half a second old.
+    pub fn leads(&self) -> bool {
+        self.core.cluster.leads()
+    }
+}
+
+impl Core {
+    pub(crate) fn bulk(&self) -> Option<Arc<dyn Bulk>> {
+        self.cluster.bulk.get()?.upgrade()
+    }
+}
+
+pub(super) async fn serve(core: &Core, mut pipe: Pipe) {
+    match core.bulk() {
+        Some(bulk) => bulk.serve(pipe).await,
+        None => drop(pipe.fail(&Error::unavailable("node: starts or stops; try again")).await),
+    }
+}

@@ -1,0 +1,56 @@
+//! Keys of `sys` in a view, for features that keep their records there. These functions read the disk.
+
+use crate::halt::internal;
+use althing_machine::sys::decode_pair;
+use althing_protocol::{Result, SYS, limits};
+use althing_state::{Key, View};
+use std::ops::{Bound, ControlFlow};
+
+/// Keys and values that are read at once, in bytes.
+const PAGE_BYTES_MAX: usize = 1 << 20;
+
+/// A value, and the entry that wrote it.
+#[derive(Clone, Debug)]
+pub struct Stored {
+    /// The bytes.
+    pub value: Vec<u8>,
+    /// Index of the entry.
+    pub modify: u64,
+}
+
+fn stored(value: &[u8]) -> Result<Stored> {
+    let pair = decode_pair(value).map_err(internal)?;
+    Ok(Stored { value: pair.value.to_vec(), modify: pair.modify })
+}
+
+/// The value of `key`.
+pub fn get(view: &View, key: &str) -> Result<Option<Stored>> {
+    let found = view.get(&Key::new(SYS, key.as_bytes())).map_err(internal)?;
+    found.map(|value| stored(&value)).transpose()
+}
+
+/// Hands the keys that begin with `prefix` to `take`, in order, from `start` on, until it breaks.
+pub fn each(
+    view: &View,
+    prefix: &str,
+    start: Option<&str>,
+    mut take: impl FnMut(Vec<u8>, Stored) -> Result<ControlFlow<()>>,
+) -> Result<()> {
+    let mut start = start.map_or(Bound::Unbounded, |key| Bound::Included(key.as_bytes().to_vec()));
+    loop {
+        let from = start.as_ref().map(Vec::as_slice);
+        let pairs = limits::SCAN_PAIRS_MAX;
+        let page = view.scan(SYS, from, prefix.as_bytes(), pairs, PAGE_BYTES_MAX);
+        let page = page.map_err(internal)?;
+        let last = page.pairs.last().map(|(key, _)| key.clone());
+        for (key, value) in page.pairs {
+            if take(key, stored(&value)?)?.is_break() {
+                return Ok(());
+            }
+        }
+        match last {
+            Some(last) if page.more => start = Bound::Excluded(last),
+            _ => return Ok(()),
+        }
+    }
+}

@@ -11,7 +11,7 @@
  *   2. copies the chunk to this address;
  *   3. calls `process`, which gives the address and the length of the output;
  *   4. copies the output;
- *   5. calls `dealloc` for the buffer and for the output, or once if they are the same.
+ *   5. calls `dealloc` for the buffer and for the output, or for the buffer alone if the two overlap.
  *
  * Then it calls `finish`, if the module has one, for the rest of the output. A transform with arguments also
  * exports `void configure(uint32_t ptr, uint32_t len)`. The host calls it first, with a JSON object of texts

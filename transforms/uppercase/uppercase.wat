@@ -7,7 +7,7 @@
 ;;   2. copies the chunk to this address in `memory`;
 ;;   3. calls `process`, which gives the address and the length of the output;
 ;;   4. copies the output out of `memory`;
-;;   5. calls `dealloc` for the buffer and for the output, or once if they are the same.
+;;   5. calls `dealloc` for the buffer and for the output, or for the buffer alone if the two overlap.
 ;;
 ;; A transform may export two more functions, which this one does not need. `configure` gets the arguments
 ;; before the first chunk, and `finish` gives what is left when the input has ended. The transform in

@@ -1,34 +1,22 @@
 //! The transforms: `target/transforms/NAME.wasm` is made of `transforms/NAME`.
 //!
 //! `althing build` knows the ones in Rust. The others are one file each, in C or in WebAssembly's own text,
-//! and their compilers need no more than that file.
+//! and `althing packages build` compiles them.
 
 use crate::{
     Result,
     checkout::{cargo, root},
-    command::{run, works},
+    command::run,
     counts::Runner,
-    debian, guests, node,
+    guests, node,
 };
 use std::{
     fs,
     io::ErrorKind,
     os::unix::fs::symlink,
     path::{Path, PathBuf},
-    process::Command,
+    process::{Command, Stdio},
 };
-
-/// Options of clang for a module without a C library, which begins at no function.
-const C_OPTIONS: [&str; 8] = [
-    "--target=wasm32",
-    "-std=c11",
-    "-O2",
-    "-nostdlib",
-    "-Wall",
-    "-Wextra",
-    "-Werror",
-    "-Wl,--no-entry,--strip-all",
-];
 
 /// Builds all transforms.
 pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
@@ -40,7 +28,7 @@ pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
         modules.push(if project.join("Cargo.toml").is_file() {
             guests::package(althing, &project, &out)?
         } else {
-            compile(&project, &out)?
+            compile(althing, &project, &out)?
         });
     }
     Ok(modules)
@@ -58,47 +46,15 @@ fn share_builds(out: &Path) -> Result<()> {
     }
 }
 
-/// Compiles the one source of `project`, and puts the manifest beside the module as `althing build` does.
-fn compile(project: &Path, out: &Path) -> Result<PathBuf> {
-    let module = guests::component(project, out);
-    let source = project.join(project.file_name().unwrap_or_default());
-    let (c, text) = (source.with_extension("c"), source.with_extension("wat"));
-    if c.is_file() {
-        provide_clang()?;
-        run(Command::new("clang").args(C_OPTIONS).arg("-o").arg(&module).arg(c))?;
-    } else {
-        provide_wat2wasm()?;
-        run(Command::new("wat2wasm").arg("--output").arg(&module).arg(text))?;
-    }
-    let (from, to) = (project.join("althing.toml"), module.with_extension("toml"));
-    fs::copy(&from, to).map_err(|error| format!("{}: {error}", from.display()))?;
-    Ok(module)
-}
-
-fn provide_clang() -> Result<()> {
-    if ["clang", "wasm-ld"].into_iter().all(has) {
-        return Ok(());
-    }
-    debian::provide(
-        &["clang", "lld"],
-        "transforms in C need clang and wasm-ld: install LLVM with lld (on Debian: `apt-get install \
-         clang lld`)",
-    )
-}
-
-fn provide_wat2wasm() -> Result<()> {
-    if has("wat2wasm") {
-        return Ok(());
-    }
-    debian::provide(
-        &["wabt"],
-        "transforms in WebAssembly's text need wat2wasm: install wabt (on Debian: `apt-get install \
-         wabt`)",
-    )
-}
-
-fn has(program: &str) -> bool {
-    works(Command::new(program).arg("--version"))
+/// Compiles the one source of `project`, which the binary `althing` holds.
+fn compile(althing: &Path, project: &Path, out: &Path) -> Result<PathBuf> {
+    let mut build = Command::new(althing);
+    build
+        .args(["packages", "build", "--out"])
+        .arg(out)
+        .arg(project.file_name().unwrap_or_default());
+    run(build.env("ALTHING_TOOLS", root().join("target/tools")).stdout(Stdio::null()))?;
+    Ok(guests::component(project, out))
 }
 
 /// Tests of the code in Rust, natively, and then of all modules as a host calls them.

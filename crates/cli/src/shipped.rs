@@ -1,15 +1,18 @@
-//! The packages that we ship: sample programs, as sources in this binary.
+//! The packages that we ship: sample programs and transforms, as sources in this binary.
 
 use crate::{
     template::{self, File, SKIPPED, gather},
     values::file_error,
 };
-use althing_packaging::{Language, Manifest, Project, write_if_changed};
+use althing_packaging::{
+    Language, Manifest, Project, Tools, compile_single_file, write_if_changed,
+};
 use althing_protocol::{Error, Result};
 use include_dir::{Dir, include_dir};
 use std::{fs, path::Path};
 
 static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../guests");
+static TRANSFORMS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../transforms");
 
 /// A shipped package.
 #[derive(Clone, Debug)]
@@ -19,13 +22,25 @@ pub(crate) struct Shipped {
     pub manifest: Manifest,
 }
 
-/// All shipped packages, by name.
+/// All shipped programs, by name.
 ///
 /// # Errors
 /// `internal`, when this binary holds a manifest that it does not understand.
 pub(crate) fn all() -> Result<Vec<Shipped>> {
+    packages_in(&SOURCES)
+}
+
+/// All shipped transforms, by name.
+///
+/// # Errors
+/// As [`all`].
+pub(crate) fn transforms() -> Result<Vec<Shipped>> {
+    packages_in(&TRANSFORMS)
+}
+
+fn packages_in(sources: &'static Dir<'static>) -> Result<Vec<Shipped>> {
     let mut packages = Vec::new();
-    for folder in SOURCES.dirs() {
+    for folder in sources.dirs() {
         let Some(manifest) = folder.get_file(folder.path().join("althing.toml")) else { continue };
         let name = folder.path().to_str().unwrap_or_default();
         let manifest = Manifest::parse(manifest.contents_utf8().unwrap_or_default())
@@ -44,6 +59,20 @@ pub(crate) fn all() -> Result<Vec<Shipped>> {
 pub(crate) fn open(package: &Shipped, dir: &Path) -> Result<Project> {
     lay_out(&SOURCES, "guests", &SKIPPED, dir)?;
     Project::open(&dir.join("guests").join(package.name))
+}
+
+/// Builds the shipped transform `name` below `dir`, and gives its image. Blocks.
+///
+/// # Errors
+/// Those of the file system and of the compiler.
+pub(crate) fn build_transform(name: &str, tools: &Tools, dir: &Path) -> Result<Vec<u8>> {
+    lay_out(&TRANSFORMS, "transforms", &SKIPPED, dir)?;
+    let sources = dir.join("transforms").join(name);
+    if let Some(image) = compile_single_file(tools, &sources)? {
+        return Ok(image);
+    }
+    let built = Project::open(&sources)?.build(tools, &dir.join("built"))?;
+    fs::read(&built.component).map_err(|e| file_error(&built.component, &e))
 }
 
 /// Writes `sources` into the folder `name` below `dir`, with the SDKs and the worlds beside it. A file that

@@ -23,6 +23,7 @@ mod prepare;
 mod project;
 mod python;
 mod rust;
+mod single_file;
 mod transform;
 mod world;
 
@@ -31,3 +32,4 @@ pub use manifest::Manifest;
 pub use patience::Patience;
 pub use plugin::Plugin;
 pub use project::{Built, Language, Project, write_if_changed};
+pub use single_file::compile_single_file;

@@ -1,4 +1,4 @@
-//! Plugins: components that run on one machine, and in no realm. Transforms are plain modules.
+//! Plugins: components that run on one machine, and in no realm. Transforms count as plugins.
 
 use crate::transform;
 use wasmparser::{
@@ -14,6 +14,10 @@ const WASI: &str = "wasi:";
 const KINDS: [&str; 3] = ["driver", "display", "page"];
 /// The export of the component that runs plugins in Python.
 const INTERPRETER: &str = "interpreter";
+/// A transform of ABI v1 exports an interface whose name begins so.
+const TRANSFORMER: &str = "althing:transform/transformer@1.";
+/// The kind of a transform, of either ABI.
+const TRANSFORM: &str = "transform";
 
 /// What there is to know about a plugin.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,10 +32,15 @@ impl Plugin {
     /// Reads the component or module `image`. None when it exports nothing of plugins.
     pub fn read(image: &[u8]) -> Option<Self> {
         if transform::is_transform(image) {
-            return Some(Self::transform(image));
+            return Some(Self::transform(image, "module", transform::refusal(image)));
         }
         let mut names = Names::default();
         let walked = names.walk(image);
+        if names.exports.iter().any(|name| name.starts_with(TRANSFORMER)) {
+            let refusal =
+                |name: &String| format!("imports `{name}`, and a transform may import nothing");
+            return Some(Self::transform(image, "component", names.imports.first().map(refusal)));
+        }
         let exported: Vec<_> = names.exports.iter().filter_map(|name| interface(name)).collect();
         if exported.is_empty() {
             return None;
@@ -57,12 +66,18 @@ impl Plugin {
         Some(Self { kind, refusals })
     }
 
-    fn transform(module: &[u8]) -> Self {
-        let invalid = Validator::new().validate_all(module).err();
-        let invalid = invalid.map(|error| not_valid("module", &error));
-        let imports = transform::refusal(module).map(|why| format!("module: {why}"));
+    /// `form` is `module` or `component`; `imports` is the refusal of its imports.
+    fn transform(image: &[u8], form: &str, imports: Option<String>) -> Self {
+        let invalid = Validator::new().validate_all(image).err();
+        let invalid = invalid.map(|error| not_valid(form, &error));
+        let imports = imports.map(|why| format!("{form}: {why}"));
         let refusals = invalid.into_iter().chain(imports).collect();
-        Self { kind: "transform".to_owned(), refusals }
+        Self { kind: TRANSFORM.to_owned(), refusals }
+    }
+
+    /// Whether it is a transform, of either ABI.
+    pub fn is_transform(&self) -> bool {
+        self.kind == TRANSFORM
     }
 
     /// Whether a machine offers the interface `name` to plugins.
@@ -162,6 +177,15 @@ mod tests {
         let refusals = module("(import \"env\" \"now\" (func))", "").refusals;
         assert!(refusals[0].starts_with("module: not valid"), "{refusals:?}");
         assert!(refusals[1].starts_with("module: imports `now` of `env`"), "{refusals:?}");
+    }
+
+    #[test]
+    fn a_component_can_be_a_transform() {
+        let exports = ["althing:transform/transformer@1.0.0"];
+        let plugin = Plugin::read(&component(&[], &exports)).unwrap();
+        assert!(plugin.is_transform() && plugin.refusals.is_empty(), "{plugin:?}");
+        let plugin = Plugin::read(&component(&["wasi:io/poll@0.2.9"], &exports)).unwrap();
+        assert!(plugin.refusals[0].contains("imports `wasi:io/poll@0.2.9`"), "{plugin:?}");
     }
 
     #[test]

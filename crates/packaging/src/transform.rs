@@ -1,4 +1,4 @@
-//! Transforms: plain WebAssembly modules, not components, that change a stream of bytes.
+//! Transforms of ABI v0: plain WebAssembly modules, not components, that change a stream of bytes.
 
 use althing_protocol::{Error, Result};
 use wasm_encoder::{ExportKind, ExportSection, Module, RawSection};

@@ -1,7 +1,7 @@
-//! `althing packages`: the sample programs that this binary brings along as source.
+//! `althing packages`: the sample programs and the transforms that this binary brings along as source.
 
 use super::{
-    build::{build_into, tools},
+    build::{blocking, build_into, tools},
     deploy::deploy_package,
     rows, text,
 };
@@ -11,22 +11,29 @@ use crate::{
     output::table,
     package::Package,
     shipped::{self, Shipped},
+    values::file_error,
 };
+use althing_packaging::write_if_changed;
 use althing_protocol::{Error, Result};
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fs, path::PathBuf};
 
-/// List the sample programs that althing brings along, and install them
+/// The folder among the user's tools in which all packages are built, so that they share the compiled SDK.
+const FOLDER: &str = "packages";
+
+/// Install the sample programs and build the transforms that althing brings along
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = "\
 This binary holds the samples as source. `install` builds a sample on this machine and deploys it.
 If tools of the sample's language are missing, `install` gets them where it may.
+`build` makes the file NAME.wasm of a transform in the same way.
 
 Examples:
   althing packages
   althing packages install counter ledger
-  althing packages install --all")]
+  althing packages install --all
+  althing packages build resize")]
 pub(crate) struct Args {
     #[command(subcommand)]
     command: Option<Command>,
@@ -37,6 +44,21 @@ enum Command {
     /// List the samples, and whether the realm has them
     List,
     Install(Install),
+    Build(Build),
+}
+
+/// Build transforms, each as NAME.wasm; no node is needed
+#[derive(Debug, clap::Args)]
+struct Build {
+    /// Names of the transforms, like resize, redact, gzip or gunzip
+    #[arg(required_unless_present = "all")]
+    names: Vec<String>,
+    /// Build every transform
+    #[arg(long, conflicts_with = "names")]
+    all: bool,
+    /// Directory for the files; a file of the same name is replaced
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    out: PathBuf,
 }
 
 /// Build samples and deploy them
@@ -54,10 +76,10 @@ struct Install {
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
-    let remote = context.remote().await?;
     match args.command {
-        None | Some(Command::List) => list(context, &remote).await,
-        Some(Command::Install(args)) => install(context, &remote, args).await,
+        None | Some(Command::List) => list(context, &context.remote().await?).await,
+        Some(Command::Install(args)) => install(context, &context.remote().await?, args).await,
+        Some(Command::Build(args)) => build(context, args).await,
     }
 }
 
@@ -71,7 +93,8 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
         })
     });
     let document: Vec<Value> = document.collect();
-    context.out.show(&json!({ "packages": document }), || {
+    let transforms = names(&shipped::transforms()?);
+    context.out.show(&json!({ "packages": document, "transforms": transforms }), || {
         let row = |package: &Shipped| {
             let state = match active.get(package.name) {
                 Some(version) => format!("{version}, installed"),
@@ -80,14 +103,16 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
             let Shipped { name, manifest } = package;
             vec![(*name).to_owned(), manifest.version.clone(), state, manifest.description.clone()]
         };
-        table(&["PACKAGE", "VERSION", "IN THE REALM", "DESCRIPTION"], packages.iter().map(row), "")
+        let head = ["PACKAGE", "VERSION", "IN THE REALM", "DESCRIPTION"];
+        let programs = table(&head, packages.iter().map(row), "");
+        format!("{programs}\n\nTransforms for `althing packages build`: {}", transforms.join(", "))
     })
 }
 
 async fn install(context: &Context, remote: &Remote, args: Install) -> Outcome {
     let active = active(remote).await?;
     let (mut installed, mut left) = (Vec::new(), Vec::new());
-    for package in chosen(&args)? {
+    for package in chosen(shipped::all()?, &args.names, args.all)? {
         let name = package.name;
         if let Some(version) = active.get(name).filter(|_| !args.replace) {
             context.out.say(stays(name, version))?;
@@ -100,21 +125,44 @@ async fn install(context: &Context, remote: &Remote, args: Install) -> Outcome {
     context.out.show(&json!({ "installed": installed, "left": left }), String::new)
 }
 
-fn chosen(args: &Install) -> Result<Vec<Shipped>> {
-    let packages = shipped::all()?;
-    if args.all {
-        return Ok(packages);
+async fn build(context: &Context, args: Build) -> Outcome {
+    let transforms = chosen(shipped::transforms()?, &args.names, args.all)?;
+    fs::create_dir_all(&args.out).map_err(|e| file_error(&args.out, &e))?;
+    let mut built = Vec::new();
+    for Shipped { name, .. } in transforms {
+        eprintln!("{name}: building");
+        let tools = tools()?.locked();
+        let dir = tools.dir().join(FOLDER);
+        let image = blocking(move || shipped::build_transform(name, &tools, &dir)).await?;
+        let file = args.out.join(format!("{name}.wasm"));
+        write_if_changed(&file, &image)?;
+        context.out.say(format!("{}: {} bytes", file.display(), image.len()))?;
+        let sha256 = althing_transforms::sha256(&image);
+        built.push(json!({ "transform": name, "file": file.to_string_lossy(), "sha256": sha256 }));
     }
+    context.out.show(&json!({ "built": built }), String::new)
+}
+
+fn chosen(offered: Vec<Shipped>, wanted: &[String], all: bool) -> Result<Vec<Shipped>> {
+    if all {
+        return Ok(offered);
+    }
+    let (programs, transforms) = (names(&shipped::all()?), names(&shipped::transforms()?));
     let find = |name: &String| {
-        packages.iter().find(|package| package.name == name).cloned().ok_or_else(|| {
-            let names: Vec<_> = packages.iter().map(|package| package.name).collect();
+        offered.iter().find(|package| package.name == name).cloned().ok_or_else(|| {
             Error::not_found(format!(
-                "package {name:?}: is not in this binary; there are {}",
-                names.join(", ")
+                "package {name:?}: is unknown to this command; `althing packages install` takes the \
+                 programs {}; `althing packages build` takes the transforms {}",
+                programs.join(", "),
+                transforms.join(", ")
             ))
         })
     };
-    args.names.iter().map(find).collect()
+    wanted.iter().map(find).collect()
+}
+
+fn names(packages: &[Shipped]) -> Vec<&'static str> {
+    packages.iter().map(|package| package.name).collect()
 }
 
 /// A program of the realm may be the user's own, whatever its name.
@@ -153,7 +201,7 @@ pub(super) async fn install_missing(context: &Context, remote: &Remote) -> Outco
 /// Builds a sample in the directory of the user's tools and deploys it.
 async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<Value> {
     let tools = tools()?.locked();
-    let dir = tools.dir().join("packages");
+    let dir = tools.dir().join(FOLDER);
     let project = shipped::open(package, &dir)?;
     eprintln!("{}: building, in {}", package.name, project.language().title());
     let built = build_into(&project, tools, dir.join("built")).await?;

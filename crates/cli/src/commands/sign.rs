@@ -1,30 +1,41 @@
-//! `althing sign`: a publisher says that an image is a version of a program.
+//! `althing sign`: a publisher says that an image is a version of a program, or vouches for a transform.
 
+use super::inspect;
 use crate::{
     context::Context,
     exit::Outcome,
     output::fields,
     package::Package,
     signature::{Signature, beside},
+    values::file_error,
 };
-use althing_protocol::Error;
+use althing_packaging::Plugin;
+use althing_protocol::{Error, Result, SecretKey};
+use althing_transforms::Verification;
 use serde_json::json;
-use std::path::PathBuf;
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
-/// Sign a package as its publisher; no node is needed
+/// Sign a package or a transform as its publisher; no node is needed
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The signature covers the program's name, the component and the version. If a program has publishers
 (see `althing rules`), it accepts only images that one of them signed. `deploy` and `upgrade` find
 the signature by themselves if it lies beside the component.
 
+For a transform, the command prints the lines `verification:` for a policy, and writes a file only
+with --out. A realm accepts the signature if it trusts the publisher (see `althing trust`).
+
 Examples:
   althing key new release
   althing sign counter.wasm --key release
   althing rules counter --publisher release
-  althing upgrade counter.wasm")]
+  althing upgrade counter.wasm
+  althing sign resize.wasm --key release")]
 pub(crate) struct Sign {
-    /// The component, a .wasm file
+    /// The component or the transform, a .wasm file
     file: PathBuf,
     /// The package's manifest
     #[arg(long, value_name = "FILE")]
@@ -38,13 +49,43 @@ pub(crate) struct Sign {
 }
 
 pub(crate) fn run(context: &Context, args: &Sign) -> Outcome {
-    let manifest = args.manifest.as_deref();
-    let package = Package::unsigned(&args.file, manifest, args.program.as_deref())?;
-    let key = context.signer()?.ok_or_else(|| {
+    let image = inspect::image(&args.file)?;
+    let names_program = args.manifest.is_some() || args.program.is_some();
+    let transform = Plugin::read(&image).filter(|plugin| plugin.is_transform() && !names_program);
+    let Some(transform) = transform else { return sign_program(context, args) };
+    if let Some(refusal) = transform.refusals.first() {
+        return Err(Error::invalid(format!("{}: {refusal}", args.file.display())).into());
+    }
+    sign_transform(context, &image, args.out.as_deref())
+}
+
+fn key(context: &Context) -> Result<SecretKey> {
+    context.signer()?.ok_or_else(|| {
         Error::invalid(
             "key to sign with: missing; add --key NAME; `althing key new NAME` makes a key",
         )
-    })?;
+    })
+}
+
+fn sign_transform(context: &Context, image: &[u8], out: Option<&Path>) -> Outcome {
+    let key = key(context)?;
+    let Verification { sha256, signature } = Verification::signed(image, &key);
+    let (sha256, signature) = (sha256.unwrap_or_default(), signature.unwrap_or_default());
+    // Indented as a field of a transform, so that the lines can be appended to a policy.
+    let lines =
+        format!("    verification:\n      sha256: {sha256:?}\n      signature: {signature:?}");
+    if let Some(out) = out {
+        fs::write(out, format!("{lines}\n")).map_err(|e| file_error(out, &e))?;
+    }
+    let publisher = key.public().to_string();
+    let document = json!({ "publisher": publisher, "sha256": sha256, "signature": signature });
+    context.out.show(&document, || lines.clone())
+}
+
+fn sign_program(context: &Context, args: &Sign) -> Outcome {
+    let manifest = args.manifest.as_deref();
+    let package = Package::unsigned(&args.file, manifest, args.program.as_deref())?;
+    let key = key(context)?;
     let out = args.out.clone().unwrap_or_else(|| beside(&args.file));
     let signature = Signature::write(&out, &key, package.claim())?;
     let (program, version) = (package.program.to_string(), package.manifest.version.clone());

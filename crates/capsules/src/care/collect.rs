@@ -14,7 +14,11 @@ use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, View, blocking, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{collections::HashSet, ops::ControlFlow, sync::Arc};
+use std::{
+    collections::{HashMap, HashSet},
+    ops::ControlFlow,
+    sync::Arc,
+};
 
 /// The result of a collection on one node.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -76,9 +80,16 @@ impl Capsules {
                 others.push((member, line));
             }
         }
-        let (index, recorded) =
-            self.look(Freshness::Linearizable, |_, view| recorded(view)).await?;
-        self.strike(&mut names, recorded).await?;
+        let Recorded { index, links, owners } =
+            self.look(Freshness::Linearizable, recorded).await?;
+        let lost = self.strike(&mut names, links).await?;
+        // The list may be on its way back from a backup, and its chunks look unused until then.
+        if let Some(path) = lost.iter().find_map(|list| owners.get(list)) {
+            return Err(Error::conflict(format!(
+                "gc: no member has the list of the chunks of capsule {path}, so nothing was deleted; put that \
+                 file again, or remove it"
+            )));
+        }
         let unrecorded: Vec<_> = names.iter().copied().collect();
         let mut needed = self.testify(witness, unrecorded.clone(), index).await?;
         for (member, line) in others {
@@ -88,16 +99,18 @@ impl Capsules {
         Ok(names)
     }
 
-    /// Removes from `names` the chunks that `links` lead to.
-    async fn strike(&self, names: &mut HashSet<Hash>, links: HashSet<Link>) -> Result<()> {
+    /// Removes from `names` the chunks that `links` lead to. Gives the lists that no member has.
+    async fn strike(&self, names: &mut HashSet<Hash>, links: HashSet<Link>) -> Result<Vec<Hash>> {
+        let mut lost = Vec::new();
         for link in links {
             names.remove(&link.name);
-            // If no member has a list, its capsule cannot be read whatever stays.
-            for leaf in self.store.leaves(link).await?.unwrap_or_default() {
+            let leaves = self.store.leaves(link).await?;
+            lost.extend(leaves.is_none().then_some(link.name));
+            for leaf in leaves.unwrap_or_default() {
                 names.remove(&leaf.name);
             }
         }
-        Ok(())
+        Ok(lost)
     }
 
     /// The links that this node's work and snapshots need.
@@ -143,14 +156,32 @@ impl Capsules {
     }
 }
 
-/// The last entry of a state, and the links of its records. Seals are not checked: a lost key must not cost chunks.
-fn recorded(view: &View) -> Result<(u64, HashSet<Link>)> {
-    let mut links = HashSet::new();
-    kv::each(view, "/", None, |_, stored| {
-        links.extend(Record::claimed_links(&stored.value).unwrap_or_default());
+/// The records of one state.
+#[derive(Default)]
+struct Recorded {
+    /// The last entry of the state.
+    index: u64,
+    /// The links of all values that look like records. Seals are not checked: a lost key must not cost chunks.
+    links: HashSet<Link>,
+    /// A path for each list of chunks. Forged records are left out, so that they cannot stop a collection.
+    owners: HashMap<Hash, String>,
+}
+
+fn recorded(capsules: &Capsules, view: &View) -> Result<Recorded> {
+    let mut recorded = Recorded { index: view.applied().index, ..Recorded::default() };
+    let keys = capsules.keyring.get(view)?;
+    kv::each(view, "/", None, |key, stored| {
+        let links = Record::claimed_links(&stored.value).unwrap_or_default();
+        let is_sealed = |keys| Record::open(keys, &key, &stored.value) != Ok(None);
+        if links.iter().any(|link| link.is_list) && keys.as_deref().is_some_and(is_sealed) {
+            recorded
+                .owners
+                .extend(links.iter().map(|link| (link.name, String::from_utf8_lossy(&key).into())));
+        }
+        recorded.links.extend(links);
         Ok(ControlFlow::Continue(()))
     })?;
-    Ok((view.applied().index, links))
+    Ok(recorded)
 }
 
 async fn hear_witness(mut line: Line, unrecorded: &[Hash], index: u64) -> Result<Vec<Link>> {

@@ -170,7 +170,7 @@ impl Entry {
         let stored = PACKING.pack(&cache.keys, plain).ok()?;
         let cost = BLOCK_COST_BYTES_MIN.max(stored.len() as u64);
         cache.bytes.fetch_add(cost, Relaxed);
-        cache.takes(run.cost.fetch_add(cost, Relaxed)).then_some(())?;
+        cache.takes(run.cost.fetch_add(cost, Relaxed) + cost).then_some(())?;
         while cache.bytes() > cache.bytes_max || cache.disk.check_room(cost).is_err() {
             cache.evict().then_some(())?;
         }

@@ -70,7 +70,8 @@ impl Keyring {
 
     /// The keys for a write. The first write of a realm makes the first key.
     pub(crate) async fn provide(self: &Arc<Self>) -> Result<(View, Arc<Keys>)> {
-        loop {
+        // The second round finds the key of the node that was first.
+        for _ in 0..2 {
             let view = self.realm.view(Freshness::Linearizable).await?;
             let missing = access::missing_grants(&self.realm, &self.node.public());
             if !missing.is_empty() {
@@ -85,6 +86,7 @@ impl Keyring {
             }
             self.offer(self.replace(0, &Keys::of(Secret::random()))?).await?;
         }
+        Err(Error::unavailable("realm keys: the first one was not written; try again"))
     }
 
     /// Wraps the keys for members that lack them. If the state has lost the keys, puts them back.

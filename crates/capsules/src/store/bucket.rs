@@ -45,7 +45,7 @@ impl Bucket {
             return Err(refused(&"needs credentials; set bucket.access_key and bucket.secret_key"));
         }
         // This fails only if a provider is installed already.
-        #[allow(deprecated, reason = "the other provider needs cmake")]
+        #[expect(deprecated, reason = "the other provider needs cmake")]
         let _ = rustls::crypto::ring::default_provider().install_default();
         let retry = RetryConfig {
             max_retries: 3,

@@ -1,6 +1,7 @@
 //! Disks that are full, and disks that are slow.
 
 use crate::{
+    capsules::noise,
     cluster::Cluster,
     load::{Load, brisk},
     machine::{Machine, until},
@@ -197,4 +198,24 @@ async fn one_slow_disk_of_three_slows_nobody_down() {
     let ledger = load.stop().await;
     assert!(ledger.errors().is_empty(), "{:#?}", ledger.errors());
     ledger.check(&mut cluster).await;
+}
+
+#[tokio::test]
+async fn capsules_stop_before_the_log_does_and_gc_frees_the_disk() {
+    let mut node =
+        Machine::new(&["data.disk_low_water_bytes=8388608", "capsules.reserve_bytes=25165824"]);
+    let Some(disk) = SmallDisk::of(&node, 96 * MIB) else {
+        println!("skipped: a full disk takes a file system that only root can mount");
+        return;
+    };
+    node.start().await;
+    let (http, bytes) = (node.http(), noise(1, 16 << 20));
+    http.put("/fits", &bytes).ok();
+    http.put("/large", &noise(2, 80 << 20)).refused(429, "too full for capsules");
+    node.user.says(&["kv", "put", "/still", "written"]);
+    assert!(http.get("/fits").ok() == bytes);
+    let before = disk.free_bytes();
+    http.remove("/fits");
+    http.gc();
+    assert!(disk.free_bytes() > before + 15 * MIB);
 }

@@ -14,6 +14,7 @@
 mod common;
 
 mod behind;
+mod capsules;
 mod cluster;
 mod damaged;
 mod disks;

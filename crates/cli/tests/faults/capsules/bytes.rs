@@ -1,0 +1,156 @@
+//! The bytes that were put come back, or an error does.
+
+use super::{MIB, alone, flip, noise};
+use crate::machine::until;
+use serde_json::json;
+use std::{fs, io::Write, process::Stdio, thread};
+
+#[tokio::test]
+async fn any_size_and_range_comes_back() {
+    let node = alone(&[]).await;
+    let (http, large) = (node.http(), noise(1, 20 * MIB));
+    let all = [("/a", 0), ("/a/b", 1), ("/a//b", 6 * MIB), ("/%C3%A9%20+%25", large.len())];
+    for (path, size) in all {
+        http.put(path, &large[..size]).ok();
+    }
+    for (path, size) in all {
+        assert!(http.get(path).ok() == large[..size], "{path}");
+    }
+    let before = http.metric("read_bytes_total");
+    let part = http.capsule(all[3].0, &["--range", "9000000-13999999"]).ok();
+    assert!(part == large[9_000_000..14_000_000]);
+    assert_eq!(http.metric("read_bytes_total") - before, part.len());
+    http.capsule("/a/b", &["--range", "1-"]).refused(416, "1 bytes");
+    http.put("/a?if_revision=0", b"x").refused(409, "revision");
+
+    let first = http.call("query:capsule.list.v1", json!({"limit": 2}));
+    assert_eq!((&first["capsules"][0]["path"], &first["folders"]), (&json!("/a"), &json!(["/a/"])));
+    let second = http.call("query:capsule.list.v1", json!({"after": first["next"]}));
+    assert_eq!((&second["capsules"][0]["path"], &second["folders"]), (&json!("/é +%"), &json!([])));
+}
+
+#[tokio::test]
+async fn an_insertion_stores_few_new_bytes_also_after_a_start_and_a_rotation() {
+    let mut node = alone(&[]).await;
+    let (http, bytes) = (node.http(), noise(2, 24 * MIB));
+    http.put("/one", &bytes).ok();
+    http.call("action:keys.rotate.v1", json!({}));
+    node.kill();
+    node.start().await;
+    http.settle().await;
+    let longer = [b"new", &bytes[..]].concat();
+    http.put("/two", &longer).ok();
+    assert!(node.stored() < 29 * MIB, "{}", node.stored());
+    assert!(http.get("/two").ok() == longer);
+    http.set_policy("/apart", json!({"dedupe": false}));
+    http.put("/apart/three", &bytes).ok();
+    assert!(node.stored() > 48 * MIB);
+}
+
+#[tokio::test]
+async fn a_flipped_cut_or_swapped_chunk_is_an_error_and_a_new_put_does_not_inherit_it() {
+    let node = alone(&[]).await;
+    let http = node.http();
+    // Without encryption, only the names protect the chunks.
+    http.set_policy("/", json!({"encryption": "none"}));
+    let all = ["/a", "/b", "/c"];
+    for path in all {
+        http.put(path, path.as_bytes()).ok();
+    }
+    let chunks = node.chunks();
+    fs::copy(&chunks[0], &chunks[1]).unwrap();
+    flip(&chunks[0]);
+    fs::write(&chunks[2], &fs::read(&chunks[2]).unwrap()[..20]).unwrap();
+    assert_eq!(http.sum("action:capsule.verify.v1", "damaged"), 3);
+    assert!(http.needs("capsules-damaged"));
+    for path in all {
+        http.get(path).refused(500, "damaged on every node");
+        assert!(node.user.fails(&["capsule", "get", path, "out"]).2.contains("damaged"));
+        http.put(path, path.as_bytes()).ok();
+        assert_eq!(http.get(path).ok(), path.as_bytes());
+    }
+    http.settle().await;
+    assert!(!http.needs("capsules-damaged"));
+}
+
+#[tokio::test]
+async fn a_put_streams_and_a_body_that_breaks_off_makes_no_capsule() {
+    let node = alone(&[]).await;
+    let (http, bytes) = (node.http(), noise(3, 10 * MIB));
+    for path in ["/v1/capsules/a", "/v1/capsules/a?upload=u"] {
+        let before = http.metric("put_bytes_total");
+        let mut curl =
+            http.curl(path, &["--upload-file", "-"]).stdin(Stdio::piped()).spawn().unwrap();
+        curl.stdin.as_mut().unwrap().write_all(&bytes[..8 * MIB]).unwrap();
+        until("chunks are stored before the body ends", async || {
+            http.metric("put_bytes_total") > before
+        })
+        .await;
+        curl.kill().unwrap();
+        curl.wait().unwrap();
+        http.get("/a").refused(404, "does not exist");
+    }
+    let finish = json!({"path": "/a", "upload": "u", "size": bytes.len()});
+    http.try_call("action:capsule.put.v1", finish.clone()).refused(409, "go on at offset");
+    // The node may still be reading the broken connection.
+    until("the upload goes on", async || {
+        let offset = http.call("query:capsule.upload.v1", json!({"path": "/a", "upload": "u"}));
+        let offset = offset["offset"].as_u64().unwrap() as usize;
+        assert!(offset >= 6 * MIB);
+        http.put(&format!("/a?upload=u&offset={offset}"), &bytes[offset..]).status == 200
+    })
+    .await;
+    http.call("action:capsule.put.v1", finish);
+    assert!(http.get("/a").ok() == bytes);
+}
+
+#[tokio::test]
+async fn one_upload_more_than_the_limit_is_refused() {
+    let node = alone(&[]).await;
+    for upload in 0..althing_capsules::limits::UPLOADS_MAX {
+        node.http().put(&format!("/a?upload={upload}"), b"x").ok();
+    }
+    node.http().put("/a?upload=more", b"x").refused(429, "uploads");
+    node.http().put("/a", b"x").ok();
+}
+
+#[tokio::test]
+async fn of_two_writers_of_one_path_one_wins_whole() {
+    let node = alone(&[]).await;
+    let (http, both) = (node.http(), [4, 5].map(|seed| noise(seed, 8 * MIB)));
+    thread::scope(|scope| {
+        for bytes in &both {
+            scope.spawn(|| http.put("/a", bytes).ok());
+        }
+    });
+    http.gc();
+    assert!(both.contains(&http.get("/a").ok()));
+}
+
+#[tokio::test]
+async fn a_kill_at_any_stage_of_puts_and_gc_leaves_the_last_capsule_or_the_next() {
+    let mut node = alone(&[]).await;
+    let version = |number: u64| noise(number, 7 * MIB);
+    let (http, mut acknowledged) = (node.http(), 0);
+    http.put("/a", &version(0)).ok();
+    for stage in ["put_bytes_total", "stored_bytes_total", "freed_bytes_total"].repeat(2) {
+        let (client, before) = (http.clone(), http.metric(stage));
+        let writer = thread::spawn(move || {
+            let mut last = acknowledged;
+            while client.put("/a", &version(last + 1)).status == 200 {
+                last += 1;
+                client.try_call("action:capsule.gc.v1", json!({}));
+            }
+            last
+        });
+        until(stage, async || http.metric(stage) > before).await;
+        node.kill();
+        acknowledged = writer.join().unwrap();
+        node.start().await;
+        let found = http.get("/a").ok();
+        acknowledged += u64::from(found != version(acknowledged));
+        assert!(found == version(acknowledged), "after {stage}");
+    }
+    http.gc();
+    assert!(node.stored() < 8 * MIB && node.files("capsules/scratch").is_empty());
+}

@@ -1,0 +1,80 @@
+//! A collection frees space, and takes nothing that is needed.
+
+use super::{MIB, alone, noise};
+use crate::cluster::Cluster;
+use serde_json::json;
+use std::{fs, thread};
+
+#[tokio::test]
+async fn chunks_stay_for_a_second_path_and_a_snapshot_and_a_restore_names_those_that_went() {
+    let mut node = alone(&[]).await;
+    let http = node.http();
+    http.put("/a", &noise(1, 16 * MIB)).ok();
+    http.call("action:capsule.copy.v1", json!({"from": "/a", "to": "/b"}));
+    http.remove("/a");
+    assert_eq!(http.gc(), 0);
+    let saved = http.call("action:snapshot.save.v1", json!({}));
+    http.remove("/b");
+    assert_eq!(http.gc(), 0);
+    fs::rename(saved["path"].as_str().unwrap(), node.user.path("moved")).unwrap();
+    assert!(http.gc() as usize > 16 * MIB);
+    assert_eq!(node.stored(), 0);
+    node.terminate();
+    let restored =
+        althing_node::restore(&node.data(), &node.user.path("moved"), true).await.unwrap();
+    assert_eq!(restored.incomplete, ["/b"]);
+}
+
+#[tokio::test]
+async fn a_missing_list_of_chunks_stops_the_collection() {
+    let node = alone(&[]).await;
+    let (http, bytes) = (node.http(), noise(2, 16 * MIB));
+    http.put("/a", &bytes).ok();
+    let list = node.chunks().into_iter().min_by_key(|file| file.metadata().unwrap().len()).unwrap();
+    fs::rename(&list, node.user.path("list")).unwrap();
+    assert!(http.call("action:capsule.gc.v1", json!({})).to_string().contains("capsule /a"));
+    fs::rename(node.user.path("list"), &list).unwrap();
+    assert!(http.get("/a").ok() == bytes);
+}
+
+#[tokio::test]
+async fn a_put_at_one_node_keeps_the_chunks_that_it_found_from_the_collections_of_all() {
+    let mut cluster = Cluster::of(3).await;
+    let [one, two, _] = [0, 1, 2].map(|place| cluster.machines[place].http());
+    let bytes = noise(3, 2 * MIB);
+    one.put("/old", &bytes).ok();
+    one.settle().await;
+    one.remove("/old");
+    two.put("/new?upload=u", &bytes).ok();
+    let sealed = two.call(
+        "action:capsule.put.v1",
+        json!({"path": "/new", "upload": "u", "size": bytes.len(), "sign": true}),
+    );
+    assert_eq!(two.metric("shared_bytes_total"), bytes.len());
+    assert_eq!(one.gc(), 0, "no record names the chunks, and a put holds them");
+    two.call("action:kv.txn.v1", sealed["unsigned"]["txn"].clone());
+    two.call("action:capsule.confirm.v1", json!({"ticket": sealed["unsigned"]["ticket"]}));
+
+    thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            for _ in 0..20 {
+                assert!(one.get("/new").ok() == bytes);
+                two.remove("/new");
+                two.put("/new", &bytes).ok();
+            }
+        });
+        while !writer.is_finished() {
+            one.gc();
+        }
+    });
+    one.settle().await;
+    assert_eq!(one.sum("action:capsule.verify.v1", "damaged"), 0);
+
+    one.remove("/new");
+    cluster.machines[2].kill();
+    cluster.agree_on_leader().await;
+    assert!(
+        one.call("action:capsule.gc.v1", json!({})).to_string().contains("member 3 does not say")
+    );
+    assert!(cluster.machines[0].stored() > bytes.len());
+}

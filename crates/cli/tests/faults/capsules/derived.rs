@@ -1,0 +1,101 @@
+//! Results of transforms: the cache, ranges, and guests that fail.
+
+use super::{MIB, UPPERCASE, alone, flip, noise, transform};
+use althing_transforms::identity;
+use serde_json::json;
+use std::{io::Read, thread};
+
+#[tokio::test]
+async fn one_run_serves_all_readers_until_the_policy_changes() {
+    let node = alone(&[]).await;
+    let (http, bytes) = (node.http(), noise(1, 4 * MIB));
+    http.put("/t/a", &bytes).ok();
+    http.set_transform("/t", "on-read", UPPERCASE);
+    let large = bytes.to_ascii_uppercase();
+    thread::scope(|scope| {
+        for _ in 0..4 {
+            scope.spawn(|| assert!(http.get("/t/a").ok() == large));
+        }
+    });
+    assert!(http.capsule("/t/a", &["--range", "70000-2999999"]).ok() == large[70_000..3_000_000]);
+    http.settle().await;
+    assert_eq!(http.metric("chain_runs_total"), 1);
+
+    node.files("capsules/scratch").iter().for_each(flip);
+    assert!(http.get("/t/a").ok() == large);
+    assert_eq!(http.metric("chain_runs_total"), 2, "a damaged cache is not served");
+
+    http.set_transform("/t", "on-read", &transform("(local.set $len (i32.const 1))"));
+    http.settle().await;
+    assert_eq!(
+        http.call("query:capsule.stat.v1", json!({"path": "/t/a"}))["capsule"]["result"]["size"],
+        64
+    );
+    assert_eq!(http.get("/t/a").ok().len(), 64);
+    http.gc();
+    let measures = http.call("query:kv.list.v1", json!({"prefix": "/.althing/nodes/results/"}));
+    assert_eq!(measures["items"].as_array().unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn the_cache_stays_within_its_size_and_a_larger_result_is_whole() {
+    let node = alone(&["capsules.cache_bytes=300000"]).await;
+    let http = node.http();
+    http.set_transform("/t", "on-read", &transform("(local.set $len (i32.const 65536))"));
+    for (seed, size) in [10, 20, 30, 40, 50, 60, 140_000, 2 * MIB].into_iter().enumerate() {
+        let bytes = noise(seed as u64, size);
+        http.put("/t/a", &bytes).ok();
+        let result = http.get("/t/a").ok();
+        assert!(result.starts_with(&bytes) && result.len() == size.next_multiple_of(65_536));
+        http.settle().await;
+        assert!(http.metric("cache_bytes") <= 300_000);
+    }
+}
+
+#[tokio::test]
+async fn a_seekable_chain_reads_only_the_range() {
+    let node = alone(&["capsules.cache_bytes=0"]).await;
+    let (http, bytes) = (node.http(), noise(2, 4 * MIB));
+    http.set_transform("/t", "on-read", identity::V1);
+    http.put("/t/a", &bytes).ok();
+    http.settle().await;
+    let before = http.metric("read_bytes_total");
+    assert_eq!(http.capsule("/t/a", &["--range", "-100"]).ok(), bytes[bytes.len() - 100..]);
+    assert_eq!(http.metric("read_bytes_total") - before, 100);
+}
+
+#[tokio::test]
+async fn a_trap_is_an_error_before_the_first_byte_and_a_broken_stream_after_it() {
+    let node = alone(&[]).await;
+    let (http, bytes) = (node.http(), noise(3, 8 * MIB));
+    http.put("/t/a", &bytes).ok();
+    http.set_transform("/t", "on-read", &transform("unreachable"));
+    http.get("/t/a").refused(422, "transform step");
+    let late = transform("(if (i32.eq (global.get $calls) (i32.const 100)) (then unreachable))");
+    http.set_transform("/t", "on-read", &late);
+    let broken = http.get("/t/a");
+    assert!(broken.status == 200 && !broken.is_whole && bytes.starts_with(&broken.body));
+    http.capsule("/t/a", &["--http1.0"]).refused(422, "transform step");
+    http.set_transform("/t", "on-write", &late);
+    http.put("/t/a", &noise(4, 8 * MIB)).refused(422, "transform step");
+    assert!(http.get("/t/a").ok() == bytes);
+}
+
+#[tokio::test]
+async fn a_guest_that_loops_has_streamed_its_first_bytes_and_holds_up_no_other_reader() {
+    let mut node = alone(&[]).await;
+    let (http, bytes) = (node.http(), noise(5, 4 * MIB));
+    let loops = transform("(loop $ever (br_if $ever (i32.eq (global.get $calls) (i32.const 50))))");
+    http.set_transform("/t", "on-read", &loops);
+    http.put("/t/long", &bytes).ok();
+    let mut stuck = http.curl("/v1/capsules/t/long", &[]).spawn().unwrap();
+    let mut first = vec![0; 2 * MIB];
+    stuck.stdout.as_mut().unwrap().read_exact(&mut first).unwrap();
+    assert!(bytes.starts_with(&first));
+    http.put("/t/short", b"short").ok();
+    assert_eq!(http.get("/t/short").ok(), b"short");
+    assert!(stuck.try_wait().unwrap().is_none());
+    stuck.kill().unwrap();
+    stuck.wait().unwrap();
+    node.terminate();
+}

@@ -1,0 +1,223 @@
+//! Capsules on real nodes, over HTTP with curl: disks are searched, damaged, filled and lost.
+
+mod bytes;
+mod collection;
+mod copies;
+mod derived;
+mod secrecy;
+
+use crate::machine::{HTTP_PORT, Machine, until};
+use rand::{Rng, SeedableRng, rngs::StdRng};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    path::PathBuf,
+    process::{Command, Stdio},
+};
+
+const MIB: usize = 1 << 20;
+const UPPERCASE: &str = include_str!("../../../../../transforms/uppercase/uppercase.wat");
+
+/// Bytes that neither shrink nor repeat.
+pub(crate) fn noise(seed: u64, length: usize) -> Vec<u8> {
+    let mut bytes = vec![0; length];
+    StdRng::seed_from_u64(seed).fill_bytes(&mut bytes);
+    bytes
+}
+
+async fn alone(settings: &[&str]) -> Machine {
+    let mut machine = Machine::new(settings);
+    machine.start().await;
+    machine
+}
+
+/// A transform of ABI v0 that runs `code` for each chunk, and gives the first `$len` bytes of the chunk.
+fn transform(code: &str) -> String {
+    format!(
+        r#"(module (memory (export "memory") 1) (global $calls (mut i32) (i32.const 0))
+            (func (export "alloc") (param i32) (result i32) (i32.const 0))
+            (func (export "dealloc") (param i32 i32))
+            (func (export "process") (param i32) (param $len i32) (result i64)
+                (global.set $calls (i32.add (global.get $calls) (i32.const 1)))
+                {code} (i64.extend_i32_u (local.get $len))))"#
+    )
+}
+
+fn flip(file: &PathBuf) {
+    let mut bytes = fs::read(file).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    fs::write(file, bytes).unwrap();
+}
+
+/// The answer to a request.
+pub(crate) struct Reply {
+    status: u16,
+    body: Vec<u8>,
+    /// Whether the body had a clean end.
+    is_whole: bool,
+}
+
+impl Reply {
+    #[track_caller]
+    pub(crate) fn ok(self) -> Vec<u8> {
+        assert!(self.is_whole && self.status / 100 == 2, "{}: {:.500}", self.status, self.text());
+        self.body
+    }
+
+    #[track_caller]
+    pub(crate) fn refused(self, status: u16, words: &str) {
+        assert!(
+            self.status == status && self.text().contains(words),
+            "{}: {:.500}",
+            self.status,
+            self.text()
+        );
+    }
+
+    fn text(&self) -> String {
+        String::from_utf8_lossy(&self.body).into_owned()
+    }
+}
+
+/// A caller at one node.
+#[derive(Clone)]
+pub(crate) struct Http {
+    url: String,
+    token: String,
+}
+
+impl Http {
+    fn curl(&self, path: &str, args: &[&str]) -> Command {
+        let mut curl = Command::new("curl");
+        curl.args([
+            "--silent",
+            "--noproxy",
+            "*",
+            "--max-time",
+            "120",
+            "--write-out",
+            "%{stderr}%{http_code}",
+        ]);
+        curl.args(["--oauth2-bearer", &self.token]).args(args).arg(format!("{}{path}", self.url));
+        curl.stdout(Stdio::piped()).stderr(Stdio::piped());
+        curl
+    }
+
+    fn send(&self, path: &str, args: &[&str]) -> Reply {
+        let output = self.curl(path, args).output().unwrap();
+        let status = String::from_utf8(output.stderr).unwrap().parse().unwrap();
+        Reply { status, body: output.stdout, is_whole: output.status.success() }
+    }
+
+    fn capsule(&self, path: &str, args: &[&str]) -> Reply {
+        self.send(&format!("/v1/capsules{path}"), args)
+    }
+
+    pub(crate) fn get(&self, path: &str) -> Reply {
+        self.capsule(path, &[])
+    }
+
+    pub(crate) fn put(&self, path: &str, bytes: &[u8]) -> Reply {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, bytes).unwrap();
+        self.capsule(path, &["--upload-file", file.path().to_str().unwrap()])
+    }
+
+    pub(crate) fn remove(&self, path: &str) {
+        self.capsule(path, &["-X", "DELETE"]).ok();
+    }
+
+    fn try_call(&self, operation: &str, input: Value) -> Reply {
+        self.send(&format!("/v1/call/{operation}"), &["--data", &input.to_string()])
+    }
+
+    #[track_caller]
+    fn call(&self, operation: &str, input: Value) -> Value {
+        serde_json::from_slice(&self.try_call(operation, input).ok()).unwrap()
+    }
+
+    /// The sum of a field over the answers of all members.
+    #[track_caller]
+    fn sum(&self, operation: &str, field: &str) -> u64 {
+        let all = self.call(operation, json!({}));
+        let members = all["members"].as_array().unwrap().iter();
+        members
+            .map(|member| member["answer"][field].as_u64().unwrap_or_else(|| panic!("{all}")))
+            .sum()
+    }
+
+    pub(crate) fn gc(&self) -> u64 {
+        self.sum("action:capsule.gc.v1", "freed_bytes")
+    }
+
+    fn metric(&self, name: &str) -> usize {
+        let (text, name) = (self.send("/metrics", &[]).text(), format!("althing_capsules_{name} "));
+        text.lines().find_map(|line| line.strip_prefix(&name)).unwrap().parse::<f64>().unwrap()
+            as usize
+    }
+
+    fn needs(&self, id: &str) -> bool {
+        self.call("query:house.show.v1", json!({}))["needs"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|need| need["id"] == id)
+    }
+
+    /// Sets a policy with one transform in WebAssembly text.
+    fn set_transform(&self, prefix: &str, trigger: &str, text: &str) {
+        self.put("/module.wasm", &wat::parse_str(text).unwrap()).ok();
+        let transform =
+            json!({"name": "step", "image": "capsule://module.wasm", "trigger": trigger});
+        self.set_policy(prefix, json!({"transform": [transform]}));
+    }
+
+    fn set_policy(&self, prefix: &str, policy: Value) {
+        self.call("action:policy.set.v1", json!({"prefix": prefix, "policy": policy}));
+    }
+
+    /// Waits until all members have the keys and their copies, and all results are measured.
+    async fn settle(&self) {
+        until("all copies are complete", async || {
+            let reply = self.try_call("query:capsule.status.v1", json!({}));
+            let status: Value = serde_json::from_slice(&reply.body).unwrap_or_default();
+            let is_done = |member: &Value| {
+                member["answer"]["to_fill"] == 0 && member["answer"]["to_measure"] == 0
+            };
+            status["members"].as_array().is_some_and(|members| members.iter().all(is_done))
+        })
+        .await;
+    }
+}
+
+impl Machine {
+    pub(crate) fn http(&self) -> Http {
+        let token = fs::read_to_string(self.data().join("callers/local.token")).unwrap();
+        Http { url: format!("http://{}:{HTTP_PORT}", self.address), token: token.trim().to_owned() }
+    }
+
+    /// A caller with a token that has these flags.
+    fn guest(&self, flags: &[&str]) -> Http {
+        let made = self.user.json(&[&["token", "new", "guest"], flags].concat());
+        Http { token: made["token"].as_str().unwrap().to_owned(), ..self.http() }
+    }
+
+    fn files(&self, folder: &str) -> Vec<PathBuf> {
+        let entries = walkdir::WalkDir::new(self.data().join(folder))
+            .sort_by_file_name()
+            .into_iter()
+            .flatten();
+        entries
+            .filter(|entry| entry.file_type().is_file())
+            .map(walkdir::DirEntry::into_path)
+            .collect()
+    }
+
+    fn chunks(&self) -> Vec<PathBuf> {
+        self.files("capsules/chunks")
+    }
+
+    fn stored(&self) -> usize {
+        self.chunks().iter().map(|file| file.metadata().unwrap().len() as usize).sum()
+    }
+}

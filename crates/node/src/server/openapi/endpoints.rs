@@ -1,6 +1,6 @@
 //! The paths that are no operation.
 
-use super::{Object, refusals, schemas, shared};
+use super::{Object, capsules, refusals, schemas, shared};
 use crate::server::http::{CallRequest, SubmitRequest};
 use crate::server::identity::{CERTIFICATE, IDENTITY};
 use serde_json::{Value, json};
@@ -14,6 +14,7 @@ pub(super) fn paths() -> Object {
         ("/v1/openapi.json", json!({ "get": document() })),
         (IDENTITY, json!({ "get": identity() })),
         (CERTIFICATE, json!({ "get": certificate() })),
+        ("/v1/capsules/{path}", capsules::methods()),
         ("/v1/log", json!({ "get": log() })),
         ("/v1/events", json!({ "get": events() })),
         ("/v1/watch", json!({ "get": watch() })),
@@ -246,7 +247,7 @@ fn readyz() -> Value {
 }
 
 /// The answers of an endpoint: refusals, and its output otherwise.
-fn answers(mut refusals: Object, about: &str, kind: &str, schema: Value) -> Object {
+pub(super) fn answers(mut refusals: Object, about: &str, kind: &str, schema: Value) -> Object {
     let content = json!({ "description": about, "content": { kind: { "schema": schema } } });
     refusals.insert("200".into(), content);
     refusals
@@ -269,11 +270,11 @@ fn resumable(about: &str) -> Object {
     answers
 }
 
-fn parameter(name: &str, about: &str, schema: Value) -> Value {
+pub(super) fn parameter(name: &str, about: &str, schema: Value) -> Value {
     json!({ "name": name, "in": "query", "description": about, "schema": schema })
 }
 
-fn text() -> Value {
+pub(super) fn text() -> Value {
     json!({ "type": "string" })
 }
 

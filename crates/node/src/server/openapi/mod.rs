@@ -3,6 +3,7 @@
 //! The document is made from the registry, so it knows every operation. Nothing of a realm is in it: all nodes
 //! of a version have the same document. The clients in `clients/` are made from it.
 
+mod capsules;
 mod endpoints;
 mod operations;
 mod refusals;
@@ -54,6 +55,7 @@ fn document(registry: &Registry) -> Value {
             { "name": "query", "description": "Operations that read." },
             { "name": "action", "description": "Operations that change the realm or the node." },
             { "name": "any", "description": "Operations by name, and instructions that their author signed." },
+            { "name": "bytes", "description": "The content of capsules." },
             { "name": "stream", "description": "What happens, as it happens." },
             { "name": "node", "description": "The node itself." },
         ],

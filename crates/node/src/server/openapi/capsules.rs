@@ -1,0 +1,70 @@
+//! `/v1/capsules/{path}`: the bytes of capsules.
+
+use super::endpoints::{answers, parameter, text};
+use super::{refusals, schemas, shared};
+use serde_json::{Value, json};
+
+pub(super) fn methods() -> Value {
+    let about = "Path of the capsule. Slashes may be percent-encoded.";
+    let path = json!({ "name": "path", "in": "path", "required": true, "description": about, "schema": text() });
+    json!({
+        "parameters": [path],
+        "get": read("GetCapsule", "Gives the bytes of a capsule, after its transforms."),
+        "head": read("HeadCapsule", "Gives the headers of a read. If the size is not known, the transforms run."),
+        "put": put(),
+        "delete": delete(),
+    })
+}
+
+fn raw(about: &str) -> Value {
+    parameter("raw", about, json!({ "type": "boolean", "default": false }))
+}
+
+fn read(id: &str, summary: &str) -> Value {
+    let about = "The bytes. If a fault comes after the first byte, the connection breaks.";
+    let mut responses = answers(refusals::all(), about, "*/*", json!({}));
+    responses.insert("206".into(), json!({ "description": "The bytes of the header `Range`." }));
+    responses.insert("304".into(), json!({ "description": "`If-None-Match` names these bytes." }));
+    responses.insert("416".into(), shared("responses", "Invalid"));
+    json!({
+        "operationId": id,
+        "tags": ["bytes"],
+        "summary": summary,
+        "description": "Needs the grant `sys/get` at the path.",
+        "parameters": [
+            raw("Give the original. Under `on-read` transforms, this needs `sys/get_raw`."),
+            parameter("read", "`linearizable`, `local` or `at-least=INDEX`.", text()),
+        ],
+        "responses": responses,
+    })
+}
+
+fn put() -> Value {
+    let either = ["ActionCapsulePutV1Output", "QueryCapsuleUploadV1Output"]
+        .map(|name| shared("schemas", name));
+    let about = "The entry that wrote the capsule. With `upload`, the next offset.";
+    json!({
+        "operationId": "PutCapsule",
+        "tags": ["bytes"],
+        "summary": "Writes a capsule, or the next part of an upload.",
+        "description": "Needs the grant `sys/put` at the path. `action:capsule.put.v1` ends an upload.",
+        "parameters": [
+            raw("Skip the `on-write` transforms. If there are any, this needs `sys/put_raw`."),
+            parameter("if_revision", "Write only while the path has this revision; 0 for a free path.", schemas::index()),
+            parameter("upload", "A name of your choice for an upload that can be resumed.", text()),
+            parameter("offset", "Bytes of the upload before this body. 0 begins it anew.", schemas::index()),
+        ],
+        "requestBody": { "content": { "*/*": {} } },
+        "responses": answers(refusals::all(), about, "application/json", json!({ "anyOf": either })),
+    })
+}
+
+fn delete() -> Value {
+    let output = shared("schemas", "ActionCapsuleRemoveV1Output");
+    json!({
+        "operationId": "DeleteCapsule",
+        "tags": ["bytes"],
+        "summary": "Removes one path of a capsule, as `action:capsule.remove.v1` does.",
+        "responses": answers(refusals::without_body(), "The entry that removed it.", "application/json", output),
+    })
+}

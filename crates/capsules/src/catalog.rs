@@ -2,7 +2,7 @@
 //!
 //! The tree holds other keys too, perhaps millions. With the catalog, a list costs only as much as it shows.
 
-use crate::{Capsules, keys::Keys, path, record::Record, tasks::lock};
+use crate::{Capsules, keys::Keys, path, record::Record, store::Placement, tasks::lock};
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, LogEntry, View, blocking, changed_keys, kv};
 use std::{
@@ -39,6 +39,8 @@ pub(crate) struct Index {
     pub(crate) totals: (u64, u64),
     /// Capsules whose chunks this node has yet to look for.
     pub(crate) to_fill: BTreeSet<Path>,
+    /// The placement for which `to_fill` holds.
+    placement: Placement,
     /// Capsules whose results may have no measure yet. Only the leader works on them.
     pub(crate) to_measure: BTreeSet<Path>,
     /// Capsules with a chunk that no node has.
@@ -65,6 +67,14 @@ impl Index {
             self.to_fill.insert(Arc::clone(&path));
             self.to_measure.insert(Arc::clone(&path));
             self.paths.insert(path, (record.details.id, record.size()));
+        }
+    }
+
+    /// With other members, this node may have become a keeper, or a lost chunk may be back.
+    fn note_placement(&mut self, placement: Placement) {
+        if self.placement != placement {
+            self.placement = placement;
+            self.to_fill = self.paths.keys().cloned().collect();
         }
     }
 
@@ -127,6 +137,8 @@ impl Capsules {
             *position =
                 self.look(Freshness::Local, move |this, view| this.scan(view, &keys)).await?;
         }
+        let placement = self.store.placement()?;
+        self.catalog.index().note_placement(placement);
         Ok(())
     }
 

@@ -13,7 +13,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::{BTreeMap, BTreeSet, HashMap},
     sync::{Arc, Mutex},
     time::Instant,
 };
@@ -22,7 +22,8 @@ use std::{
 #[derive(Default)]
 #[must_use = "nothing changes before `Capsules::commit`"]
 pub struct Change {
-    expected: BTreeMap<String, u64>,
+    /// A second condition on a key does not replace the first one.
+    expected: BTreeSet<(String, u64)>,
     /// None deletes the key.
     writes: BTreeMap<String, Option<Vec<u8>>>,
     holds: Vec<Arc<Hold>>,
@@ -83,7 +84,8 @@ impl Change {
             Some(v1::outcome::Result::Output(output)) => decode("output of sys/txn", output)?,
             None => return Err(Error::internal("transaction: has no outcome")),
         };
-        let paths = || self.expected.keys().cloned().collect::<Vec<_>>().join(" or ");
+        let paths =
+            || self.expected.iter().map(|(path, _)| path.as_str()).collect::<Vec<_>>().join(" or ");
         result.succeeded.then_some(outcome.index).ok_or_else(|| {
             Error::conflict(format!(
                 "{}: does not have the expected revision; look at it, and try again",

@@ -1,6 +1,6 @@
 //! Copying, moving and removing capsules.
 
-use crate::{Attributes, Capsules, Change, WHOLE, access, path};
+use crate::{Attributes, Capsules, Change, Found, Rule, WHOLE, access, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, now_us};
@@ -47,6 +47,16 @@ impl Capsules {
             };
         // The source proves that the chunks are still there.
         Ok(change.expect(&source.path, Some(source.revision)))
+    }
+
+    /// Whether `path` has the same transforms as `found`, so that a copy there reads the same.
+    ///
+    /// # Errors
+    /// When the policy cannot be read.
+    pub async fn has_policy_of(self: &Arc<Self>, found: &Found, path: &str) -> Result<bool> {
+        let path = path::parse(path)?;
+        let rule = self.look(Freshness::Local, move |_, view| Rule::of(view, &path)).await?;
+        Ok(rule.policy.transform == found.rule.policy.transform)
     }
 
     /// The change that copies a capsule and removes its old path.

@@ -164,12 +164,11 @@ impl Capsules {
             return Ok(None);
         };
         let rule = Rule::of(view, path)?;
+        // Without dedupe, not even the names of results tell that two originals are equal.
+        let input = (&record.details.hash, (!rule.policy.dedupe).then_some(record.details.id));
         // The name covers input, modules, arguments and limits. So no result outlives a change of its policy.
         let result = rule.has(Trigger::OnRead).then(|| {
-            keys.hash(
-                "result",
-                &json::encode(&(&record.details.hash, rule.transforms(Trigger::OnRead))),
-            )
+            keys.hash("result", &json::encode(&(input, rule.transforms(Trigger::OnRead))))
         });
         let measured =
             result.map(|result| Measured::get(view, &keys, &result)).transpose()?.flatten();

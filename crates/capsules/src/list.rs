@@ -71,6 +71,32 @@ impl Capsules {
         Ok(listing)
     }
 
+    /// The folders at the top of the tree that the caller may list. The caller needs no grant for `/`.
+    ///
+    /// # Errors
+    /// When this node lacks the realm keys.
+    pub async fn top_folders(self: &Arc<Self>, context: &Context) -> Result<Vec<String>> {
+        self.catch_up(context.read).await?;
+        let context = context.clone();
+        let all = self.look(Freshness::Local, move |this, view| {
+            let (mut folders, mut after) = (Vec::new(), Some(String::new()));
+            while after.is_some() {
+                let selection = Selection {
+                    prefix: "/".into(),
+                    delimiter: Some("/".into()),
+                    after,
+                    limit: PAGE_ITEMS_MAX,
+                    raw: false,
+                };
+                let page = this.page(&context, view, &selection)?;
+                folders.extend(page.folders);
+                after = page.next;
+            }
+            Ok(folders)
+        });
+        all.await
+    }
+
     fn page(&self, context: &Context, view: &View, selection: &Selection) -> Result<Listing> {
         let after = selection.after.as_deref().unwrap_or_default();
         let mut start = Bound::Included(after.max(&selection.prefix).to_owned());

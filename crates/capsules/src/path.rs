@@ -9,7 +9,8 @@ pub const RESERVED: &str = "/.althing";
 pub const IMAGES: &str = "/.althing/images";
 pub(crate) const POLICIES: &str = "/.althing/policies";
 pub(crate) const PUBLISHERS: &str = "/.althing/publishers/";
-pub(crate) const SECRETS: &str = "/.althing/secrets/";
+/// Each sealed secret lies at this path and its name.
+pub const SECRETS: &str = "/.althing/secrets/";
 /// Nodes write below this path, too.
 pub(crate) const NODES: &str = "/.althing/nodes";
 pub(crate) const KEYS: &str = "/.althing/nodes/keys";

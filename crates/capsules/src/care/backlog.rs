@@ -4,27 +4,17 @@ use super::Pace;
 use crate::{
     Capsules, Found,
     catalog::{Index, Path},
-    store::Placement,
-    tasks::lock,
 };
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::Freshness;
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex},
-};
+use std::{collections::BTreeSet, sync::Arc};
 
 type Backlog = fn(&mut Index) -> &mut BTreeSet<Path>;
 
 impl Capsules {
     /// Learns the prints of new capsules. A keeper also fetches the chunks that it lacks.
-    pub(super) async fn fill(self: Arc<Self>, known: Arc<Mutex<Placement>>) -> Result<()> {
+    pub(super) async fn fill(self: Arc<Self>) -> Result<()> {
         self.catch_up(Freshness::Local).await?;
-        let placement = self.store.placement()?;
-        if std::mem::replace(&mut *lock(&known), placement.clone()) != placement {
-            let mut index = self.catalog.index();
-            index.to_fill = index.under("/").into_iter().collect();
-        }
         self.work_off(|index| &mut index.to_fill, |found| self.fill_one(found)).await
     }
 

@@ -38,8 +38,7 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
         this.pending.expire();
         this.keyring.share().await
     });
-    let keepers = Arc::default();
-    repeat(capsules, "fetching chunks", LOOK, move |this| this.fill(Arc::clone(&keepers)));
+    repeat(capsules, "fetching chunks", LOOK, Capsules::fill);
     repeat(capsules, "measuring results", LOOK, Capsules::measure_backlog);
     repeat(capsules, "collecting unused chunks", SCHEDULE_LOOK, |this| async move {
         this.if_due("collected", this.options.collect_every, this.collect()).await

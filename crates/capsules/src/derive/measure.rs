@@ -53,6 +53,15 @@ fn key(result: &Hash) -> String {
 }
 
 impl Found {
+    /// Whether a read is known to give the original, or the bytes that the writer sent.
+    pub fn is_lossless(&self) -> bool {
+        let Some(Measured::Whole { hash, .. }) = &self.measured else {
+            return self.result.is_none();
+        };
+        let details = &self.record.details;
+        *hash == details.hash || details.sent.as_ref().is_some_and(|(sent, _)| sent == hash)
+    }
+
     /// The measure, if it is known without running transforms.
     pub(crate) fn measure(&self) -> Option<Measure> {
         match self.result {

@@ -236,6 +236,8 @@ struct CopyInput {
     from: String,
     /// The new path. A value that is there is replaced.
     to: String,
+    /// Write only while the new path has this revision. 0 stands for a free path.
+    if_revision: Option<u64>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
     sign: bool,
@@ -243,11 +245,13 @@ struct CopyInput {
 
 async fn copy(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> Result<Concluded> {
     let change = capsules.copy(&context, &input.from, &input.to, None).await?;
+    let change = change.expect(&rooted(&input.to), input.if_revision);
     capsules.conclude(&context, change, input.sign).await
 }
 
 async fn rename(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> Result<Concluded> {
     let change = capsules.rename(&context, &input.from, &input.to).await?;
+    let change = change.expect(&rooted(&input.to), input.if_revision);
     capsules.conclude(&context, change, input.sign).await
 }
 

@@ -50,6 +50,7 @@ pub use derive::Measure;
 pub use get::{Capsule, Found, WHOLE};
 pub use list::{Listing, Selection};
 pub use put::{Attributes, Received};
+pub use record::claimed_size;
 pub use rule::Rule;
 pub use store::{BucketOptions, Content, KEEPS, LABEL, PASSES};
 pub use uploads::UploadId;

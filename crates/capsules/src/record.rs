@@ -62,6 +62,11 @@ impl Record {
     }
 }
 
+/// If `value` looks like a record, the size of its capsule. The seal is not checked, so no key is needed.
+pub fn claimed_size(value: &[u8]) -> Option<u64> {
+    Record::claimed_links(value)?.iter().try_fold(0_u64, |sum, link| sum.checked_add(link.size))
+}
+
 fn split(value: &[u8]) -> Option<(Vec<Link>, &[u8])> {
     let (count, rest) = value.strip_prefix(MAGIC)?.split_first_chunk()?;
     let length = (u32::from_le_bytes(*count) as usize).checked_mul(Link::BYTES)?;

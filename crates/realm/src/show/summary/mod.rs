@@ -1,6 +1,8 @@
 //! An entry in a few words, for people who look at the log. The words leave the author out, so that
 //! a reader can put a name in front: "phone" and "put /notes/first".
 
+mod capsules;
+
 use super::{ShownEntry, ShownInstruction};
 use althing_operations::text::on_one_line;
 use althing_protocol::{ACTOR, SYS, TOKEN_ROLE};
@@ -136,6 +138,9 @@ fn of_keys(method: &str, args: &Value, output: &Value) -> Option<Deed> {
         "txn" => {
             let taken =
                 if output["succeeded"] == Value::Bool(false) { "failure" } else { "success" };
+            if let Some(deed) = args[taken].as_array().and_then(|ops| capsules::deed(ops)) {
+                return Some(deed);
+            }
             let writes = |op: &&Value| op.get("get").is_none();
             let count = args[taken].as_array().map_or(0, |ops| ops.iter().filter(writes).count());
             let keys = if count == 1 { "key" } else { "keys" };

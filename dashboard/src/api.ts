@@ -16,8 +16,12 @@ export class Refusal extends Error {
   }
 }
 
+export function isKind(error: unknown, kind: string): boolean {
+  return error instanceof Refusal && error.kind === kind;
+}
+
 export function isDenied(error: Error | null): error is Refusal {
-  return error instanceof Refusal && error.kind === "denied";
+  return isKind(error, "denied");
 }
 
 /** No node answered. */
@@ -58,6 +62,13 @@ export async function request(path: string, options: RequestInit): Promise<Respo
     );
     throw refusalIn(await bodyOf(response), response.status);
   }
+  return response;
+}
+
+/** Like `request`, but every refusal is thrown. */
+export async function fetchOk(path: string, options: RequestInit): Promise<Response> {
+  const response = await request(path, options);
+  if (!response.ok) throw refusalIn(await bodyOf(response), response.status);
   return response;
 }
 

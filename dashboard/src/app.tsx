@@ -1,7 +1,8 @@
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
 import { forgetActors } from "./actors.ts";
 import { forgetAnswers } from "./answer.ts";
-import { Away } from "./api.ts";
+import { Away, isDenied } from "./api.ts";
+import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
 import { Old } from "./components/old.tsx";
 import { Warned } from "./components/warned.tsx";
@@ -9,20 +10,26 @@ import { house, link } from "./live.ts";
 import { forgetLog } from "./log.ts";
 import { forgetNames } from "./names.ts";
 import { ActorPage } from "./pages/actor.tsx";
+import { CapsulePage } from "./pages/capsule.tsx";
 import { DevicesPage } from "./pages/devices.tsx";
 import { EntryPage } from "./pages/entry.tsx";
+import { FolderPage } from "./pages/folder.tsx";
 import { HousePage } from "./pages/house.tsx";
 import { LogPage } from "./pages/log.tsx";
 import { MissingPage } from "./pages/missing.tsx";
 import { PluginPage } from "./pages/plugin.tsx";
+import { PoliciesPage } from "./pages/policies.tsx";
 import { ProgramPage } from "./pages/program.tsx";
 import { ProgramsPage } from "./pages/programs.tsx";
 import { SensorsPage } from "./pages/sensors.tsx";
 import { SeriesPage } from "./pages/series.tsx";
 import { SignInPage } from "./pages/sign-in.tsx";
+import { StorePage } from "./pages/store.tsx";
 import { type Route, route, to } from "./route.ts";
 import { signOut, token } from "./session.ts";
 import { plain } from "./words.ts";
+
+const OF_CAPSULES: Route["page"][] = ["folder", "capsule", "policies", "store"];
 
 export function App() {
   const isSignedIn = useCell(token) !== null;
@@ -33,6 +40,7 @@ export function App() {
         forgetAnswers();
         forgetLog();
         forgetNames();
+        forgetUploads();
       }),
     [],
   );
@@ -42,7 +50,10 @@ export function App() {
 function Signed() {
   const here = useCell(route);
   const content = useRef<HTMLElement>(null);
-  const isOld = useCell(link).state === "away";
+  const connection = useCell(link);
+  // A token for one folder gets no news. Its capsules are not old: each new try for news asks for them again.
+  const isOld =
+    connection.state === "away" && !(isDenied(connection.error) && OF_CAPSULES.includes(here.page));
   return (
     <>
       <button type="button" class="skip" onClick={() => content.current?.focus()}>
@@ -50,7 +61,7 @@ function Signed() {
       </button>
       <Navigation here={here} />
       <main ref={content} tabIndex={-1} class={isOld ? "old" : ""}>
-        <Old />
+        {isOld && <Old />}
         <Guarded key={JSON.stringify(here)} here={here} />
         <footer>
           <Warned key={here.page} />
@@ -86,6 +97,9 @@ function Navigation({ here }: { here: Route }) {
       <a href={to.devices} aria-current={at("devices", "plugin")}>
         Devices
       </a>
+      <a href={to.capsule("/")} aria-current={at(...OF_CAPSULES)}>
+        Capsules
+      </a>
       <a href={to.programs} aria-current={at("programs", "program", "actor")}>
         Programs
       </a>
@@ -120,6 +134,14 @@ function Page({ here }: { here: Route }) {
       return <DevicesPage />;
     case "plugin":
       return <PluginPage key={here.plugin} name={here.plugin} />;
+    case "folder":
+      return <FolderPage folder={here.folder} after={here.after} />;
+    case "capsule":
+      return <CapsulePage path={here.path} />;
+    case "policies":
+      return <PoliciesPage />;
+    case "store":
+      return <StorePage />;
     case "programs":
       return <ProgramsPage />;
     case "program":

@@ -7,3 +7,11 @@ export function textOf(base64: string): string | null {
     return null;
   }
 }
+
+/** Bytes as a `data:` address. An address of the node could not carry the token. */
+export async function dataAddress(bytes: Blob, type: string): Promise<string> {
+  const reader = new FileReader();
+  reader.readAsDataURL(new Blob([bytes], { type }));
+  await new Promise((resolve) => reader.addEventListener("loadend", resolve, { once: true }));
+  return String(reader.result);
+}

@@ -27,12 +27,12 @@ export class Cell<T> {
 /** The value of `cell`; the component is drawn again when it changes. */
 export function useCell<T>(cell: Cell<T>): T {
   const [, redraw] = useState({});
+  const seen = cell.value;
   useEffect(() => {
-    const seen = cell.value;
     const stop = cell.watch(() => redraw({}));
     // It may have changed between drawing and now.
     if (!Object.is(seen, cell.value)) redraw({});
     return stop;
   }, [cell]);
-  return cell.value;
+  return seen;
 }

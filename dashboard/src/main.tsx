@@ -6,6 +6,7 @@ import { start as startSession } from "./session.ts";
 import "./style/base.css";
 import "./style/parts.css";
 import "./style/sensors.css";
+import "./style/capsules.css";
 
 // First of all the token leaves the address.
 startSession();

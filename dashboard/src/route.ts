@@ -4,7 +4,11 @@ import { Cell } from "./cell.ts";
 import { decode } from "./decode.ts";
 
 export type Route =
-  | { page: "house" | "sensors" | "devices" | "programs" | "log" | "missing" }
+  | {
+      page: "house" | "sensors" | "devices" | "programs" | "policies" | "store" | "log" | "missing";
+    }
+  | { page: "folder"; folder: string; after: string | null }
+  | { page: "capsule"; path: string }
   | { page: "series"; series: string }
   | { page: "plugin"; plugin: string }
   | { page: "program"; program: string }
@@ -18,7 +22,13 @@ export const to = {
   sensors: "#/sensors",
   devices: "#/devices",
   programs: "#/programs",
+  policies: "#/policies",
+  store: "#/store",
   log: "#/log",
+  /** If `path` ends with a slash, the page shows a folder. */
+  capsule: (path: string) => `#/capsules${pathOf(path)}`,
+  folderAfter: (folder: string, after: string) =>
+    `#/capsules${pathOf(folder)}?after=${pathOf(after)}`,
   series: (series: string) => `#/sensors/${pathOf(series)}`,
   plugin: (plugin: string) => `#/devices/${encodeURIComponent(plugin)}`,
   program: (program: string) => `#/programs/${encodeURIComponent(program)}`,
@@ -52,6 +62,12 @@ export function start(): void {
   });
 }
 
+/** Opens a page as a link would, so its heading gets the focus. */
+export function go(hash: string): void {
+  isByLink = true;
+  location.hash = hash;
+}
+
 /** Whether the page is there because a link was followed, and not because it was loaded. */
 export function wasOpened(): boolean {
   return isByLink;
@@ -65,7 +81,14 @@ export function parse(hash: string): Route {
   if (page === "devices") return name === "" ? { page } : { page: "plugin", plugin: name };
   if (page === "programs") return name === "" ? { page } : { page: "program", program: name };
   if (page === "actors" && name !== "") return { page: "actor", actor: name };
-  if (page === "log" && name === "") return { page };
+  if (page === "capsules") return inCapsules(rest.join("/"));
+  if ((page === "log" || page === "policies" || page === "store") && name === "") return { page };
   if (page === "log" && /^\d{1,15}$/.test(name)) return { page: "entry", index: Number(name) };
   return { page: "missing" };
+}
+
+function inCapsules(rest: string): Route {
+  const [name = "", after = null] = rest.split("?after=").map(decode);
+  const path = `/${name}`;
+  return path.endsWith("/") ? { page: "folder", folder: path, after } : { page: "capsule", path };
 }

@@ -16,6 +16,8 @@ export interface House {
   /** Voters that may still fail. */
   spare: number;
   machines: Machine[];
+  /** Present on an observer. */
+  reads?: object;
 }
 
 export interface Need {

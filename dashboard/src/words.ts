@@ -34,6 +34,16 @@ export function count(value: number, one: string, many = `${one}s`): string {
   return `${number(value)} ${value === 1 ? one : many}`;
 }
 
+/** `12 bytes`, `1.5 KiB`, `340 MiB`. */
+export function size(bytes: number): string {
+  const units = ["KiB", "MiB", "GiB", "TiB"];
+  // A file system may report more free bytes than a double holds, and those come as a bigint.
+  const at = units.findLastIndex((_, at) => bytes >= 1024 ** (at + 1));
+  if (at < 0) return count(bytes, "byte");
+  const value = Number(bytes) / 1024 ** (at + 1);
+  return `${number(Number(value.toFixed(value < 100 ? 1 : 0)))} ${units[at]}`;
+}
+
 /** The clock for today, the weekday for the last days, else the date. */
 export function time(ms: number, now = Date.now()): string {
   if (new Date(ms).toDateString() === new Date(now).toDateString()) return clock.format(ms);

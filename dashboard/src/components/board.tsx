@@ -1,7 +1,8 @@
 // What the board shows by itself: its row of LEDs, and its small display.
 
 import { useAsked } from "../answer.ts";
-import { refusalIn, request } from "../api.ts";
+import { fetchOk } from "../api.ts";
+import { dataAddress } from "../bytes.ts";
 import { colourWord, lightOf } from "../colour.ts";
 import { Problem } from "./problem.tsx";
 
@@ -32,12 +33,7 @@ export function Screen() {
   );
 }
 
-/** The picture as an address of its own: an address of the node could not carry the token. */
 async function picture(): Promise<string> {
-  const response = await request("/v1/board/screen.png", {});
-  if (!response.ok) throw refusalIn(null, response.status);
-  const reader = new FileReader();
-  reader.readAsDataURL(new Blob([await response.arrayBuffer()], { type: "image/png" }));
-  await new Promise((resolve) => reader.addEventListener("loadend", resolve, { once: true }));
-  return String(reader.result);
+  const response = await fetchOk("/v1/board/screen.png", {});
+  return dataAddress(await response.blob(), "image/png");
 }

@@ -1,4 +1,5 @@
 import { Away, isDenied } from "../api.ts";
+import { missingGrant } from "../grant.ts";
 import { plain } from "../words.ts";
 import { Command } from "./command.tsx";
 
@@ -23,21 +24,25 @@ const GRANTS: Record<string, string> = {
   "actor/spawn": "make an actor of this name",
   "actor/state": "see the state of this actor",
   "node/board_fault": "let a device fail",
+  "sys/delete": "remove this",
+  "sys/gc": "free unused space",
   "sys/get": "read this",
+  "sys/get_raw": "read the original, which takes the grant sys/get_raw",
   "sys/list": "see this list",
   "sys/log_read": "read the log",
   "sys/put": "change this",
   "sys/programs": "see the programs",
   "sys/status": "see how the house is",
+  "sys/verify": "verify the copies",
 };
 
 /** What the token may not do: nothing is wrong, so nothing is red. */
 export function Denied({ error }: { error: Error }) {
-  const [, grant, command] =
-    /lacks a grant for (\S+).*; who may grant runs: (.+)$/s.exec(error.message) ?? [];
-  if (grant === undefined || command === undefined) {
+  const missing = missingGrant(error.message);
+  if (missing === null) {
     return <p class="soft">{plain(error.message.replace(/key [0-9a-f]{64}/g, "this token"))}</p>;
   }
+  const { grant, command } = missing;
   return (
     <div class="denied">
       <p>This token may not {GRANTS[grant] ?? `use ${plain(grant)}`}.</p>

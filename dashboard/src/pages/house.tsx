@@ -2,6 +2,7 @@ import { useEffect, useId, useState } from "preact/hooks";
 import { useAnswer } from "../answer.ts";
 import { Away, isDenied } from "../api.ts";
 import { useCell } from "../cell.ts";
+import { StoreLine } from "../components/capsules/store-line.tsx";
 import { ChosenSensors } from "../components/chosen-sensors.tsx";
 import { Command } from "../components/command.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -39,6 +40,7 @@ export function HousePage() {
       <Numbers now={now} />
       <h2>Machines</h2>
       <Machines machines={machines} />
+      {now.reads === undefined && <StoreLine />}
       <Lately />
     </>
   );

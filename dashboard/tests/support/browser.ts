@@ -51,7 +51,7 @@ export async function visitor(
   const context = await browser.newContext({ viewport: SIZES[size], ...options });
   context.setDefaultTimeout(30_000);
   context.on("request", (request) => {
-    const { hostname } = new URL(request.url());
+    const { hostname } = new URL(request.url().replace(/^blob:/, ""));
     if (hostname !== host) complaints.push(`asked ${request.url()}`);
   });
   context.on("weberror", (error) => complaints.push(String(error.error())));

@@ -65,6 +65,12 @@ export class Machine {
     await first.run("grant", `key:${said.local}`, "*/*");
   }
 
+  /** Follows the realm of `member` from outside. */
+  async observe(member: Machine): Promise<void> {
+    const { token } = await member.run<{ token: string }>("invite", "--role", "observer");
+    await this.start(["observe", token, "--listen", "127.0.0.1:0"]);
+  }
+
   /** Pulls the plug. */
   async kill(): Promise<void> {
     const { process } = this;
@@ -96,6 +102,14 @@ export class Machine {
     const text = await response.text();
     if (!response.ok) throw new Error(`${operation}: ${text}`);
     return JSON.parse(text).output;
+  }
+
+  /** Sends a request in the name of this machine. A refusal is thrown. */
+  async fetch(path: string, options: RequestInit = {}): Promise<Response> {
+    const headers = { authorization: `Bearer ${this.localToken()}` };
+    const response = await fetch(this.url + path, { ...options, headers });
+    if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
+    return response;
   }
 
   put(key: string, value: string): Promise<unknown> {

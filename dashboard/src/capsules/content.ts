@@ -1,0 +1,96 @@
+// The bytes of a capsule, for a preview or a download.
+//
+// A capsule may be HTML or SVG with a script, and a `blob:` address has the origin of this page. So a preview is
+// text, or a raster picture at a `data:` address, which has no origin. A download has a type that no browser shows.
+
+import { Away, fetchOk } from "../api.ts";
+import { dataAddress } from "../bytes.ts";
+import { size } from "../words.ts";
+import { addressOf, nameIn } from "./path.ts";
+import type { Capsule } from "./types.ts";
+
+const TEXT_BYTES_MAX = 16 << 10;
+const PICTURE_BYTES_MAX = 24 << 20;
+/** A link cannot carry the token, so the browser holds all bytes before it saves them. */
+const DOWNLOAD_BYTES_MAX = 1 << 30;
+/** A browser may ask the person before it reads the address of a download. */
+const SAVING_MS = 60_000;
+const RASTER = /^image\/(avif|bmp|gif|jpeg|png|webp)\b/i;
+
+/** A capsule before its transforms if `isRaw`, else after them. */
+export interface Source {
+  capsule: Capsule;
+  isRaw: boolean;
+}
+
+export type Preview =
+  | { kind: "picture"; address: string }
+  | { kind: "text"; text: string; isWhole: boolean }
+  | { kind: "none"; reason: string };
+
+/** Undefined until the transforms have run. */
+export function sizeOf({ capsule, isRaw }: Source): number | undefined {
+  return isRaw || capsule.transforms.length === 0 ? capsule.size : capsule.result?.size;
+}
+
+export async function preview(source: Source, signal: AbortSignal): Promise<Preview> {
+  const type = RASTER.exec(source.capsule.content_type)?.[0];
+  if (type === undefined) return textIn(await beginning(source, TEXT_BYTES_MAX, signal));
+  const bytes = await whole(source, PICTURE_BYTES_MAX, signal);
+  if (bytes !== null) return { kind: "picture", address: await dataAddress(bytes, type) };
+  return { kind: "none", reason: `A picture over ${size(PICTURE_BYTES_MAX)} has no preview.` };
+}
+
+async function textIn(bytes: Blob): Promise<Preview> {
+  if (bytes.size === 0) return { kind: "none", reason: "It is empty." };
+  const isWhole = bytes.size <= TEXT_BYTES_MAX;
+  const first = await bytes.slice(0, TEXT_BYTES_MAX).arrayBuffer();
+  try {
+    // The cut may lie inside a character.
+    const text = new TextDecoder("utf-8", { fatal: true }).decode(first, { stream: !isWhole });
+    if (!text.includes("\0")) return { kind: "text", text: text.replaceAll("\r\n", "\n"), isWhole };
+  } catch {
+    // The bytes are no UTF-8.
+  }
+  return { kind: "none", reason: "Only pictures and text have a preview." };
+}
+
+type Progress = (bytes: number) => void;
+
+/** Saves a capsule as a file. A stream that breaks saves nothing. */
+export async function download(source: Source, signal: AbortSignal, tell: Progress): Promise<void> {
+  const bytes = await whole(source, DOWNLOAD_BYTES_MAX, signal, tell);
+  if (bytes === null) {
+    throw new Error(`The page saves at most ${size(DOWNLOAD_BYTES_MAX)}. Use althing capsule get.`);
+  }
+  const link = document.createElement("a");
+  link.href = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));
+  link.download = nameIn(source.capsule.path);
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), SAVING_MS);
+}
+
+/** All bytes, or null if there are more than `most`. */
+async function whole(source: Source, most: number, signal: AbortSignal, tell?: Progress) {
+  if ((sizeOf(source) ?? 0) > most) return null;
+  const bytes = await beginning(source, most, signal, tell);
+  return bytes.size > most ? null : bytes;
+}
+
+/** Reads until more than `most` bytes have come. For a range, the node would run the transforms to their end. */
+async function beginning(source: Source, most: number, signal: AbortSignal, tell?: Progress) {
+  const address = addressOf(source.capsule.path, { raw: String(source.isRaw), read: "local" });
+  const { body } = await fetchOk(address, { signal });
+  let bytes = 0;
+  const bounded = new TransformStream<Uint8Array, Uint8Array>({
+    transform(piece, stream) {
+      stream.enqueue(piece);
+      bytes += piece.length;
+      tell?.(bytes);
+      if (bytes > most) stream.terminate();
+    },
+  });
+  return new Response(body?.pipeThrough(bounded)).blob().catch(() => {
+    throw new Away("The bytes broke off. The connection or a transform has failed.");
+  });
+}

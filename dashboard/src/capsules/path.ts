@@ -1,0 +1,34 @@
+// Paths of capsules. The path of a folder ends with a slash.
+
+/** The folder that holds a capsule or a folder. */
+export function folderOf(path: string): string {
+  return path.slice(0, path.lastIndexOf("/", path.length - 2) + 1);
+}
+
+/** The last part of a path. `/a//` is a folder too, and its link needs words. */
+export function nameIn(path: string): string {
+  const name = path.slice(folderOf(path).length).replace(/\/$/, "");
+  return name.trim() === "" ? "(no name)" : name;
+}
+
+/** The folders above `path`, from the top down. */
+export function foldersAbove(path: string): string[] {
+  return [...path.slice(0, -1).matchAll(/\//g)].map(({ index }) => path.slice(0, index + 1));
+}
+
+/** The path that a person means by `typed`, while the page shows `folder`. */
+export function within(folder: string, typed: string): string {
+  return typed.startsWith("/") ? typed : folder + typed;
+}
+
+/** `path` with `mark` in front of its ending. */
+export function marked(path: string, mark: string): string {
+  const dot = path.lastIndexOf(".");
+  const end = dot > folderOf(path).length ? dot : path.length;
+  return `${path.slice(0, end)}-${mark}${path.slice(end)}`;
+}
+
+/** The address of a capsule's bytes. Slashes are encoded too, or the browser would follow a part `..`. */
+export function addressOf(path: string, parameters: Record<string, string>): string {
+  return `/v1/capsules/${encodeURIComponent(path.slice(1))}?${new URLSearchParams(parameters)}`;
+}

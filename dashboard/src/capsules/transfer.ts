@@ -1,0 +1,92 @@
+// One file on its way into a capsule. A transfer never replaces a value.
+
+import { Away, call, fetchOk, isKind } from "../api.ts";
+import { addressOf, marked } from "./path.ts";
+import type { Stat } from "./types.ts";
+
+const PIECE_BYTES = 1 << 20;
+/** A connection may die without a word. The node keeps the part of the piece that has come. */
+const PIECE_MS_MAX = 60_000;
+/** The metadata that names the upload. If the last answer is lost, a transfer knows its capsule by it. */
+export const UPLOAD = "page-upload";
+
+export class Transfer {
+  readonly name = crypto.getRandomValues(new Uint32Array(3)).join("-");
+  /** If `wanted` is taken, this is a free path beside it. */
+  path: string;
+  /** Bytes that the node has. */
+  sent = 0;
+  /** Whether the node was asked to write the capsule. From then on, stopping may come too late. */
+  mayBeWritten = false;
+
+  constructor(
+    readonly file: File,
+    readonly wanted: string,
+  ) {
+    this.path = wanted;
+  }
+
+  /** Sends the bytes that the node lacks, and makes the capsule. After an error, the next call goes on. */
+  async run(signal: AbortSignal, onProgress: () => void): Promise<void> {
+    if (this.mayBeWritten && (await this.isWritten())) return;
+    this.mayBeWritten = false;
+    await this.findFreePath();
+    const { size, type } = this.file;
+    const id = { path: this.path, upload: this.name };
+    this.sent = (await call<{ offset: number }>("query:capsule.upload.v1", id)).offset;
+    do {
+      onProgress();
+      await this.sendPiece(signal);
+    } while (this.sent < size);
+    signal.throwIfAborted();
+    this.mayBeWritten = true;
+    onProgress();
+    const facts = { size, content_type: type, metadata: { [UPLOAD]: this.name } };
+    await call("action:capsule.put.v1", { ...id, ...facts, if_revision: 0 });
+  }
+
+  private async isWritten(): Promise<boolean> {
+    const stat = await lookUp<Stat>("query:capsule.stat.v1", { path: this.path });
+    return stat?.capsule.metadata[UPLOAD] === this.name;
+  }
+
+  /** Phones give every photo the same name. With a counter, the 900th photo would take 900 questions. */
+  private async findFreePath(): Promise<void> {
+    const time = stamp(new Date());
+    for (let turn = 1; await lookUp("query:kv.get.v1", { key: this.path }); turn += 1) {
+      this.path = marked(this.wanted, turn === 1 ? time : `${time}-${turn}`);
+    }
+  }
+
+  private async sendPiece(stop: AbortSignal): Promise<void> {
+    // Inside `fetch`, a file that is gone would look like a node that is away.
+    const piece = this.file.slice(this.sent, this.sent + PIECE_BYTES);
+    const body = await piece.arrayBuffer().catch(() => {
+      throw new Error("The file has changed, or cannot be read. Choose it again.");
+    });
+    const address = addressOf(this.path, { upload: this.name, offset: String(this.sent) });
+    const late = AbortSignal.timeout(PIECE_MS_MAX);
+    try {
+      await fetchOk(address, { method: "PUT", body, signal: AbortSignal.any([stop, late]) });
+    } catch (error) {
+      throw late.aborted ? new Away("The node does not answer.") : error;
+    }
+    this.sent += piece.size;
+  }
+}
+
+/** The newest answer, or null if the thing does not exist. */
+async function lookUp<T>(operation: string, input: Record<string, string>): Promise<T | null> {
+  try {
+    return await call<T>(operation, input, "linearizable");
+  } catch (error) {
+    if (isKind(error, "not-found")) return null;
+    throw error;
+  }
+}
+
+/** `20260131-174501`, on this person's clock. */
+function stamp(time: Date): string {
+  const local = new Date(time.getTime() - time.getTimezoneOffset() * 60_000);
+  return local.toISOString().slice(0, 19).replace(/[-:]/g, "").replace("T", "-");
+}

@@ -1,0 +1,97 @@
+import { useState } from "preact/hooks";
+import { isKind } from "../../api.ts";
+import { folderOf, nameIn, within } from "../../capsules/path.ts";
+import { go, to } from "../../route.ts";
+import { isRefused, useSender } from "../../send.ts";
+import { plain } from "../../words.ts";
+import { Failure } from "../failure.tsx";
+import { PathField } from "./path-field.tsx";
+
+const CHANGES = ["Rename", "Remove"] as const;
+
+interface Props {
+  path: string;
+  /** While the capsule is gone, the forms stay mounted: the answer to their change may still come. */
+  isGone: boolean;
+}
+
+export function Changes({ path, isGone }: Props) {
+  const [open, setOpen] = useState<(typeof CHANGES)[number] | null>(null);
+  return (
+    <div hidden={isGone}>
+      <div class="buttons">
+        {CHANGES.map((change) => (
+          <button
+            key={change}
+            type="button"
+            aria-expanded={open === change}
+            onClick={() => setOpen(open === change ? null : change)}
+          >
+            {change}…
+          </button>
+        ))}
+      </div>
+      {open === "Rename" && <Rename path={path} />}
+      {open === "Remove" && <Remove path={path} close={() => setOpen(null)} />}
+    </div>
+  );
+}
+
+function Rename({ path }: { path: string }) {
+  const [typed, setTyped] = useState(nameIn(path));
+  const { sending, send, forget } = useSender();
+  const target = within(folderOf(path), typed.endsWith("/") ? typed + nameIn(path) : typed);
+  const rename = async (event: SubmitEvent) => {
+    event.preventDefault();
+    const input = { from: path, to: target, if_revision: 0 };
+    if (await send("action:capsule.move.v1", input)) go(to.capsule(target));
+  };
+  const type = (text: string) => {
+    setTyped(text);
+    forget();
+  };
+  return (
+    <form class="card" onSubmit={rename}>
+      <PathField label="New name, or a path from /" value={typed} onInput={type} />
+      <div aria-live="polite">
+        <Failure sending={sending} />
+        {sending.state === "failed" && isKind(sending.error, "conflict") && (
+          <p>The page replaces nothing. If the name is taken, choose another one.</p>
+        )}
+      </div>
+      <button type="submit" disabled={sending.state === "waiting" || target === path}>
+        Rename it
+      </button>
+    </form>
+  );
+}
+
+function Remove({ path, close }: { path: string; close: () => void }) {
+  const { sending, send } = useSender();
+  const remove = async () => {
+    if (await send("action:capsule.remove.v1", { path })) go(to.capsule(folderOf(path)));
+  };
+  return (
+    <div class="card">
+      <div role="alert">
+        <p>
+          Remove <b>{plain(path)}</b> on all machines? The page cannot bring it back.
+        </p>
+        <Failure sending={sending} />
+      </div>
+      <div class="buttons">
+        <button type="button" onClick={close}>
+          Keep it
+        </button>
+        <button
+          type="button"
+          class="problem"
+          disabled={sending.state === "waiting" || isRefused(sending)}
+          onClick={remove}
+        >
+          Remove it
+        </button>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,48 @@
+import type { ComponentChildren } from "preact";
+import { foldersAbove, nameIn } from "../../capsules/path.ts";
+import { useCell } from "../../cell.ts";
+import { house } from "../../live.ts";
+import { to } from "../../route.ts";
+import { plain } from "../../words.ts";
+import { Title } from "../title.tsx";
+
+/** The parts that all pages of capsules share. Links lead to the folders above `path`, or to the top. */
+export function Frame(props: { title: string; path?: string; children: ComponentChildren }) {
+  const isObserver = useCell(house)?.reads !== undefined;
+  const above = props.path === undefined ? ["/"] : foldersAbove(props.path);
+  return (
+    <div class="capsules">
+      {above.length > 0 && (
+        <nav class="crumbs" aria-label="Folders above">
+          {above.map((folder) => (
+            <span key={folder}>
+              <a href={to.capsule(folder)}>{folder === "/" ? "Capsules" : plain(nameIn(folder))}</a>
+            </span>
+          ))}
+        </nav>
+      )}
+      <Title tab={plain(props.title)}>{plain(props.title)}</Title>
+      {isObserver ? (
+        <p class="lead">
+          This machine is an observer, so it has no capsules. Open the page of a member of the
+          realm.
+        </p>
+      ) : (
+        props.children
+      )}
+    </div>
+  );
+}
+
+/** Links to capsules. */
+export function Paths({ paths }: { paths: string[] }) {
+  return (
+    <ul class="paths">
+      {paths.map((path) => (
+        <li key={path}>
+          <a href={to.capsule(path)}>{plain(path)}</a>
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,26 @@
+import { type Answered, useAsked } from "../../answer.ts";
+import { Away, call } from "../../api.ts";
+import { summaryOf } from "../../capsules/store.ts";
+import type { Answers, Report } from "../../capsules/types.ts";
+import { to } from "../../route.ts";
+
+const STATUS = "query:capsule.status.v1";
+/** Each question goes to all members. */
+const LINE_EVERY_MS = 15_000;
+
+/** Copies are filled without an entry in the log, so the answer ages. */
+export function useStore(everyMs: number): Answered<Answers<Report>> {
+  return useAsked(STATUS, () => call<Answers<Report>>(STATUS), { everyMs, ages: true });
+}
+
+/** The capsules on the first page, if there are any. */
+export function StoreLine() {
+  const { value, error } = useStore(LINE_EVERY_MS);
+  const summary = value && summaryOf(value);
+  if (!summary || (error && !(error instanceof Away))) return null;
+  return (
+    <p class="more">
+      <a href={to.store}>The store</a>: {summary}
+    </p>
+  );
+}

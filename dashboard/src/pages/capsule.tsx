@@ -1,0 +1,103 @@
+import { Fragment } from "preact";
+import { useAnswer } from "../answer.ts";
+import { isDenied, isKind } from "../api.ts";
+import { nameIn } from "../capsules/path.ts";
+import { UPLOAD } from "../capsules/transfer.ts";
+import type { Capsule, Rule, Stat } from "../capsules/types.ts";
+import { Changes } from "../components/capsules/changes.tsx";
+import { Frame, Paths } from "../components/capsules/frame.tsx";
+import { PolicyWords } from "../components/capsules/policy.tsx";
+import { Side } from "../components/capsules/preview.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Time } from "../components/time.tsx";
+import { type Json, write } from "../json.ts";
+import { to } from "../route.ts";
+import { count, number, plain } from "../words.ts";
+
+export function CapsulePage({ path }: { path: string }) {
+  const { value, error } = useAnswer<Stat>("query:capsule.stat.v1", { path });
+  const { value: rule, error: ruleError } = useAnswer<Rule>("query:policy.get.v1", { path });
+  const isMissing = isKind(error, "not-found");
+  const stat = isMissing || isDenied(error) ? null : value;
+  return (
+    <Frame title={nameIn(path)} path={path}>
+      {isMissing ? (
+        <p class="lead">
+          No capsule has this path. It may have been removed, or the path is{" "}
+          <a href={to.capsule(`${path}/`)}>a folder</a>.
+        </p>
+      ) : (
+        <Problem error={error ?? ruleError} />
+      )}
+      <Changes path={path} isGone={stat === null} />
+      {stat && rule && (
+        <>
+          <Sides key={stat.capsule.revision} capsule={stat.capsule} rule={rule} />
+          <h2>Facts</h2>
+          <Facts {...stat} />
+          <h2>{rule.prefix === "" ? "Default policy" : `Policy of ${plain(rule.prefix)}`}</h2>
+          <PolicyWords policy={rule.policy} />
+        </>
+      )}
+    </Frame>
+  );
+}
+
+function Sides({ capsule, rule }: { capsule: Capsule; rule: Rule }) {
+  if (capsule.transforms.length === 0)
+    return <Side title="Content" capsule={capsule} isRaw={false} />;
+  const after = `After ${plain(capsule.transforms.join(", "))}`;
+  return (
+    <div class="sides">
+      <Side title="Original" capsule={capsule} isRaw />
+      <Side key={write(rule as unknown as Json)} title={after} capsule={capsule} isRaw={false} />
+    </div>
+  );
+}
+
+function Facts({ capsule, paths }: Stat) {
+  const metadata = Object.entries(capsule.metadata).filter(([name]) => name !== UPLOAD);
+  return (
+    <>
+      <dl class="facts">
+        <dt>Type</dt>
+        <dd>{plain(capsule.content_type)}</dd>
+        <dt>Size</dt>
+        <dd>
+          {count(capsule.size, "byte")}, {capsule.encrypted ? "encrypted" : "not encrypted"}
+        </dd>
+        <dt>Added</dt>
+        <dd>
+          <Time ms={capsule.modified_us / 1_000} />
+        </dd>
+        <dt>Log</dt>
+        <dd>
+          <a href={to.entry(capsule.revision)}>Entry {number(capsule.revision)}</a>
+        </dd>
+        <dt>Paths</dt>
+        <dd>
+          <Paths paths={paths} />
+        </dd>
+        {metadata.map(([name, text]) => (
+          <Fragment key={name}>
+            <dt>“{plain(name)}”</dt>
+            <dd>{plain(text)}</dd>
+          </Fragment>
+        ))}
+      </dl>
+      <details>
+        <summary>UUID and hash</summary>
+        <dl class="facts">
+          <dt>UUID</dt>
+          <dd>
+            <code>{capsule.id}</code>
+          </dd>
+          <dt>BLAKE3</dt>
+          <dd>
+            {capsule.hash ? <code>{capsule.hash}</code> : "Only for readers of the original."}
+          </dd>
+        </dl>
+      </details>
+    </>
+  );
+}

@@ -1,0 +1,115 @@
+import { useAnswer } from "../answer.ts";
+import { isDenied } from "../api.ts";
+import { nameIn } from "../capsules/path.ts";
+import type { Capsule, Listing } from "../capsules/types.ts";
+import { AddFiles } from "../components/capsules/add-files.tsx";
+import { Frame } from "../components/capsules/frame.tsx";
+import { UploadList } from "../components/capsules/upload-list.tsx";
+import { Command } from "../components/command.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Time } from "../components/time.tsx";
+import { to } from "../route.ts";
+import { plain, size } from "../words.ts";
+
+const PAGE_ITEMS = 50;
+
+interface Props {
+  folder: string;
+  /** The last path of the page before. */
+  after: string | null;
+}
+
+export function FolderPage({ folder, after }: Props) {
+  return (
+    <Frame title={folder === "/" ? "Capsules" : nameIn(folder)} path={folder}>
+      {folder === "/" && (
+        <p class="lead">
+          The files of this house. <a href={to.policies}>Policies</a> say how they are kept and
+          changed. <a href={to.store}>The store</a> shows which machines have copies.
+        </p>
+      )}
+      <AddFiles folder={folder} />
+      <UploadList />
+      <Contents folder={folder} after={after} />
+    </Frame>
+  );
+}
+
+function Contents({ folder, after }: Props) {
+  const input = { prefix: folder, after, limit: PAGE_ITEMS };
+  const { value, error } = useAnswer<Listing>("query:capsule.list.v1", input);
+  if (value === null || isDenied(error)) {
+    return (
+      <>
+        <Problem error={error} />
+        {isDenied(error) && (
+          <p class="soft">If the token has a folder of its own, open it with “Folder…”.</p>
+        )}
+      </>
+    );
+  }
+  // Clients of S3 mark a folder with an empty capsule at its path.
+  const capsules = value.capsules.filter(({ path }) => path !== folder);
+  return (
+    <>
+      <Problem error={error} />
+      {capsules.length + value.folders.length === 0 && <Empty folder={folder} after={after} />}
+      <ul class="list files">
+        {value.folders.map((path) => (
+          <FolderItem key={path} path={path} />
+        ))}
+        {capsules.map((capsule) => (
+          <CapsuleItem key={capsule.path} capsule={capsule} />
+        ))}
+      </ul>
+      {(after || value.next) && (
+        <nav class="steps" aria-label="Pages of this folder">
+          {after && <a href={to.capsule(folder)}>First page</a>}
+          {value.next && <a href={to.folderAfter(folder, value.next)}>Next page</a>}
+        </nav>
+      )}
+    </>
+  );
+}
+
+function Empty({ folder, after }: Props) {
+  if (after !== null) return <p class="empty">This folder has no more capsules.</p>;
+  if (folder !== "/")
+    return <p class="empty">This folder is empty. Files that you add appear here.</p>;
+  return (
+    <div class="empty">
+      <p>
+        <b>There are no capsules yet.</b> A capsule is a photo or any other file that the house
+        keeps. Add one above, or with this command:
+      </p>
+      <Command>althing capsule put photo.jpg /photos/photo.jpg</Command>
+    </div>
+  );
+}
+
+function FolderItem({ path }: { path: string }) {
+  return (
+    <li>
+      <a href={to.capsule(path)}>
+        <b>{plain(nameIn(path))}/</b>
+        <span />
+        <span class="soft">folder</span>
+      </a>
+    </li>
+  );
+}
+
+function CapsuleItem({ capsule }: { capsule: Capsule }) {
+  return (
+    <li>
+      <a href={to.capsule(capsule.path)}>
+        <b>{plain(nameIn(capsule.path))}</b>
+        <span class="soft">
+          <Time ms={capsule.modified_us / 1_000} />
+          {capsule.failure !== undefined && <span class="problem"> · a transform fails</span>}
+        </span>
+        <span class="soft">{size(capsule.size)}</span>
+      </a>
+    </li>
+  );
+}

@@ -1,0 +1,70 @@
+import { useAnswer } from "../answer.ts";
+import type { Publisher, Rule } from "../capsules/types.ts";
+import { Frame } from "../components/capsules/frame.tsx";
+import { PolicyWords } from "../components/capsules/policy.tsx";
+import { Command } from "../components/command.tsx";
+import { Problem } from "../components/problem.tsx";
+import { to } from "../route.ts";
+import { plain } from "../words.ts";
+
+export function PoliciesPage() {
+  const { value, error } = useAnswer<{ policies: Rule[] }>("query:policy.list.v1");
+  const trust = useAnswer<{ publishers: Publisher[] }>("query:trust.list.v1");
+  const trusted = trust.value?.publishers;
+  return (
+    <Frame title="Policies">
+      <p class="lead">
+        A policy says how the capsules of a folder are kept, and which transforms change them. The
+        policy of the nearest folder holds.
+      </p>
+      <Problem error={error} />
+      {value?.policies.length === 0 && <NoPolicies />}
+      {value?.policies.map(({ prefix, policy }) => (
+        <div key={prefix} class="card">
+          <h2>
+            <a href={to.capsule(prefix.replace(/\/?$/, "/"))}>{plain(prefix)}</a>
+          </h2>
+          <PolicyWords policy={policy} trusted={trusted} />
+        </div>
+      ))}
+      <h2>Trusted publishers</h2>
+      <Problem error={trust.error} />
+      {trusted && <Publishers trusted={trusted} />}
+    </Frame>
+  );
+}
+
+function NoPolicies() {
+  return (
+    <div class="empty">
+      <p>
+        <b>There are no policies yet.</b> Capsules are compressed and encrypted, and a read gives
+        them unchanged. This command sets a policy:
+      </p>
+      <Command>althing policy set /photos policy.yaml</Command>
+    </div>
+  );
+}
+
+function Publishers({ trusted }: { trusted: Publisher[] }) {
+  if (trusted.length === 0) {
+    return (
+      <p class="soft">
+        None yet. A signed transform runs only if the realm trusts its publisher.{" "}
+        <code>althing trust add</code> adds one.
+      </p>
+    );
+  }
+  return (
+    <ul class="methods">
+      {trusted.map(({ key, name }) => (
+        <li key={key}>
+          <details>
+            <summary>{plain(name || "An unnamed publisher")}</summary>
+            <code>{plain(key)}</code>
+          </details>
+        </li>
+      ))}
+    </ul>
+  );
+}

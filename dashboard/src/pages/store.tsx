@@ -1,0 +1,145 @@
+import type { ComponentChildren } from "preact";
+import { copyOf, summaryOf } from "../capsules/store.ts";
+import type { Answers, Checked, Collected, Report } from "../capsules/types.ts";
+import { useCell } from "../cell.ts";
+import { Frame, Paths } from "../components/capsules/frame.tsx";
+import { useStore } from "../components/capsules/store-line.tsx";
+import { Failure } from "../components/failure.tsx";
+import { Problem } from "../components/problem.tsx";
+import { house } from "../live.ts";
+import { Unanswered, useSender } from "../send.ts";
+import { count, plain, size } from "../words.ts";
+
+/** As long as the node waits for a member that is off, so questions do not pile up. */
+const ASK_EVERY_MS = 3_000;
+
+export function StorePage() {
+  const { value, error } = useStore(ASK_EVERY_MS);
+  return (
+    <Frame title="The store">
+      <Problem error={error} />
+      {value && (
+        <>
+          <p class="lead">{summaryOf(value) ?? "No machine reports a capsule."}</p>
+          <h2>Machines</h2>
+          <table>
+            <thead>
+              <tr>
+                <th scope="col">Machine</th>
+                <th scope="col">Copy</th>
+                <th scope="col">Free disk</th>
+              </tr>
+            </thead>
+            <tbody>
+              {value.members.map((one) => (
+                <Member key={one.member} {...one} />
+              ))}
+            </tbody>
+          </table>
+        </>
+      )}
+      <h2>Care</h2>
+      <Care operation="action:capsule.verify.v1" label="Verify the copies" tell={checked}>
+        Each machine reads its copy, and replaces damaged chunks from another machine.
+      </Care>
+      <Care operation="action:capsule.gc.v1" label="Free unused space" tell={collected}>
+        Each machine deletes the chunks that no capsule and no saved snapshot needs.
+      </Care>
+    </Frame>
+  );
+}
+
+function Name({ member }: { member: number }) {
+  const machine = useCell(house)?.machines.find(({ id }) => id === member);
+  return <>{plain(machine?.name ?? `Machine ${member}`)}</>;
+}
+
+function Member({ member, answer, error }: Answers<Report>["members"][number]) {
+  const [state, words] = answer ? copyOf(answer) : ["away", plain(error ?? "")];
+  const free = answer?.free_bytes ?? null;
+  return (
+    <tr>
+      <th scope="row" class={`dot ${state}`}>
+        <Name member={member} />
+      </th>
+      <td>
+        {words}
+        {answer?.keeps && <Backlog left={answer.to_fill} all={answer.paths} work="to copy" />}
+        {answer && (
+          <Backlog left={answer.to_measure} all={answer.paths} work="to measure after transforms" />
+        )}
+      </td>
+      <td>{free === null ? "not known" : size(free)}</td>
+    </tr>
+  );
+}
+
+function Backlog({ left, all, work }: { left: number; all: number; work: string }) {
+  if (left === 0) return null;
+  return (
+    <label>
+      <progress max={Math.max(all, left)} value={Math.max(all - left, 0)} />
+      <small>
+        {count(left, "capsule")} {work}
+      </small>
+    </label>
+  );
+}
+
+interface CareProps<T> {
+  operation: string;
+  label: string;
+  tell: (answer: T) => ComponentChildren;
+  children: string;
+}
+
+/** Work that every member does, with the answer of each. */
+function Care<T>({ operation, label, tell, children }: CareProps<T>) {
+  const { sending, send } = useSender<Answers<T>>();
+  // This work leaves no entry, so `Failure` must not send the person to the log.
+  const isLost = sending.state === "failed" && sending.error instanceof Unanswered;
+  return (
+    <section class="card" aria-label={label}>
+      <p>{children}</p>
+      <button
+        type="button"
+        disabled={sending.state === "waiting"}
+        onClick={() => send(operation, {})}
+      >
+        {label}
+      </button>
+      <div aria-live="polite">
+        {sending.state === "waiting" && <p class="soft">The machines are at work…</p>}
+        {sending.state === "done" &&
+          sending.answer.members.map(({ member, answer, error }) => (
+            <div key={member}>
+              <b>
+                <Name member={member} />:
+              </b>{" "}
+              {answer ? tell(answer) : <span class="problem">{plain(error ?? "")}</span>}
+            </div>
+          ))}
+        {isLost ? (
+          <p class="problem">No answer came. It is safe to try again.</p>
+        ) : (
+          <Failure sending={sending} />
+        )}
+      </div>
+    </section>
+  );
+}
+
+function checked({ bytes, mended, damaged, damaged_paths }: Checked) {
+  const read = `read ${size(bytes)}${mended > 0 ? `, and mended ${count(mended, "chunk")}` : ""}.`;
+  if (damaged === 0) return `${read} No capsule is damaged.`;
+  return (
+    <>
+      {read} <span class="problem">{count(damaged, "capsule is", "capsules are")} damaged.</span>
+      <Paths paths={damaged_paths} />
+    </>
+  );
+}
+
+function collected({ freed_bytes, kept_bytes }: Collected): string {
+  return `freed ${size(freed_bytes)}, and keeps ${size(kept_bytes)}.`;
+}

@@ -1,0 +1,107 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { to } from "../../../src/route.ts";
+import { SIZES, type Size } from "../../support/browser.ts";
+import { choose, goTo, ODD, ODD_SHOWN, press, type Shelf } from "../../support/capsules.ts";
+import { checkAccess, checkWidth } from "../../support/checks.ts";
+
+/** Each page, and words that are there once it is complete. */
+const PAGES: [hash: string, words: string][] = [
+  ["#/capsules", ODD_SHOWN],
+  ["#/capsules/photos/board.png", "64 × 32 pixels"],
+  ["#/policies", "resize runs with width 64."],
+  [to.capsule(`/${ODD}/${ODD}`), "Download"],
+  ["#/store", "Free disk"],
+];
+
+export function folders(shelf: Shelf): void {
+  for (const size of Object.keys(SIZES) as Size[]) {
+    test(`on a ${size}, each page is whole, fits, and can be read out`, async (t) => {
+      const page = await shelf.open(t, "#/", size);
+      await page.emulateMedia({ colorScheme: size === "phone" ? "dark" : "light" });
+      for (const [hash, words] of PAGES) {
+        await goTo(page, hash);
+        await page.getByText(words).waitFor();
+        await checkWidth(page, hash);
+        await checkAccess(page, hash);
+      }
+      const menu = page.getByRole("navigation", { name: "Pages" });
+      assert.ok(await menu.evaluate((bar) => bar.scrollWidth <= bar.clientWidth));
+    });
+  }
+
+  test("odd names are text, and the keyboard follows their links", async (t) => {
+    await shelf.put("/gap//a", "behind two slashes");
+    const page = await shelf.open(t, "#/capsules");
+    for (const name of [`${ODD_SHOWN}/`, "bytes"])
+      await page.getByRole("link", { name }).press("Enter");
+    assert.equal(await page.locator("pre").innerText(), ODD_SHOWN);
+    assert.equal(await page.locator("#page img").count(), 0);
+    await page.getByLabel("Folders above").getByText("Capsules").press("Enter");
+    for (const name of ["gap/", "(no name)/", "bytes"])
+      await page.getByRole("link", { name }).press("Enter");
+    await page.getByText("behind two slashes").waitFor();
+  });
+
+  test("a folder fills while it is open, and has pages", async (t) => {
+    const page = await shelf.open(t, "#/capsules/many/");
+    await page.getByText("This folder is empty.").waitFor();
+    for (let name = 10; name <= 60; name += 1) await shelf.put(`/many/${name}.txt`, "");
+    await page.getByRole("link", { name: "Next page" }).click();
+    await page.getByText("60.txt").waitFor();
+    assert.equal(await page.locator(".files li").count(), 1);
+    await page.getByRole("link", { name: "First page" }).click();
+    await page.getByText("59.txt").waitFor();
+  });
+
+  test("renaming replaces nothing, and removing asks first", async (t) => {
+    for (const name of ["a", "b"]) await shelf.put(`/notes/${name}`, name);
+    const page = await shelf.open(t, "#/capsules/notes/a", "phone");
+    await press(page, "Rename…");
+    await page.getByLabel("New name").fill("b");
+    await press(page, "Rename it");
+    await page.getByText("If the name is taken").waitFor();
+    await page.getByLabel("New name").fill("c");
+    await press(page, "Rename it");
+    await page.getByRole("heading", { name: "c", exact: true }).waitFor();
+    for (const button of ["Remove…", "Keep it", "Remove…"]) await press(page, button);
+    assert.deepEqual(await shelf.pathsIn("/notes/"), ["/notes/b", "/notes/c"]);
+    await press(page, "Remove it");
+    await page.getByRole("heading", { name: "notes" }).waitFor();
+    assert.deepEqual(await shelf.pathsIn("/notes/"), ["/notes/b"]);
+    assert.equal(String(await shelf.get("/notes/b")), "b");
+    await page.goBack();
+    await page.getByText("No capsule has this path.").waitFor();
+    await goTo(page, to.house);
+    for (const words of [
+      "put the capsule /notes/b",
+      "moved /notes/a to /notes/c",
+      "deleted /notes/c",
+    ]) {
+      await page.getByText(words).waitFor();
+    }
+  });
+
+  test("a token for one folder uses it, and is told the grants for the rest", async (t) => {
+    const { node } = shelf;
+    await shelf.setPolicy("/phone", "uppercase");
+    const grants = ["--role", "writer", "--prefix", "/phone"];
+    const { token } = await node.run<{ token: string }>("token", "new", "phone", ...grants);
+    const signedIn = { page: async () => `${node.address}/#token=${token}` };
+    const page = await shelf.open(t, "#/", "phone", signedIn);
+    await page.getByText("This token may not see how the house is.").waitFor();
+    await page.getByRole("link", { name: "Capsules" }).click();
+    await page.getByText("This token may not see this list.").waitFor();
+    await choose(page, [["a.txt", "secret"]]);
+    await page.getByLabel("Uploads").getByText("This token may not").waitFor();
+    for (const button of ["Close", "Folder…"]) await press(page, button);
+    await page.getByLabel("Name of a new or existing folder").fill("phone");
+    await press(page, "Open it");
+    await page.getByText("This folder is empty.").waitFor();
+    await choose(page, [["a.txt", "secret"]]);
+    await page.locator(".files").getByText("a.txt").click();
+    await page.getByText("which takes the grant sys/get_raw").waitFor();
+    assert.equal(await page.locator("pre").innerText(), "SECRET");
+    assert.equal(await page.locator(".old, .notice").count(), 0);
+  });
+}

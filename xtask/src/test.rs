@@ -1,13 +1,14 @@
 //! `cargo xtask test`: everything that must hold before a change is merged.
 
 mod clients;
+mod s3;
 
 use crate::{
     Result, browser,
     checkout::{build_for_tests, cargo, debug_althing, root, target_dir},
     command::{self, output, works},
     counts::{Runner, Tested},
-    guests, plugins, transforms,
+    debian, guests, plugins, transforms,
 };
 use std::{
     fs,
@@ -32,6 +33,7 @@ const STEPS: &[(&str, Step)] = &[
     ("tests of the SDKs", sdk_tests),
     ("page", page),
     ("clients", clients::test),
+    ("s3", s3::test),
     ("lints", lints),
     ("licences and advisories", deny),
     ("patches of the engine", patches),
@@ -130,6 +132,9 @@ fn lints() -> Result<Tested> {
 }
 
 fn tests() -> Result<Tested> {
+    if !works(Command::new("curl").arg("--version")) {
+        debian::provide(&["curl"], "the tests need curl; install it")?;
+    }
     if has("nextest") {
         let mut nextest = cargo();
         return tested(

@@ -38,6 +38,14 @@ pub use http::{Http, Name, Names};
 pub use peers::{Listen, Peers};
 
 section! {
+    /// `[s3]`: capsules for clients of S3.
+    S3 {
+        /// Where it listens; empty for a node that does not. Beyond loopback, connections are encrypted.
+        listen: Listen = Listen(None),
+    }
+}
+
+section! {
     /// `[node]`: this machine.
     Machine {
         /// What the node says of itself beside what it finds out.
@@ -179,6 +187,8 @@ section! {
     Settings {
         /// `[http]`
         http: Http = Http::default(),
+        /// `[s3]`
+        s3: S3 = S3::default(),
         /// `[peers]`
         peers: Peers = Peers::default(),
         /// `[node]`

@@ -80,6 +80,7 @@ impl Host {
         operations.extend(althing_readings::operations(&realm));
         operations.extend(althing_drivers::operations(drivers.as_ref()));
         operations.extend(althing_capsules::operations::all(&capsules));
+        operations.extend(althing_s3::operations(&capsules));
         let tickets = Arc::default();
         operations.extend(board::operations(&tickets, drivers.as_ref()));
         let registry = catalog::registry(operations)?;

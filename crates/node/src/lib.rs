@@ -43,7 +43,7 @@ pub use althing_realm::Elsewhere;
 pub use callers::LOCAL;
 pub use config::{
     Board, BoardKind, Bucket, Capsules, Config, Data, Http, Limits, Listen, Log, Machine, Name,
-    Names, Observe, Overrides, Peers, Plugin, Polling, Sandbox, Settings,
+    Names, Observe, Overrides, Peers, Plugin, Polling, S3, Sandbox, Settings,
 };
 pub use init::{InitOptions, Initialised, init};
 pub use join::{JoinOptions, Joined, join};

@@ -16,6 +16,7 @@ use althing_capsules::Capsules;
 use althing_client::Keystore;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
+use futures::future::OptionFuture;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::pin::pin;
@@ -30,6 +31,7 @@ const STOPPED_CHECK: Duration = Duration::from_millis(500);
 /// A running node. It runs until [`shutdown`](Self::shutdown).
 pub struct Node {
     address: SocketAddr,
+    s3_address: Option<SocketAddr>,
     key: PublicKey,
     dir: PathBuf,
     host: Arc<Host>,
@@ -63,7 +65,9 @@ impl Node {
         let key = secret.public();
         let callers = Callers::open(data_dir::callers(&dir))?;
         // Before the realm is opened: a port that is taken should not cost a replay.
-        let (listener, address) = bind(settings.http.listen).await?;
+        let (listener, address) = bind(settings.http.listen, "http.listen").await?;
+        let s3 = OptionFuture::from(settings.s3.listen.0.map(|listen| bind(listen, "s3.listen")));
+        let (s3, s3_address) = s3.await.transpose()?.unzip();
         let reach = Reach::open(&dir, &settings, address, secret.clone())?;
         let mut options = Options { meet, ..realm_options(&dir, &settings, reach.address())? };
         let observer = Observer::load(&dir)?;
@@ -93,9 +97,9 @@ impl Node {
         let host = Host::new(realm, callers, settings, drivers, capsules, (key, reach), observer)?;
         write_address(&dir, address)?;
         tracing::info!(%address, realm = %host.realm.id(), "listening");
-        let server = tokio::spawn(server::run(listener, Arc::clone(&host)));
+        let server = tokio::spawn(server::run(listener, s3, Arc::clone(&host)));
         let running = Mutex::new(Some(Running { server, observing, _lock: lock }));
-        Ok(Self { address, key, dir, host, running })
+        Ok(Self { address, s3_address, key, dir, host, running })
     }
 
     /// Where it listens.
@@ -106,6 +110,11 @@ impl Node {
     /// `https://HOST:PORT` at which clients on other machines reach it; none while it listens on loopback.
     pub fn url(&self) -> Option<String> {
         self.host.reach.address().map(|address| format!("https://{address}"))
+    }
+
+    /// The endpoint for clients of S3 on this machine; none without `s3.listen`.
+    pub fn s3_url(&self) -> Option<String> {
+        self.s3_address.map(url_here)
     }
 
     /// The node's own key.
@@ -220,10 +229,10 @@ async fn open_realm(
     }
 }
 
-async fn bind(listen: SocketAddr) -> Result<(TcpListener, SocketAddr)> {
+async fn bind(listen: SocketAddr, setting: &str) -> Result<(TcpListener, SocketAddr)> {
     let failed = |error: std::io::Error| {
         Error::unavailable(format!(
-            "address {listen}: {error}; stop what listens there, or set http.listen"
+            "address {listen}: {error}; stop what listens there, or set {setting}"
         ))
     };
     let listener = TcpListener::bind(listen).await.map_err(failed)?;
@@ -231,15 +240,19 @@ async fn bind(listen: SocketAddr) -> Result<(TcpListener, SocketAddr)> {
     Ok((listener, address))
 }
 
-/// Notes where clients on this machine reach the node: plainly, at any of its addresses.
+/// Notes where clients on this machine reach the node.
 fn write_address(dir: &Path, address: SocketAddr) -> Result<()> {
+    data_dir::write_private(&data_dir::address(dir), format!("{}\n", url_here(address)).as_bytes())
+}
+
+/// Clients on this machine reach a listener plainly, at any of its addresses.
+fn url_here(address: SocketAddr) -> String {
     let here = match address.ip() {
         IpAddr::V4(ip) if ip.is_unspecified() => Ipv4Addr::LOCALHOST.into(),
         IpAddr::V6(ip) if ip.is_unspecified() => Ipv6Addr::LOCALHOST.into(),
         ip => ip,
     };
-    let address = SocketAddr::new(here, address.port());
-    data_dir::write_private(&data_dir::address(dir), format!("http://{address}\n").as_bytes())
+    format!("http://{}", SocketAddr::new(here, address.port()))
 }
 
 /// How the node in `dir` runs its realm. `https` is its address for clients on other machines.

@@ -1,1 +1,34 @@
-//! S3.
+//! S3 over capsules. Bucket `NAME` is the folder `/NAME/`, and bucket `NAME--raw` has its originals.
+//!
+//! ```text
+//!   request ─> service, screen ─> s3s: signature, XML ─> api: admission ─> capsules
+//!                                  └─> credentials
+//!
+//!   buckets, list, get, put, copy, delete, multipart/    the functions of S3
+//!   place, attributes, conditions, payload, refusal      their words, in terms of capsules
+//! ```
+//!
+//! Does not know: sockets, TLS, the realm, how a node checks a token.
+
+mod api;
+mod attributes;
+mod body;
+mod buckets;
+mod conditions;
+mod copy;
+mod credentials;
+mod delete;
+mod get;
+mod keep_alive;
+mod limits;
+mod list;
+mod multipart;
+mod payload;
+mod place;
+mod put;
+mod refusal;
+mod screen;
+mod service;
+
+pub use credentials::operations;
+pub use service::{Gate, Service, Work, refuse};

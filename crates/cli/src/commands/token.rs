@@ -1,6 +1,7 @@
 //! `althing token`: tokens for people, phones and programs.
 
 mod issue;
+mod s3;
 
 use super::{grant, number, page, rows, text};
 use crate::{
@@ -29,6 +30,7 @@ Examples:
   althing token new phone --role reader --qr
   althing token new camera --grant sys/put --prefix /photos --ttl 30d --out camera.token
   althing --token-file camera.token kv put /photos/one @one.jpg
+  althing token new backup --s3 --role writer --prefix /backup
   althing token revoke camera")]
 pub(crate) enum Command {
     /// Make a token and print it; it is never shown again
@@ -58,6 +60,9 @@ pub(crate) struct New {
     /// Show a QR code that opens the page on a phone, signed in
     #[arg(long, conflicts_with = "out")]
     qr: bool,
+    /// Make credentials for S3; with --out, as a credentials file of AWS
+    #[arg(long, conflicts_with = "qr")]
+    s3: bool,
     /// Write the token to this file, which only you can read, instead of printing it
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
@@ -118,6 +123,9 @@ async fn new(context: &Context, args: New) -> Outcome {
         ))
         .into());
     }
+    if args.s3 {
+        return s3::new(context, &remote, &args).await;
+    }
     let is_plain = args.grant.is_empty() && args.role.is_none() && !args.qr;
     let issued = match issue::issue(&remote, &args, issue::Names::Nodes).await {
         Err(error) if error.kind == Kind::Denied && is_plain => {
@@ -165,6 +173,7 @@ pub(super) async fn invite_observer(
         role: None,
         ttl,
         qr: false,
+        s3: false,
         out: None,
     };
     let issued = issue::issue(remote, &args, issue::Names::Voters).await?;
@@ -201,7 +210,9 @@ async fn new_here(context: &Context, remote: &Remote, args: &New, why: &Error) -
 /// Writes the token to its file, if there is to be one.
 fn put_aside(args: &New, output: &mut Value) -> Result<()> {
     let Some(path) = &args.out else { return Ok(()) };
-    write_secret(path, &text(output, "token"))?;
+    write_secret(path, &text(output, "token")).map_err(|error| {
+        Error::new(error.kind, format!("{}; the token is made, and lost: revoke it", error.message))
+    })?;
     output["token"] = Value::Null;
     output["file"] = path.display().to_string().into();
     Ok(())
@@ -217,14 +228,8 @@ fn told(args: &New, output: &Value) -> String {
 
 /// A new file for its owner alone; one that is there stays.
 fn write_secret(path: &Path, secret: &str) -> Result<()> {
-    let mut file =
-        OpenOptions::new().write(true).create_new(true).mode(0o600).open(path).map_err(|e| {
-            let error = values::file_error(path, &e);
-            Error::new(
-                error.kind,
-                format!("{}; the token is made, and lost: revoke it", error.message),
-            )
-        })?;
+    let opened = OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
+    let mut file = opened.map_err(|e| values::file_error(path, &e))?;
     writeln!(file, "{secret}").map_err(|e| values::file_error(path, &e))
 }
 

@@ -206,6 +206,7 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
     let document = json!({
         "realm": status.realm, "name": status.name, "member": status.member, "address": url,
         "page": page, "peers": peers, "data": data, "packages": deployed, "elsewhere": node.url(),
+        "s3": node.s3_url(),
     });
     context.out.item(&document, || {
         let mut pairs = vec![
@@ -218,6 +219,7 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
             pairs.insert(3, ("peers", peers.clone()));
         }
         pairs.extend(node.url().map(|url| ("elsewhere", url)));
+        pairs.extend(node.s3_url().map(|url| ("s3", url)));
         if !deployed.is_empty() {
             pairs.push(("packages", deployed.join(", ")));
         }

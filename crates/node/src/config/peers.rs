@@ -14,7 +14,7 @@ section! {
     }
 }
 
-/// `peers.listen`: an address, or an empty text for none.
+/// `peers.listen` and `s3.listen`: an address, or an empty text for none.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Listen(pub Option<SocketAddr>);

@@ -48,16 +48,20 @@ impl Reach {
     ) -> Result<Self> {
         let http = &settings.http;
         let own = own_addresses(listening.ip());
+        let s3 = settings.s3.listen.0.map(|listen| listen.ip());
+        // One certificate serves both ports.
+        let is_encrypted = http.is_encrypted() || s3.is_some_and(|ip| !ip.is_loopback());
         let host = labels::host_name().map(|name| name.to_ascii_lowercase());
         // On loopback, nobody calls this machine by a name that it did not give itself.
-        let at_home = host.as_deref().filter(|_| http.is_encrypted());
+        let at_home = host.as_deref().filter(|_| is_encrypted);
         let names = names(at_home, &http.names.0);
         let address = (!listening.ip().is_loopback()).then(|| {
             let advertised = settings.peers.advertise.rsplit_once(':').map(|(host, _)| host);
             address(&http.names.0, &own, advertised, host.as_deref(), listening.port())
         });
-        let tls = http.is_encrypted().then(|| {
-            let own = own.iter().map(IpAddr::to_string).chain(["localhost".to_owned()]);
+        let tls = is_encrypted.then(|| {
+            let own = own.iter().copied().chain(s3.into_iter().flat_map(own_addresses));
+            let own = own.map(|ip| ip.to_string()).chain(["localhost".to_owned()]);
             let certified: BTreeSet<_> = names.iter().cloned().chain(own).collect();
             let file = data_dir::tls(dir);
             Tls::open(http, file, certified.into_iter().collect(), node).map(Arc::new)

@@ -8,11 +8,13 @@ mod grpc;
 mod guard;
 mod http;
 mod identity;
+mod lingering;
 mod live;
 mod log;
 mod openapi;
 mod page;
 mod refusal;
+mod s3;
 mod source;
 pub(crate) mod waiting;
 mod watch;
@@ -21,6 +23,7 @@ use crate::host::Host;
 use crate::reach::{Tls, Way};
 use axum::Router;
 use axum::http::Request;
+use futures::future::OptionFuture;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto::Builder;
 use hyper_util::server::graceful::{GracefulShutdown, Watcher};
@@ -49,10 +52,16 @@ const FULL: &[u8] = b"HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconn
     content-length: 0\r\n\r\n";
 
 /// Serves until the node stops, then waits for requests under way.
-pub(crate) async fn run(listener: TcpListener, host: Arc<Host>) {
+pub(crate) async fn run(listener: TcpListener, s3: Option<TcpListener>, host: Arc<Host>) {
+    let s3 = OptionFuture::from(s3.map(|listener| s3::run(listener, &host)));
+    tokio::join!(accept(listener, router(&host), &host), s3);
+}
+
+/// Serves one port. Each port has its own room for connections.
+async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
     let settings = &host.settings.http;
     let server = Server {
-        router: router(&host),
+        router,
         tls: host.reach.tls().cloned(),
         builder: builder(Duration::from_millis(settings.head_timeout_ms)),
         head_timeout: Duration::from_millis(settings.head_timeout_ms),
@@ -69,7 +78,7 @@ pub(crate) async fn run(listener: TcpListener, host: Arc<Host>) {
         match (accepted, Arc::clone(&room).try_acquire_owned()) {
             (Ok((stream, _)), Ok(place)) => {
                 let (server, watcher) = (server.clone(), graceful.watcher());
-                let host = Arc::clone(&host);
+                let host = Arc::clone(host);
                 connections.spawn(async move {
                     host.metrics.connections.inc();
                     server.serve(stream, watcher).await;

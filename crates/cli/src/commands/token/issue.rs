@@ -1,8 +1,8 @@
 //! A token that every node of the realm takes.
 //!
-//! It is made here, and nobody keeps it: the realm learns the name and the grants of its key.
+//! It is made here, and nobody keeps it unless it is for S3: the realm learns the name and the grants of its key.
 
-use super::New;
+use super::{New, s3};
 use crate::{
     commands::{grant, members, page, presets, rows, text},
     context::Remote,
@@ -103,11 +103,12 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
     Ok(notes)
 }
 
-/// Takes the grants of `key` away, then its roles.
+/// Takes away the sealed secret of `key`, its grants, and then its roles.
 ///
 /// # Errors
 /// When one of them cannot be taken away.
 pub(super) async fn end(remote: &Remote, key: &str) -> Result<()> {
+    s3::forget(remote, key).await?;
     grant::left(remote, &[key.to_owned()], true).await?;
     let list = remote.call("query:role.list.v1", json!({})).await?;
     let mut roles: Vec<String> = rows(&list, "members")

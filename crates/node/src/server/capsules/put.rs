@@ -2,21 +2,18 @@
 
 use crate::host::Host;
 use crate::server::http::parameters;
+use crate::server::lingering::Lingering;
 use althing_capsules::{Attributes, UploadId, operations::capsule::Uploaded};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use axum::Json;
-use axum::body::{Body, BodyDataStream};
+use axum::body::Body;
 use axum::http::{header, request::Parts};
 use axum::response::{IntoResponse, Response};
-use futures::{StreamExt, TryStreamExt, future, stream};
 use serde::Deserialize;
-use std::time::Duration;
 
 /// curl sends this type for `--data-binary`, whatever the file is.
 const FORM: &str = "application/x-www-form-urlencoded";
-/// After a refusal, the node reads the rest of the body for this long.
-const LINGER: Duration = Duration::from_secs(2);
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -72,31 +69,5 @@ fn check_headers(head: &Parts) -> Result<()> {
             Err(Error::invalid(format!("header {name}: is not for a put; use {remedy}")))
         }
         None => Ok(()),
-    }
-}
-
-/// A body that is read on after a refusal. A socket that closes with unread bytes takes the refusal along.
-struct Lingering(Option<BodyDataStream>);
-
-impl Lingering {
-    fn of(body: Body) -> althing_capsules::Body {
-        let next = |mut this: Self| async move {
-            let piece = this.0.as_mut()?.next().await?;
-            Some((
-                piece.map_err(|error| {
-                    Error::invalid(format!("body: broke off ({error}); send it again"))
-                }),
-                this,
-            ))
-        };
-        stream::unfold(Self(Some(body.into_data_stream())), next).boxed()
-    }
-}
-
-impl Drop for Lingering {
-    fn drop(&mut self) {
-        if let (Some(rest), Ok(runtime)) = (self.0.take(), tokio::runtime::Handle::try_current()) {
-            runtime.spawn(tokio::time::timeout(LINGER, rest.try_for_each(|_| future::ok(()))));
-        }
     }
 }

@@ -1,0 +1,61 @@
+//! A token as credentials for S3.
+
+use super::{
+    New,
+    issue::{self, Issued},
+    write_secret,
+};
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+};
+use althing_capsules::path::SECRETS;
+use althing_protocol::{Kind, Result};
+use serde_json::json;
+
+/// Makes the token and shows its credentials. If a step fails, no token stays.
+pub(super) async fn new(context: &Context, remote: &Remote, args: &New) -> Outcome {
+    let issued = issue::issue(remote, args, issue::Names::Nodes).await?;
+    if let Err(error) = keep(remote, args, &issued).await {
+        issue::end(remote, &issued.key).await?;
+        return Err(error.into());
+    }
+    let secret = args.out.is_none().then(|| issued.token.secret());
+    let file = args.out.as_ref().map(|path| path.display().to_string());
+    let output = json!({
+        "name": args.name, "key": issued.key, "access_key": issued.key, "secret_key": secret,
+        "file": file, "notes": issued.notes,
+    });
+    context.out.show(&output, || {
+        let mut lines = vec![format!("access key {}", issued.key)];
+        lines.extend(secret.map(|secret| format!("secret key {secret}")));
+        lines.extend(file.iter().map(|file| format!("its credentials are in {file}")));
+        lines.extend(issued.notes.iter().cloned());
+        lines.join("\n")
+    })
+}
+
+/// Puts the secret into the realm, and into its file if there is to be one.
+async fn keep(remote: &Remote, args: &New, issued: &Issued) -> Result<()> {
+    let (key, secret) = (&issued.key, issued.token.secret());
+    remote.change("action:token.seal.v1", json!({ "token": secret })).await?;
+    let Some(path) = &args.out else { return Ok(()) };
+    write_secret(
+        path,
+        &format!("[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret}"),
+    )
+}
+
+/// Deletes the sealed secret of `key`, if there is one.
+pub(super) async fn forget(remote: &Remote, key: &str) -> Result<()> {
+    let input = json!({ "key": format!("{SECRETS}{key}") });
+    let delete = async {
+        remote.call("query:kv.get.v1", input.clone()).await?;
+        remote.call("action:kv.delete.v1", input).await
+    };
+    match delete.await {
+        // Only the owner may delete there. A secret without grants opens nothing.
+        Err(error) if matches!(error.kind, Kind::NotFound | Kind::Denied) => Ok(()),
+        deleted => deleted.map(drop),
+    }
+}

@@ -1,0 +1,56 @@
+//! The port of S3. A request proves itself by its signature, which covers the host, so the guard is not needed.
+
+use super::lingering::Lingering;
+use crate::host::Host;
+use crate::reach::Way;
+use althing_operations::Caller;
+use althing_protocol::{Error, Result};
+use althing_s3::{Gate, Service, Work};
+use axum::body::{Body, HttpBody};
+use axum::extract::{Request, State};
+use axum::response::Response;
+use axum::{Extension, Router};
+use futures::future::BoxFuture;
+use std::sync::Arc;
+use tokio::net::TcpListener;
+
+/// Serves until the node stops.
+pub(super) async fn run(listener: TcpListener, host: &Arc<Host>) {
+    let service = Service::new(Arc::clone(&host.capsules), Arc::<Host>::clone(host));
+    let router = Router::new().fallback(answer).with_state(service.clone());
+    tokio::select! {
+        () = super::accept(listener, router, host) => {}
+        never = service.expire() => match never {},
+    }
+}
+
+async fn answer(
+    State(service): State<Service>,
+    Extension(way): Extension<Way>,
+    request: Request,
+) -> Response {
+    let (head, body) = request.into_parts();
+    let body = (!body.is_end_stream()).then(|| Lingering::of(body));
+    let response = match way.is_encrypted || way.is_from_here {
+        true => service.answer(head, body).await,
+        false => althing_s3::refuse(Error::denied(
+            "connection: is not encrypted, and comes from another machine; use https:// with the same port",
+        )),
+    };
+    response.map(Body::new)
+}
+
+impl Gate for Host {
+    fn caller(&self, secret: &str) -> Option<Caller> {
+        self.authenticate(secret)
+    }
+
+    fn admit<'a>(
+        self: Arc<Self>,
+        name: &'a str,
+        caller: Caller,
+        work: Work<'a>,
+    ) -> BoxFuture<'a, Result<()>> {
+        Box::pin(async move { self.stream(name, caller, work).await })
+    }
+}

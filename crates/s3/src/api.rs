@@ -1,0 +1,97 @@
+//! The functions of S3 that Althing has. s3s answers all others with `NotImplemented`.
+
+use crate::{
+    Gate, Work, buckets, copy, credentials, delete, get, list,
+    multipart::{self, Uploads},
+    put,
+    refusal::{Answer, Refusal},
+};
+use althing_capsules::Capsules;
+use althing_operations::Context;
+use althing_protocol::Error;
+use s3s::{S3, S3Request, S3Response, S3Result, dto};
+use std::sync::Arc;
+use tokio::sync::OwnedSemaphorePermit;
+
+pub(crate) struct Api {
+    pub(crate) capsules: Arc<Capsules>,
+    pub(crate) gate: Arc<dyn Gate>,
+    pub(crate) uploads: Arc<Uploads>,
+}
+
+/// A request that the node has admitted.
+pub(crate) struct Call {
+    pub(crate) capsules: Arc<Capsules>,
+    pub(crate) uploads: Arc<Uploads>,
+    pub(crate) context: Context,
+    pub(crate) permit: OwnedSemaphorePermit,
+}
+
+impl Api {
+    /// Runs `function` in the name of the token that signed the request.
+    async fn run<I: Send, O: Send, F: Future<Output = Answer<O>> + Send>(
+        &self,
+        name: &str,
+        request: S3Request<I>,
+        function: fn(Call, S3Request<I>) -> F,
+    ) -> S3Result<S3Response<O>> {
+        let secret = request.credentials.as_ref().map(|signer| signer.secret_key.expose());
+        let caller =
+            secret.and_then(|secret| self.gate.caller(secret)).ok_or_else(credentials::unknown)?;
+        let (capsules, uploads) = (Arc::clone(&self.capsules), Arc::clone(&self.uploads));
+        // The gate knows no type of S3, so the answer goes past it.
+        let mut answer = None;
+        let slot = &mut answer;
+        let work: Work<'_> = Box::new(move |context, permit| {
+            Box::pin(async move {
+                let answer = function(Call { capsules, uploads, context, permit }, request).await;
+                slot.insert(answer).as_ref().map(|_| ()).map_err(|refusal| refusal.error.clone())
+            })
+        });
+        let admitted = Arc::clone(&self.gate).admit(name, caller, work).await;
+        let refusal = match (answer, admitted) {
+            (Some(Ok(output)), _) => return Ok(S3Response::new(output)),
+            // The gate has put the token's name into the message.
+            (Some(Err(refusal)), Err(error)) => Refusal { error, ..refusal },
+            (None, Err(error)) => error.into(),
+            (_, Ok(())) => Error::internal(format!("{name}: has no answer")).into(),
+        };
+        Err(refusal.into())
+    }
+}
+
+macro_rules! functions {
+    ($($name:ident($input:ident) -> $output:ident = $function:path;)*) => {
+        #[async_trait::async_trait]
+        impl S3 for Api {
+            $(async fn $name(&self, request: S3Request<dto::$input>) -> S3Result<S3Response<dto::$output>> {
+                self.run(concat!("s3.", stringify!($name)), request, $function).await
+            })*
+        }
+    };
+}
+
+functions! {
+    list_buckets(ListBucketsInput) -> ListBucketsOutput = buckets::list;
+    create_bucket(CreateBucketInput) -> CreateBucketOutput = buckets::create;
+    delete_bucket(DeleteBucketInput) -> DeleteBucketOutput = buckets::delete;
+    head_bucket(HeadBucketInput) -> HeadBucketOutput = buckets::head;
+    get_bucket_location(GetBucketLocationInput) -> GetBucketLocationOutput = buckets::location;
+    get_bucket_versioning(GetBucketVersioningInput) -> GetBucketVersioningOutput = buckets::versioning;
+    list_objects(ListObjectsInput) -> ListObjectsOutput = list::v1;
+    list_objects_v2(ListObjectsV2Input) -> ListObjectsV2Output = list::v2;
+    get_object(GetObjectInput) -> GetObjectOutput = get::get;
+    head_object(HeadObjectInput) -> HeadObjectOutput = get::head;
+    get_object_tagging(GetObjectTaggingInput) -> GetObjectTaggingOutput = get::tags;
+    put_object(PutObjectInput) -> PutObjectOutput = put::put;
+    copy_object(CopyObjectInput) -> CopyObjectOutput = copy::copy;
+    delete_object(DeleteObjectInput) -> DeleteObjectOutput = delete::one;
+    delete_objects(DeleteObjectsInput) -> DeleteObjectsOutput = delete::many;
+    create_multipart_upload(CreateMultipartUploadInput) -> CreateMultipartUploadOutput = multipart::create;
+    upload_part(UploadPartInput) -> UploadPartOutput = multipart::put_part;
+    upload_part_copy(UploadPartCopyInput) -> UploadPartCopyOutput = multipart::copy_part;
+    complete_multipart_upload(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput = multipart::complete;
+    abort_multipart_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput = multipart::abort;
+    list_parts(ListPartsInput) -> ListPartsOutput = multipart::list::parts;
+    list_multipart_uploads(ListMultipartUploadsInput) -> ListMultipartUploadsOutput = multipart::list::uploads;
+}

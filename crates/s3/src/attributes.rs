@@ -1,0 +1,74 @@
+//! The headers of an object, as the attributes of a capsule.
+
+use crate::{refusal::Answer, screen::text};
+use althing_capsules::{Attributes, Capsule};
+use hyper::{HeaderMap, header::HeaderName};
+use s3s::dto::{GetObjectOutput, Metadata, Timestamp, TimestampFormat};
+use std::{
+    collections::BTreeMap,
+    time::{Duration, UNIX_EPOCH},
+};
+
+/// Marks a standard header in the metadata. No name behind `x-amz-meta-` has a colon.
+const STANDARD: &str = "http:";
+
+/// The attributes that a put, a copy or an upload names.
+pub(crate) fn of(headers: &HeaderMap, metadata: Option<Metadata>) -> Answer<Attributes> {
+    let mut metadata = BTreeMap::from_iter(metadata.unwrap_or_default());
+    for name in ["cache-control", "content-disposition", "content-language", "expires"] {
+        metadata
+            .extend(text(headers, name).map(|value| (format!("{STANDARD}{name}"), value.into())));
+    }
+    // `aws-chunked` describes the request, not the object.
+    let values = headers.get_all("content-encoding").iter().filter_map(|value| value.to_str().ok());
+    let codings = values.flat_map(|value| value.split(',')).map(str::trim);
+    let codings: Vec<_> = codings.filter(|coding| !matches!(*coding, "" | "aws-chunked")).collect();
+    if !codings.is_empty() {
+        metadata.insert(format!("{STANDARD}content-encoding"), codings.join(", "));
+    }
+    let content_type = text(headers, "content-type").map(str::to_owned);
+    let attributes = Attributes { content_type, metadata, etag: None };
+    attributes.check()?;
+    Ok(attributes)
+}
+
+/// The headers of a capsule. The command line can write metadata that fits no header; that is counted and left out.
+pub(crate) fn headers(capsule: &Capsule) -> GetObjectOutput {
+    let fits = |value: &String| !value.contains(char::is_control);
+    let standard =
+        |name: &str| capsule.metadata.get(&format!("{STANDARD}{name}")).cloned().filter(fits);
+    let custom =
+        capsule.metadata.clone().into_iter().filter(|(name, _)| !name.starts_with(STANDARD));
+    let (shown, missing): (Metadata, Metadata) =
+        custom.partition(|(name, value)| name.parse::<HeaderName>().is_ok() && fits(value));
+    GetObjectOutput {
+        cache_control: standard("cache-control"),
+        content_disposition: standard("content-disposition"),
+        content_encoding: standard("content-encoding"),
+        content_language: standard("content-language"),
+        content_type: Some(capsule.content_type.clone()),
+        expires: standard("expires")
+            .and_then(|time| Timestamp::parse(TimestampFormat::HttpDate, &time).ok()),
+        last_modified: Some(modified(capsule)),
+        metadata: Some(shown),
+        missing_meta: Some(missing.len() as i32).filter(|count| *count > 0),
+        ..GetObjectOutput::default()
+    }
+}
+
+/// rclone and s3cmd note the MD5 of a file in its metadata. They would take a result of transforms for damage.
+pub(crate) fn drop_md5(metadata: &mut BTreeMap<String, String>) {
+    metadata.remove("md5chksum");
+    if let Some(fields) = metadata.get_mut("s3cmd-attrs") {
+        *fields = fields
+            .split('/')
+            .filter(|field| !field.starts_with("md5:"))
+            .collect::<Vec<_>>()
+            .join("/");
+    }
+}
+
+/// In whole seconds, so that lists agree with headers.
+pub(crate) fn modified(capsule: &Capsule) -> Timestamp {
+    (UNIX_EPOCH + Duration::from_secs(capsule.modified_us / 1_000_000)).into()
+}

@@ -1,0 +1,52 @@
+//! Streams of bytes, into s3s and out of it.
+
+use crate::limits::BODY_CHUNK_BYTES_MAX;
+use althing_capsules::{Body, limits::STALL_MAX};
+use althing_protocol::Error;
+use futures::{StreamExt, stream};
+use s3s::dto::StreamingBlob;
+use std::sync::{
+    Arc, Mutex, PoisonError,
+    atomic::{AtomicUsize, Ordering},
+};
+
+/// s3s wants a stream that is `Sync`. The mutex makes it so, and is never locked.
+pub(crate) fn blob(body: Body) -> StreamingBlob {
+    let mut body = Mutex::new(body.fuse());
+    StreamingBlob::wrap(stream::poll_fn(move |context| {
+        body.get_mut().unwrap_or_else(PoisonError::into_inner).poll_next_unpin(context)
+    }))
+}
+
+/// Counts the bytes that s3s has taken from the client since it last passed some on.
+#[derive(Clone, Default)]
+pub(crate) struct Backlog(Arc<AtomicUsize>);
+
+impl Backlog {
+    /// The body for s3s. It fails if s3s holds too much of it, or if the client stalls.
+    pub(crate) fn bound(self, body: Body) -> Body {
+        let bounded = stream::try_unfold((self, body), |(backlog, mut body)| async move {
+            let next = tokio::time::timeout(STALL_MAX, body.next()).await;
+            let next = next.map_err(|_| Error::invalid("body: has stalled"))?;
+            let Some(piece) = next.transpose()? else { return Ok(None) };
+            if backlog.0.fetch_add(piece.len(), Ordering::Relaxed) > BODY_CHUNK_BYTES_MAX {
+                return Err(Error::invalid(format!(
+                    "body: has a chunk of more than {BODY_CHUNK_BYTES_MAX} bytes; send smaller chunks"
+                )));
+            }
+            Ok(Some((piece, (backlog, body))))
+        });
+        bounded.boxed()
+    }
+
+    /// The bytes that s3s has decoded.
+    pub(crate) fn drain(self, decoded: Option<StreamingBlob>) -> Body {
+        let pieces = stream::iter(decoded).flatten().map(move |piece| {
+            self.0.store(0, Ordering::Relaxed);
+            piece.map_err(|error| {
+                Error::invalid(format!("body: did not arrive as signed ({error}); send it again"))
+            })
+        });
+        pieces.boxed()
+    }
+}

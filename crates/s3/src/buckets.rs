@@ -1,0 +1,135 @@
+//! Buckets. A bucket exists while its folder holds a capsule, if only the empty one that marks the folder.
+
+use crate::{
+    api::Call,
+    attributes::modified,
+    conditions::Conditions,
+    delete,
+    list::page_size,
+    payload::Payload,
+    place::{Place, RAW_SUFFIX},
+    put,
+    refusal::{Answer, Refusal, except},
+};
+use althing_capsules::{Attributes, Capsule, Selection};
+use althing_protocol::{Kind, Result};
+use futures::{StreamExt, stream};
+use s3s::{
+    S3ErrorCode as Code, S3Request,
+    dto::{
+        Bucket, CreateBucketInput, CreateBucketOutput, DeleteBucketInput, DeleteBucketOutput,
+        GetBucketLocationInput, GetBucketLocationOutput, GetBucketVersioningInput,
+        GetBucketVersioningOutput, HeadBucketInput, HeadBucketOutput, ListBucketsInput,
+        ListBucketsOutput, Timestamp,
+    },
+    path::check_bucket_name,
+};
+
+/// The first capsule of a bucket, behind the path `after`. Without `after`, the mark comes first.
+async fn first(call: &Call, bucket: &str, after: Option<String>) -> Result<Option<Capsule>> {
+    let selection = Selection {
+        prefix: Place::of_bucket(bucket).path,
+        after,
+        limit: 1,
+        ..Selection::default()
+    };
+    let listing = call.capsules.list(&call.context, selection).await?;
+    Ok(listing.capsules.first().map(|found| found.show(&call.context)))
+}
+
+/// Refuses a missing bucket. For a token that may not list the whole bucket, the bucket always seems to exist:
+/// clients ask before they put.
+pub(crate) async fn require(call: &Call, bucket: &str) -> Answer<()> {
+    match except(Kind::Denied, first(call, bucket, None).await)? {
+        Some(None) => Err(Refusal::new(
+            Code::NoSuchBucket,
+            format!("bucket {bucket}: does not exist; create it, or put an object into it"),
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Succeeds for an existing bucket too, as the region us-east-1 does.
+pub(crate) async fn create(
+    call: Call,
+    request: S3Request<CreateBucketInput>,
+) -> Answer<CreateBucketOutput> {
+    let bucket = request.input.bucket;
+    let mark = Place::of_bucket(&bucket);
+    let found = except(Kind::Denied, first(&call, &bucket, None).await)?.flatten();
+    if found.is_none_or(|capsule| capsule.path != mark.path) {
+        let (attributes, empty) = (Attributes::default(), stream::empty().boxed());
+        let (change, _) = put::store(&call, &mark, attributes, Payload::default(), empty).await?;
+        call.capsules.commit(&call.context, change).await?;
+    }
+    Ok(CreateBucketOutput { location: Some(format!("/{bucket}")) })
+}
+
+/// Succeeds for a missing bucket too: a bucket without a mark has gone with its last object.
+pub(crate) async fn delete(
+    call: Call,
+    request: S3Request<DeleteBucketInput>,
+) -> Answer<DeleteBucketOutput> {
+    let bucket = request.input.bucket;
+    let mark = Place::of_bucket(&bucket);
+    if first(&call, &bucket, Some(mark.path.clone())).await?.is_some() {
+        return Err(Refusal::new(
+            Code::BucketNotEmpty,
+            format!("bucket {bucket}: has objects; delete them first"),
+        ));
+    }
+    delete::remove(&call, mark, Conditions::default()).await?;
+    Ok(DeleteBucketOutput::default())
+}
+
+pub(crate) async fn head(
+    call: Call,
+    request: S3Request<HeadBucketInput>,
+) -> Answer<HeadBucketOutput> {
+    require(&call, &request.input.bucket).await.map(|()| HeadBucketOutput::default())
+}
+
+/// An empty location means us-east-1. The node takes signatures for any region.
+pub(crate) async fn location(
+    call: Call,
+    request: S3Request<GetBucketLocationInput>,
+) -> Answer<GetBucketLocationOutput> {
+    require(&call, &request.input.bucket).await.map(|()| GetBucketLocationOutput::default())
+}
+
+/// An empty status means that the bucket never had versions.
+pub(crate) async fn versioning(
+    call: Call,
+    request: S3Request<GetBucketVersioningInput>,
+) -> Answer<GetBucketVersioningOutput> {
+    require(&call, &request.input.bucket).await.map(|()| GetBucketVersioningOutput::default())
+}
+
+pub(crate) async fn list(
+    call: Call,
+    request: S3Request<ListBucketsInput>,
+) -> Answer<ListBucketsOutput> {
+    let ListBucketsInput { prefix, continuation_token, max_buckets, .. } = request.input;
+    let folders = call.capsules.top_folders(&call.context).await?;
+    let mut names: Vec<_> = folders.iter().map(|folder| folder.trim_matches('/')).collect();
+    names.retain(|name| {
+        check_bucket_name(name)
+            && !name.ends_with(RAW_SUFFIX)
+            && name.starts_with(prefix.as_deref().unwrap_or_default())
+            && Some(*name) > continuation_token.as_deref()
+    });
+    names.sort_unstable();
+    let (page, rest) = names.split_at(page_size(max_buckets)?.min(names.len()));
+    let mut buckets = Vec::new();
+    for name in page {
+        let time =
+            first(&call, name, None).await?.as_ref().map_or_else(Timestamp::default, modified);
+        buckets.push(Bucket {
+            name: Some((*name).into()),
+            creation_date: Some(time),
+            bucket_region: None,
+        });
+    }
+    let continuation_token = page.last().filter(|_| !rest.is_empty()).map(|name| (*name).into());
+    Ok(ListBucketsOutput { buckets: Some(buckets), continuation_token, prefix, owner: None })
+}

@@ -1,0 +1,133 @@
+//! `If-Match` and its relatives, for reads and for writes.
+
+use crate::{
+    api::Call,
+    attributes::modified,
+    get::Object,
+    place::Place,
+    refusal::{Answer, Refusal, except},
+};
+use althing_capsules::Change;
+use althing_protocol::Kind;
+use hyper::{HeaderMap, header::ETAG};
+use s3s::{
+    S3ErrorCode as Code,
+    dto::{Timestamp, TimestampFormat},
+};
+
+#[derive(Default)]
+pub(crate) struct Conditions {
+    matches: Option<String>,
+    matches_none: Option<String>,
+    modified_since: Option<Timestamp>,
+    unmodified_since: Option<Timestamp>,
+}
+
+impl Conditions {
+    pub(crate) fn of(headers: &HeaderMap) -> Self {
+        Self::behind("", headers)
+    }
+
+    pub(crate) fn of_source(headers: &HeaderMap) -> Self {
+        Self::behind("x-amz-copy-source-", headers)
+    }
+
+    pub(crate) fn matching(etag: Option<String>) -> Self {
+        Self { matches: etag, ..Self::default() }
+    }
+
+    fn behind(prefix: &str, headers: &HeaderMap) -> Self {
+        let text = |name: &str| {
+            let value = headers.get(format!("{prefix}{name}"))?;
+            Some(String::from_utf8_lossy(value.as_bytes()).into_owned())
+        };
+        let time = |name| Timestamp::parse(TimestampFormat::HttpDate, &text(name)?).ok();
+        Self {
+            matches: text("if-match"),
+            matches_none: text("if-none-match"),
+            modified_since: time("if-modified-since"),
+            unmodified_since: time("if-unmodified-since"),
+        }
+    }
+
+    /// For GET and HEAD. As in RFC 9110, an ETag overrules a time.
+    pub(crate) fn check_read(&self, object: &Object) -> Answer<()> {
+        let (etag, time) = (&object.measure.etag, modified(&object.capsule));
+        let is_expected = match &self.matches {
+            Some(etags) => names(etags, etag),
+            None => self.unmodified_since.as_ref().is_none_or(|since| time <= *since),
+        };
+        let is_known = match &self.matches_none {
+            Some(etags) => names(&etags.replace("W/", ""), etag),
+            None => self.modified_since.as_ref().is_some_and(|since| time <= *since),
+        };
+        if !is_expected {
+            return Err(failed(&object.capsule.path));
+        }
+        if is_known {
+            let etag = object.etag().to_http_header().ok();
+            let headers = HeaderMap::from_iter(etag.map(|etag| (ETAG, etag)));
+            return Err(Refusal {
+                headers: Some(Box::new(headers)),
+                ..Refusal::new(Code::NotModified, "Not Modified")
+            });
+        }
+        Ok(())
+    }
+
+    /// For all other methods, which never answer `NotModified`.
+    pub(crate) fn check(&self, object: &Object) -> Answer<()> {
+        self.check_read(object).map_err(|_| failed(&object.capsule.path))
+    }
+
+    /// The revision at which the conditions hold. None if a write has no condition.
+    async fn revision(&self, call: &Call, place: &Place) -> Answer<Option<u64>> {
+        if self.matches.is_none() && self.matches_none.is_none() && self.unmodified_since.is_none()
+        {
+            return Ok(None);
+        }
+        let opened = call.capsules.open(&call.context, &place.path, place.is_raw).await;
+        let found =
+            if self.matches.is_some() { Some(opened?) } else { except(Kind::NotFound, opened)? };
+        let Some(found) = found else { return Ok(Some(0)) };
+        if self.matches_none.as_deref() == Some("*") {
+            return Err(failed(&place.path));
+        }
+        let object = Object::of(call, found).await?;
+        self.check(&object).map(|()| Some(object.capsule.revision))
+    }
+}
+
+/// A write whose conditions held before its first byte. The commit fails if the path has changed since.
+pub(crate) struct Write {
+    pub(crate) place: Place,
+    conditions: Conditions,
+    revision: Option<u64>,
+}
+
+impl Write {
+    pub(crate) async fn begin(call: &Call, place: Place, conditions: Conditions) -> Answer<Self> {
+        Ok(Self { revision: conditions.revision(call, &place).await?, place, conditions })
+    }
+
+    pub(crate) async fn commit(&self, call: &Call, change: Change) -> Answer<()> {
+        let change = change.expect(&self.place.path, self.revision);
+        let Err(error) = call.capsules.commit(&call.context, change).await else { return Ok(()) };
+        if error.kind == Kind::Conflict {
+            // The loser of a race gets the same answer as a writer that came later.
+            self.conditions.revision(call, &self.place).await?;
+        }
+        Err(error.into())
+    }
+}
+
+fn names(etags: &str, etag: &str) -> bool {
+    etags == "*" || etags.split(',').any(|named| named.trim().trim_matches('"') == etag)
+}
+
+fn failed(path: &str) -> Refusal {
+    Refusal::new(
+        Code::PreconditionFailed,
+        format!("capsule {path}: does not meet the condition of the request; look at it again"),
+    )
+}

@@ -1,0 +1,80 @@
+//! Credentials are tokens. The access key is the token's public key, and the secret key is the token's secret.
+//!
+//! A request carries a signature and not the secret. So the realm keeps the secret, sealed with the realm keys.
+
+use crate::{Gate, refusal::Refusal};
+use althing_capsules::{Capsules, Concluded, path::SECRETS, write_need};
+use althing_operations::{Context, Freshness, GrantNeeded, Operation};
+use althing_protocol::{AccessToken, BEARER_PREFIX, Error, PublicKey, Result, SYS};
+use s3s::{
+    S3Error, S3Result,
+    auth::{S3Auth, SecretKey},
+    s3_error,
+};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use std::sync::Arc;
+
+const SECRET_BYTES_MAX: usize = 128;
+
+/// A token that is to work over S3 too.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SealInput {
+    /// A token that every node takes.
+    token: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+/// The operation that makes credentials. It works also on a node that does not serve S3.
+pub fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    let capsules = Arc::clone(capsules);
+    vec![Operation::local_action(
+        "action:token.seal.v1",
+        "Keeps the secret of a token in the realm, sealed, so that every node takes it as credentials for S3.",
+        GrantNeeded::new(SYS, "put at /.althing"),
+        |input: &SealInput| Ok(write_need(SECRETS, input.sign)),
+        move |context, input: SealInput| seal(Arc::clone(&capsules), context, input),
+    )]
+}
+
+async fn seal(capsules: Arc<Capsules>, context: Context, input: SealInput) -> Result<Concluded> {
+    let secret = AccessToken::secret_in(&input.token);
+    if !secret.starts_with(BEARER_PREFIX) || secret.len() > SECRET_BYTES_MAX {
+        return Err(Error::invalid("token: has the wrong form; `althing token new` makes one"));
+    }
+    let name = AccessToken::key_of(secret).public().to_string();
+    let change = capsules.seal_secret(&name, secret.as_bytes()).await?;
+    capsules.conclude(&context, change, input.sign).await
+}
+
+/// Gives s3s the secret with which it checks a signature.
+pub(crate) struct Secrets {
+    pub(crate) capsules: Arc<Capsules>,
+    pub(crate) gate: Arc<dyn Gate>,
+}
+
+#[async_trait::async_trait]
+impl S3Auth for Secrets {
+    async fn get_secret_key(&self, access_key: &str) -> S3Result<SecretKey> {
+        let name = access_key.parse::<PublicKey>().map_err(|_| unknown())?.to_string();
+        // Another node may have made the token a moment ago.
+        for read in [Freshness::Local, Freshness::Linearizable] {
+            let kept = self.capsules.secret(&name, read).await.map_err(Refusal::from)?;
+            let secret = kept.as_ref().and_then(|bytes| str::from_utf8(bytes).ok());
+            if let Some(secret) = secret.filter(|secret| self.gate.caller(secret).is_some()) {
+                return Ok(secret.into());
+            }
+        }
+        Err(unknown())
+    }
+}
+
+pub(crate) fn unknown() -> S3Error {
+    s3_error!(
+        InvalidAccessKeyId,
+        "access key: is unknown, or its token was revoked or has no grant; `althing token new NAME --s3` makes one"
+    )
+}

@@ -1,0 +1,69 @@
+//! Copies and completions may take longer than a client waits for a byte.
+//!
+//! S3 answers them with 200 and white space, and then with the result or the error. s3s does so for completions
+//! only, and its late errors are not well-formed XML.
+
+use crate::{body, screen};
+use bytes::Bytes;
+use futures::{StreamExt, future::BoxFuture, stream};
+use hyper::{
+    Method,
+    header::{CONTENT_TYPE, HeaderValue},
+    http::request::Parts,
+};
+use s3s::{HttpResponse, header::X_AMZ_COPY_SOURCE};
+use std::time::Duration;
+use tokio::time::timeout;
+
+const SILENCE_MAX: Duration = Duration::from_secs(5);
+const DECLARATION: &[u8] = br#"<?xml version="1.0" encoding="UTF-8"?>"#;
+
+type Pending = BoxFuture<'static, HttpResponse>;
+
+/// Whether the client of this request looks for an error behind the status 200.
+pub(crate) fn applies_to(head: &Parts) -> bool {
+    match head.method {
+        Method::PUT => head.headers.contains_key(X_AMZ_COPY_SOURCE),
+        Method::POST => screen::parameter(head, "uploadId").is_some(),
+        _ => false,
+    }
+}
+
+/// The response itself if it comes soon, else a response that begins without it.
+pub(crate) async fn during(mut pending: Pending) -> HttpResponse {
+    timeout(SILENCE_MAX, &mut pending).await.unwrap_or_else(|_| padded(pending, SILENCE_MAX))
+}
+
+fn padded(pending: Pending, silence: Duration) -> HttpResponse {
+    let rest = stream::unfold(Some(pending), move |pending| async move {
+        let mut pending = pending?;
+        let Ok(response) = timeout(silence, &mut pending).await else {
+            return Some((Bytes::from_static(b" "), Some(pending)));
+        };
+        let xml = response.body().bytes().unwrap_or_default();
+        Some((xml.slice_ref(xml.strip_prefix(DECLARATION).unwrap_or(&xml)), None))
+    });
+    let pieces = stream::iter([Bytes::from_static(DECLARATION)]).chain(rest).map(Ok);
+    let mut response = HttpResponse::new(s3s::Body::from(body::blob(pieces.boxed())));
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/xml"));
+    response
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use althing_protocol::Error;
+
+    #[tokio::test]
+    async fn a_late_error_follows_white_space_in_one_document() {
+        let (fail, failed) = tokio::sync::oneshot::channel();
+        let pending = Box::pin(async { crate::refuse(failed.await.unwrap()) });
+        let mut body = padded(pending, Duration::from_millis(1)).into_body().map(Result::unwrap);
+        assert_eq!(body.next().await.unwrap(), DECLARATION);
+        assert_eq!(body.next().await.unwrap(), " ");
+        fail.send(Error::denied("revoked")).unwrap();
+        assert!(body.next().await.unwrap().starts_with(b"<Error><Code>AccessDenied</Code>"));
+        assert!(body.next().await.is_none());
+    }
+}

@@ -1,0 +1,22 @@
+//! Limits of S3. Units come last.
+
+use std::time::Duration;
+
+/// The XML of a request. The completion of 10,000 parts with checksums fits.
+pub(crate) const XML_BYTES_MAX: usize = 4 << 20;
+/// One chunk of a body in the encoding `aws-chunked`. s3s holds a whole chunk in memory.
+pub(crate) const BODY_CHUNK_BYTES_MAX: usize = 32 << 20;
+/// Keys in one `DeleteObjects`.
+pub(crate) const DELETE_KEYS_MAX: usize = 1_000;
+/// Unfinished multipart uploads on a node.
+pub(crate) const UPLOADS_MAX: usize = 1_024;
+/// Unfinished multipart uploads of one token on a node.
+pub(crate) const TOKEN_UPLOADS_MAX: usize = 256;
+/// The number of a part.
+pub(crate) const PART_NUMBER_MAX: i32 = 10_000;
+/// Parts of all unfinished uploads on a node.
+pub(crate) const PARTS_MAX: usize = 50_000;
+/// A node forgets a multipart upload that nobody touches for this long.
+pub(crate) const UPLOAD_IDLE_MAX: Duration = Duration::from_hours(24);
+/// A list waits this long for the sizes of results. Then it answers `SlowDown`.
+pub(crate) const MEASURE_WAIT_MAX: Duration = Duration::from_secs(5);

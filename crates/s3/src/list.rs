@@ -1,0 +1,176 @@
+//! Lists of objects, in both versions.
+
+use crate::{
+    api::Call,
+    attributes::modified,
+    buckets,
+    limits::MEASURE_WAIT_MAX,
+    place::Place,
+    refusal::{Answer, Refusal, except},
+};
+use althing_capsules::{Capsule, Found, Measure, Selection, limits::PAGE_ITEMS_MAX};
+use althing_protocol::Kind;
+use data_encoding::BASE64URL_NOPAD;
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use s3s::{
+    S3ErrorCode as Code, S3Request,
+    dto::{
+        CommonPrefix, ETag, EncodingType, ListObjectsInput, ListObjectsOutput, ListObjectsV2Input,
+        ListObjectsV2Output, Object, ObjectStorageClass,
+    },
+};
+use tokio::time::{Instant, timeout_at};
+
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'_').remove(b'.');
+
+/// The form of keys in a response.
+#[derive(Clone, Copy)]
+pub(crate) enum Encoding {
+    Plain,
+    Url,
+}
+
+impl Encoding {
+    pub(crate) fn of(asked: Option<&EncodingType>) -> Answer<Self> {
+        match asked.map(EncodingType::as_str) {
+            None => Ok(Self::Plain),
+            Some(EncodingType::URL) => Ok(Self::Url),
+            Some(_) => {
+                Err(Refusal::new(Code::InvalidArgument, "encoding-type: is unknown; use url"))
+            }
+        }
+    }
+
+    pub(crate) fn apply(self, key: &str) -> String {
+        match self {
+            Self::Plain => key.to_owned(),
+            Self::Url => utf8_percent_encode(key, ESCAPED).to_string(),
+        }
+    }
+}
+
+pub(crate) fn page_size(asked: Option<i32>) -> Answer<usize> {
+    let size = asked.map_or(Ok(PAGE_ITEMS_MAX), usize::try_from);
+    size.map(|size| size.min(PAGE_ITEMS_MAX)).map_err(|_| {
+        Refusal::new(Code::InvalidArgument, "size of the page: is negative; leave it out")
+    })
+}
+
+pub(crate) async fn v1(
+    call: Call,
+    request: S3Request<ListObjectsInput>,
+) -> Answer<ListObjectsOutput> {
+    Ok(page(&call, request.input).await?.0)
+}
+
+pub(crate) async fn v2(
+    call: Call,
+    request: S3Request<ListObjectsV2Input>,
+) -> Answer<ListObjectsV2Output> {
+    let input = request.input;
+    let encoding = Encoding::of(input.encoding_type.as_ref())?;
+    let token = input.continuation_token.as_deref().filter(|token| !token.is_empty());
+    let as_v1 = ListObjectsInput {
+        bucket: input.bucket,
+        delimiter: input.delimiter,
+        encoding_type: input.encoding_type,
+        marker: token.map(key_in).transpose()?.or(input.start_after.clone()),
+        max_keys: input.max_keys,
+        prefix: input.prefix,
+        ..ListObjectsInput::default()
+    };
+    let (page, last) = page(&call, as_v1).await?;
+    let count = page.contents.as_ref().map_or(0, Vec::len)
+        + page.common_prefixes.as_ref().map_or(0, Vec::len);
+    Ok(ListObjectsV2Output {
+        name: page.name,
+        prefix: page.prefix,
+        max_keys: page.max_keys,
+        key_count: Some(count as i32),
+        continuation_token: input.continuation_token,
+        is_truncated: page.is_truncated,
+        next_continuation_token: last.map(|key| BASE64URL_NOPAD.encode(key.as_bytes())),
+        contents: page.contents,
+        common_prefixes: page.common_prefixes,
+        delimiter: page.delimiter,
+        encoding_type: page.encoding_type,
+        start_after: input.start_after.map(|key| encoding.apply(&key)),
+        ..ListObjectsV2Output::default()
+    })
+}
+
+fn key_in(token: &str) -> Answer<String> {
+    let key =
+        BASE64URL_NOPAD.decode(token.as_bytes()).ok().and_then(|key| String::from_utf8(key).ok());
+    key.ok_or_else(|| {
+        Refusal::new(
+            Code::InvalidArgument,
+            "continuation-token: comes from no list; begin the list anew",
+        )
+    })
+}
+
+/// One page, and its last key if another page follows.
+async fn page(call: &Call, input: ListObjectsInput) -> Answer<(ListObjectsOutput, Option<String>)> {
+    let (encoding, limit) =
+        (Encoding::of(input.encoding_type.as_ref())?, page_size(input.max_keys)?);
+    let (prefix, marker) = (input.prefix.unwrap_or_default(), input.marker.unwrap_or_default());
+    let Place { path: root, is_raw } = Place::of_bucket(&input.bucket);
+    let selection = Selection {
+        prefix: format!("{root}{prefix}"),
+        delimiter: input.delimiter.clone(),
+        // Even an empty marker leaves out the mark of the bucket.
+        after: Some(format!("{root}{marker}")),
+        limit,
+        raw: is_raw,
+    };
+    let listing = call.capsules.list(&call.context, selection).await?;
+    if listing.capsules.is_empty() && listing.folders.is_empty() && marker.is_empty() {
+        buckets::require(call, &input.bucket).await?;
+    }
+    let key = |path: &str| Some(encoding.apply(&path[root.len()..]));
+    let (mut contents, until) = (Vec::new(), Instant::now() + MEASURE_WAIT_MAX);
+    for found in &listing.capsules {
+        let capsule = found.show(&call.context);
+        let measure = measure(call, found, &capsule, until).await?;
+        contents.push(Object {
+            key: key(&capsule.path),
+            size: Some(measure.size as i64),
+            e_tag: Some(ETag::Strong(measure.etag)),
+            last_modified: Some(modified(&capsule)),
+            storage_class: Some(ObjectStorageClass::from_static(ObjectStorageClass::STANDARD)),
+            ..Object::default()
+        });
+    }
+    let folders = listing.folders.iter().map(|folder| CommonPrefix { prefix: key(folder) });
+    let output = ListObjectsOutput {
+        name: Some(input.bucket),
+        prefix: Some(encoding.apply(&prefix)),
+        marker: Some(encoding.apply(&marker)),
+        max_keys: Some(limit as i32),
+        is_truncated: Some(listing.next.is_some()),
+        contents: Some(contents),
+        common_prefixes: Some(folders.collect()),
+        delimiter: input.delimiter.map(|delimiter| encoding.apply(&delimiter)),
+        next_marker: listing.next.as_deref().and_then(key),
+        encoding_type: input.encoding_type,
+        ..ListObjectsOutput::default()
+    };
+    Ok((output, listing.next.map(|path| path[root.len()..].to_owned())))
+}
+
+async fn measure(call: &Call, found: &Found, capsule: &Capsule, until: Instant) -> Answer<Measure> {
+    // If the list left out a capsule whose transforms fail, a sync would delete the client's copy.
+    let of_failure = || Measure { size: capsule.size, etag: format!("{:.32}-1", found.version()) };
+    if capsule.failure.is_some() {
+        return Ok(of_failure());
+    }
+    let measured = timeout_at(until, call.capsules.measure(found)).await.map_err(|_| {
+        let path = &capsule.path;
+        Refusal::new(
+            Code::SlowDown,
+            format!("capsule {path}: its size after the transforms is not known yet; try again"),
+        )
+    })?;
+    Ok(except(Kind::GuestFailed, measured)?.unwrap_or_else(of_failure))
+}

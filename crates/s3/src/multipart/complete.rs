@@ -1,0 +1,122 @@
+//! The completion of an upload: one put of the chosen parts.
+
+use super::uploads::{Name, Part};
+use crate::{
+    api::Call,
+    conditions::{Conditions, Write},
+    payload::{Algorithm, Payload, mismatch},
+    refusal::{Answer, Refusal},
+};
+use althing_capsules::Attributes;
+use data_encoding::{BASE64, HEXLOWER};
+use futures::{StreamExt, stream};
+use hyper::HeaderMap;
+use s3s::{
+    S3ErrorCode as Code, S3Request,
+    checksum::ChecksumHasher,
+    crypto::{Checksum as _, Md5},
+    dto::{CompleteMultipartUploadInput, CompleteMultipartUploadOutput, CompletedPart, ETag},
+};
+use std::{collections::BTreeMap, sync::Arc};
+
+pub(crate) async fn complete(
+    call: Call,
+    request: S3Request<CompleteMultipartUploadInput>,
+) -> Answer<CompleteMultipartUploadOutput> {
+    let S3Request { input, headers, .. } = request;
+    let name = Name::new(&call, input.bucket, input.key, input.upload_id);
+    let (plan, kept) =
+        call.uploads.read(&name, |upload| (upload.plan.clone(), upload.parts.clone()))?;
+    let parts =
+        choose(&kept, &input.multipart_upload.and_then(|upload| upload.parts).unwrap_or_default())?;
+    let size: u64 = parts.iter().map(|part| part.content.size()).sum();
+    if input.mpu_object_size.is_some_and(|claimed| claimed != size as i64) {
+        return Err(mismatch("x-amz-mp-object-size"));
+    }
+    let (etag, claims) = (etag(&parts), open_claims(&headers, &parts));
+    let write = Write::begin(&call, name.place(), Conditions::of(&headers)).await?;
+
+    let Call { capsules, context, .. } = &call;
+    let (reader, payload) = (Arc::clone(capsules), Payload::new(&claims, None)?);
+    let body = stream::iter(parts).flat_map(move |part| reader.read_part(&part.content)).boxed();
+    // Hashing is the slowest stage, and each part has been hashed already.
+    let body = if claims.is_empty() { body } else { payload.watch(body) };
+    let received = capsules.receive(context, &write.place.path, write.place.is_raw, body).await?;
+    payload.verify()?;
+    let attributes = Attributes { etag: Some(etag.clone()), ..plan.attributes };
+    write.commit(&call, capsules.seal(context, &received, attributes).await?).await?;
+    call.uploads.forget(&name);
+    Ok(CompleteMultipartUploadOutput {
+        location: Some(request.uri.path().to_owned()),
+        bucket: Some(name.bucket),
+        key: Some(name.key),
+        e_tag: Some(ETag::Strong(etag)),
+        ..CompleteMultipartUploadOutput::default()
+    })
+}
+
+fn choose(kept: &BTreeMap<i32, Arc<Part>>, named: &[CompletedPart]) -> Answer<Vec<Arc<Part>>> {
+    if named.is_empty() {
+        return Err(Refusal::new(Code::MalformedXML, "parts: are missing; name at least one"));
+    }
+    if !named.is_sorted_by(|one, next| one.part_number < next.part_number) {
+        return Err(Refusal::new(
+            Code::InvalidPartOrder,
+            "parts: are out of order; name each once, by ascending number",
+        ));
+    }
+    let find = |named: &CompletedPart| {
+        let number = named.part_number.unwrap_or_default();
+        kept.get(&number).filter(|part| is_named(part, named)).cloned().ok_or_else(|| {
+            Refusal::new(
+                Code::InvalidPart,
+                format!(
+                    "part {number}: is missing, or has another ETag or checksum; send it again"
+                ),
+            )
+        })
+    };
+    named.iter().map(find).collect()
+}
+
+fn is_named(part: &Part, named: &CompletedPart) -> bool {
+    let computed = &part.digests.checksum;
+    let checksums = [
+        (&named.checksum_crc32, &computed.checksum_crc32),
+        (&named.checksum_crc32c, &computed.checksum_crc32c),
+        (&named.checksum_crc64nvme, &computed.checksum_crc64nvme),
+        (&named.checksum_sha1, &computed.checksum_sha1),
+        (&named.checksum_sha256, &computed.checksum_sha256),
+    ];
+    named.e_tag.as_ref().is_some_and(|etag| etag.value() == part.digests.etag())
+        && checksums.iter().all(|(named, computed)| {
+            named.as_deref().is_none_or(str::is_empty) || named == computed
+        })
+}
+
+/// As in S3: the MD5 of the parts' MD5s, and the number of parts.
+fn etag(parts: &[Arc<Part>]) -> String {
+    let digests: Vec<u8> = parts.iter().flat_map(|part| part.digests.md5).collect();
+    format!("{}-{}", HEXLOWER.encode(&Md5::checksum(&digests)), parts.len())
+}
+
+/// A checksum of the object is over the parts' checksums, or over all bytes. Gives those that the parts do not prove.
+fn open_claims(headers: &HeaderMap, parts: &[Arc<Part>]) -> HeaderMap {
+    let count = format!("-{}", parts.len());
+    let open = headers.iter().filter(|(name, value)| {
+        let claimed = value.to_str().unwrap_or_default();
+        let claimed = claimed.strip_suffix(&count).unwrap_or(claimed);
+        Algorithm::of_header(name.as_str())
+            .is_some_and(|algorithm| composite(algorithm, parts).as_deref() != Some(claimed))
+    });
+    open.map(|(name, value)| (name.clone(), value.clone())).collect()
+}
+
+fn composite(algorithm: Algorithm, parts: &[Arc<Part>]) -> Option<String> {
+    let mut hasher = ChecksumHasher::default();
+    algorithm.enable(&mut hasher);
+    for part in parts {
+        hasher.update(&BASE64.decode(algorithm.value(&part.digests.checksum)?.as_bytes()).ok()?);
+    }
+    algorithm.value(&hasher.finalize()).map(str::to_owned)
+}

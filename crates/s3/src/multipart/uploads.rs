@@ -1,0 +1,162 @@
+//! The unfinished uploads of one node. Only the token that began an upload reaches it.
+
+use crate::{
+    limits::{PARTS_MAX, TOKEN_UPLOADS_MAX, UPLOAD_IDLE_MAX, UPLOADS_MAX},
+    payload::{Algorithm, Digests},
+    refusal::{Answer, Refusal},
+};
+use althing_capsules::{Attributes, Content};
+use althing_protocol::PublicKey;
+use s3s::S3ErrorCode as Code;
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Instant, SystemTime},
+};
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Name {
+    pub(super) owner: PublicKey,
+    pub(super) bucket: String,
+    pub(super) key: String,
+    pub(super) id: String,
+}
+
+/// The chunks of a part stay for as long as the part lives.
+pub(crate) struct Part {
+    pub(super) content: Content,
+    pub(super) digests: Digests,
+    pub(super) time: SystemTime,
+}
+
+/// The facts that the first request of an upload gives.
+#[derive(Clone, Default)]
+pub(super) struct Plan {
+    pub(super) attributes: Attributes,
+    pub(super) algorithm: Option<Algorithm>,
+}
+
+pub(super) struct Upload<P> {
+    pub(super) plan: Plan,
+    pub(super) parts: BTreeMap<i32, P>,
+    begun: SystemTime,
+    touched: Instant,
+}
+
+pub(crate) struct Uploads<P = Arc<Part>>(Mutex<HashMap<Name, Upload<P>>>);
+
+impl<P> Default for Uploads<P> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<P> Uploads<P> {
+    pub(super) fn begin(&self, name: Name, plan: Plan) -> Answer<()> {
+        let mut all = self.all();
+        if all.len() >= UPLOADS_MAX {
+            return Err(full("uploads", UPLOADS_MAX));
+        }
+        if all.keys().filter(|other| other.owner == name.owner).count() >= TOKEN_UPLOADS_MAX {
+            return Err(full("uploads of this token", TOKEN_UPLOADS_MAX));
+        }
+        let (begun, touched) = (SystemTime::now(), Instant::now());
+        all.insert(name, Upload { plan, parts: BTreeMap::new(), begun, touched });
+        Ok(())
+    }
+
+    pub(super) fn read<T>(&self, name: &Name, read: impl FnOnce(&Upload<P>) -> T) -> Answer<T> {
+        Ok(read(touch(&mut self.all(), name)?))
+    }
+
+    /// A part replaces an earlier part of the same number.
+    pub(super) fn add(&self, name: &Name, number: i32, part: P) -> Answer<()> {
+        let mut all = self.all();
+        let count: usize = all.values().map(|upload| upload.parts.len()).sum();
+        let parts = &mut touch(&mut all, name)?.parts;
+        if count >= PARTS_MAX && !parts.contains_key(&number) {
+            return Err(full("parts", PARTS_MAX));
+        }
+        parts.insert(number, part);
+        Ok(())
+    }
+
+    pub(super) fn forget(&self, name: &Name) {
+        self.all().remove(name);
+    }
+
+    /// Key, id and beginning of each upload of `owner` into `bucket`, in order.
+    pub(super) fn list(
+        &self,
+        owner: &PublicKey,
+        bucket: &str,
+    ) -> Vec<(String, String, SystemTime)> {
+        let all = self.all();
+        let own = all.iter().filter(|(name, _)| name.owner == *owner && name.bucket == bucket);
+        let mut own: Vec<_> =
+            own.map(|(name, upload)| (name.key.clone(), name.id.clone(), upload.begun)).collect();
+        own.sort_unstable();
+        own
+    }
+
+    pub(crate) fn expire(&self, now: Instant) {
+        self.all().retain(|_, upload| now.duration_since(upload.touched) < UPLOAD_IDLE_MAX);
+    }
+
+    fn all(&self) -> MutexGuard<'_, HashMap<Name, Upload<P>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn touch<'a, P>(all: &'a mut HashMap<Name, Upload<P>>, name: &Name) -> Answer<&'a mut Upload<P>> {
+    let upload = all.get_mut(name).ok_or_else(|| {
+        Refusal::new(Code::NoSuchUpload, "upload: has ended, or began at another node, or this node started anew; begin it again")
+    })?;
+    upload.touched = Instant::now();
+    Ok(upload)
+}
+
+fn full(things: &str, limit: usize) -> Refusal {
+    Refusal::new(
+        Code::SlowDown,
+        format!("{things}: this node holds {limit}, the limit; complete or abort an upload"),
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    fn name(owner: usize, id: usize) -> Name {
+        Name {
+            owner: PublicKey([owner as u8; 32]),
+            bucket: "b".into(),
+            key: "k".into(),
+            id: id.to_string(),
+        }
+    }
+
+    #[test]
+    fn uploads_are_bounded_and_expire() {
+        let uploads = Uploads::<()>::default();
+        let room = |owner| {
+            (0..).take_while(|id| uploads.begin(name(owner, *id), Plan::default()).is_ok()).count()
+        };
+        assert_eq!(room(0), TOKEN_UPLOADS_MAX);
+        assert_eq!((1..9).map(room).sum::<usize>(), UPLOADS_MAX - TOKEN_UPLOADS_MAX);
+        uploads.expire(Instant::now());
+        assert_eq!(room(9), 0);
+        uploads.expire(Instant::now() + UPLOAD_IDLE_MAX);
+        assert_eq!(room(9), TOKEN_UPLOADS_MAX);
+    }
+
+    #[test]
+    fn a_full_node_still_replaces_a_part() {
+        let (uploads, name) = (Uploads::default(), name(0, 0));
+        uploads.begin(name.clone(), Plan::default()).unwrap();
+        let taken = (1..).take_while(|number| uploads.add(&name, *number, ()).is_ok()).count();
+        assert_eq!(taken, PARTS_MAX);
+        uploads.add(&name, 1, ()).unwrap();
+    }
+}

@@ -1,0 +1,202 @@
+//! The length and the checksums of a body: the client's claims, and the truth.
+
+use crate::{
+    body::Backlog,
+    refusal::{Answer, Refusal},
+    screen::text,
+};
+use althing_capsules::Body;
+use data_encoding::{BASE64, HEXLOWER};
+use futures::{StreamExt, TryStreamExt};
+use hyper::HeaderMap;
+use s3s::{
+    S3ErrorCode as Code, S3Request, TrailingHeaders,
+    checksum::ChecksumHasher,
+    crypto::{Checksum as _, Md5},
+    dto::{Checksum, StreamingBlob},
+};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+const HEADER_PREFIX: &str = "x-amz-checksum-";
+
+#[derive(Clone, Copy)]
+pub(crate) enum Algorithm {
+    Crc32,
+    Crc32c,
+    Crc64Nvme,
+    Sha1,
+    Sha256,
+}
+
+impl Algorithm {
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        match name.to_ascii_lowercase().as_str() {
+            "crc32" => Some(Self::Crc32),
+            "crc32c" => Some(Self::Crc32c),
+            "crc64nvme" => Some(Self::Crc64Nvme),
+            "sha1" => Some(Self::Sha1),
+            "sha256" => Some(Self::Sha256),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn of_header(name: &str) -> Option<Self> {
+        Self::named(name.strip_prefix(HEADER_PREFIX)?)
+    }
+
+    pub(crate) fn enable(self, hasher: &mut ChecksumHasher) {
+        match self {
+            Self::Crc32 => hasher.crc32 = Some(Default::default()),
+            Self::Crc32c => hasher.crc32c = Some(Default::default()),
+            Self::Crc64Nvme => hasher.crc64nvme = Some(Default::default()),
+            Self::Sha1 => hasher.sha1 = Some(Default::default()),
+            Self::Sha256 => hasher.sha256 = Some(Default::default()),
+        }
+    }
+
+    /// The checksum in base64, if it was computed.
+    pub(crate) fn value(self, checksum: &Checksum) -> Option<&str> {
+        match self {
+            Self::Crc32 => checksum.checksum_crc32.as_deref(),
+            Self::Crc32c => checksum.checksum_crc32c.as_deref(),
+            Self::Crc64Nvme => checksum.checksum_crc64nvme.as_deref(),
+            Self::Sha1 => checksum.checksum_sha1.as_deref(),
+            Self::Sha256 => checksum.checksum_sha256.as_deref(),
+        }
+    }
+}
+
+/// Builds a type of s3s that has a field for each algorithm.
+macro_rules! with_checksum {
+    ($checksum:expr, $type:ident { $($field:ident: $value:expr),* $(,)? }) => {{
+        let mut built = $type { $($field: $value,)* ..Default::default() };
+        let checksum = &$checksum;
+        built.checksum_crc32.clone_from(&checksum.checksum_crc32);
+        built.checksum_crc32c.clone_from(&checksum.checksum_crc32c);
+        built.checksum_crc64nvme.clone_from(&checksum.checksum_crc64nvme);
+        built.checksum_sha1.clone_from(&checksum.checksum_sha1);
+        built.checksum_sha256.clone_from(&checksum.checksum_sha256);
+        built
+    }};
+}
+pub(crate) use with_checksum;
+
+/// The digests of a whole body.
+pub(crate) struct Digests {
+    pub(crate) md5: [u8; 16],
+    pub(crate) checksum: Checksum,
+}
+
+impl Digests {
+    pub(crate) fn etag(&self) -> String {
+        HEXLOWER.encode(&self.md5)
+    }
+}
+
+/// Hashes a body as it passes. The default has no claims to check.
+#[derive(Clone, Default)]
+pub(crate) struct Payload(Arc<Mutex<State>>);
+
+#[derive(Default)]
+struct State {
+    claimed_length: Option<u64>,
+    claimed_md5: Option<Vec<u8>>,
+    /// Each with its name and value. A checksum without a value comes in a trailer.
+    claimed_checksums: Vec<(Algorithm, String, Option<String>)>,
+    trailers: Option<TrailingHeaders>,
+    length: u64,
+    md5: Md5,
+    hasher: ChecksumHasher,
+}
+
+impl Payload {
+    pub(crate) fn new(headers: &HeaderMap, trailers: Option<TrailingHeaders>) -> Answer<Self> {
+        let mut state = State { trailers, ..State::default() };
+        let length =
+            text(headers, "x-amz-decoded-content-length").or(text(headers, "content-length"));
+        state.claimed_length = length.and_then(|length| length.parse().ok());
+        if let Some(md5) = headers.get("content-md5") {
+            let md5 = BASE64.decode(md5.as_bytes()).ok().filter(|md5| md5.len() == 16);
+            let refused = || {
+                Refusal::new(Code::InvalidDigest, "header content-md5: wants 16 bytes in base64")
+            };
+            state.claimed_md5 = Some(md5.ok_or_else(refused)?);
+        }
+        for name in headers.keys().map(|name| name.as_str()) {
+            if let Some(algorithm) = Algorithm::of_header(name) {
+                state.claim(algorithm, name, text(headers, name));
+            }
+        }
+        for name in text(headers, "x-amz-trailer").into_iter().flat_map(|names| names.split(',')) {
+            let name = name.trim().to_ascii_lowercase();
+            let refused = || Refusal::missing(format!("trailer {name}"));
+            state.claim(Algorithm::of_header(&name).ok_or_else(refused)?, &name, None);
+        }
+        Ok(Self(Arc::new(Mutex::new(state))))
+    }
+
+    /// The claims of a request, and its body.
+    pub(crate) fn of<T>(
+        decoded: Option<StreamingBlob>,
+        request: &S3Request<T>,
+    ) -> Answer<(Self, Body)> {
+        let backlog = request.extensions.get::<Backlog>().cloned().unwrap_or_default();
+        Ok((Self::new(&request.headers, request.trailing_headers.clone())?, backlog.drain(decoded)))
+    }
+
+    /// Computes this checksum too.
+    pub(crate) fn compute(&self, algorithm: Algorithm) {
+        algorithm.enable(&mut self.state().hasher);
+    }
+
+    /// The same bytes, hashed as they pass.
+    pub(crate) fn watch(&self, body: Body) -> Body {
+        let payload = self.clone();
+        let watched = body.inspect_ok(move |piece| {
+            let mut state = payload.state();
+            state.length += piece.len() as u64;
+            state.md5.update(piece);
+            state.hasher.update(piece);
+        });
+        watched.boxed()
+    }
+
+    /// Checks all claims, after the last byte.
+    pub(crate) fn verify(self) -> Answer<Digests> {
+        let state = std::mem::take(&mut *self.state());
+        // s3s takes a body that is cut between two chunks for a whole one.
+        if let Some(claimed) = state.claimed_length.filter(|claimed| *claimed != state.length) {
+            let message = format!("body: has {} bytes, not {claimed}; send it again", state.length);
+            return Err(Refusal::new(Code::IncompleteBody, message));
+        }
+        let digests = Digests { md5: state.md5.finalize(), checksum: state.hasher.finalize() };
+        if state.claimed_md5.is_some_and(|claimed| claimed != digests.md5) {
+            return Err(mismatch("content-md5"));
+        }
+        let trailers = state.trailers.and_then(|trailers| trailers.take()).unwrap_or_default();
+        for (algorithm, name, claimed) in &state.claimed_checksums {
+            if claimed.as_deref().or(text(&trailers, name)) != algorithm.value(&digests.checksum) {
+                return Err(mismatch(name));
+            }
+        }
+        Ok(digests)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl State {
+    fn claim(&mut self, algorithm: Algorithm, name: &str, value: Option<&str>) {
+        algorithm.enable(&mut self.hasher);
+        self.claimed_checksums.push((algorithm, name.to_owned(), value.map(str::to_owned)));
+    }
+}
+
+pub(crate) fn mismatch(name: &str) -> Refusal {
+    Refusal::new(
+        Code::BadDigest,
+        format!("{name}: does not match the bytes that arrived; send them again"),
+    )
+}

@@ -1,0 +1,23 @@
+//! Buckets and keys, as paths.
+
+pub(crate) const RAW_SUFFIX: &str = "--raw";
+
+/// A path, and the way in which a request sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Place {
+    pub(crate) path: String,
+    /// Whether no transform runs.
+    pub(crate) is_raw: bool,
+}
+
+impl Place {
+    pub(crate) fn new(bucket: &str, key: &str) -> Self {
+        let raw = bucket.strip_suffix(RAW_SUFFIX);
+        Self { path: format!("/{}/{key}", raw.unwrap_or(bucket)), is_raw: raw.is_some() }
+    }
+
+    /// The folder of a bucket. An empty capsule at this path keeps an empty bucket in being.
+    pub(crate) fn of_bucket(bucket: &str) -> Self {
+        Self::new(bucket, "")
+    }
+}

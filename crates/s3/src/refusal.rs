@@ -1,0 +1,79 @@
+//! Errors, with the codes that clients of S3 act on.
+
+use althing_protocol::{Error, Kind};
+use hyper::{HeaderMap, StatusCode};
+use s3s::{S3Error, S3ErrorCode as Code};
+use std::fmt::Display;
+
+pub(crate) type Answer<T> = Result<T, Refusal>;
+
+/// The node counts the error, and the client sees the code.
+#[derive(Debug)]
+pub(crate) struct Refusal {
+    pub(crate) code: Code,
+    pub(crate) error: Error,
+    /// Headers of the response, in place of the usual ones.
+    pub(crate) headers: Option<Box<HeaderMap>>,
+}
+
+impl Refusal {
+    pub(crate) fn new(code: Code, message: impl Into<String>) -> Self {
+        let kind = match code.status_code().map(|status| status.as_u16()) {
+            Some(403) => Kind::Denied,
+            Some(404) => Kind::NotFound,
+            Some(304 | 409 | 412) => Kind::Conflict,
+            Some(503) => Kind::Exhausted,
+            _ => Kind::Invalid,
+        };
+        Self { code, error: Error::new(kind, message), headers: None }
+    }
+
+    /// For a feature of S3 that Althing lacks.
+    pub(crate) fn missing(feature: impl Display) -> Self {
+        Self::new(
+            Code::NotImplemented,
+            format!("{feature}: Althing does not have this feature; leave it out"),
+        )
+    }
+}
+
+impl From<Error> for Refusal {
+    fn from(error: Error) -> Self {
+        let code = match error.kind {
+            // After `InvalidArgument`, s3cmd tries an older signature and hides the message.
+            Kind::Invalid => Code::InvalidRequest,
+            Kind::NotFound => Code::NoSuchKey,
+            Kind::Denied => Code::AccessDenied,
+            Kind::Conflict => Code::OperationAborted,
+            Kind::Exhausted => Code::SlowDown,
+            Kind::GuestFailed | Kind::ContractViolation => Code::Custom("TransformFailed".into()),
+            Kind::Unavailable => Code::ServiceUnavailable,
+            Kind::Internal => Code::InternalError,
+        };
+        Self { code, error, headers: None }
+    }
+}
+
+impl From<Refusal> for S3Error {
+    fn from(refusal: Refusal) -> Self {
+        // XML cannot hold control characters.
+        let message = refusal.error.message.replace(char::is_control, " ");
+        let mut error = Self::with_message(refusal.code, message);
+        if matches!(refusal.error.kind, Kind::GuestFailed | Kind::ContractViolation) {
+            // Clients repeat a request after a 500, and the transform would fail again.
+            error.set_status_code(StatusCode::UNPROCESSABLE_ENTITY);
+        }
+        if let Some(headers) = refusal.headers {
+            error.set_headers(*headers);
+        }
+        error
+    }
+}
+
+/// None in place of an error of this kind.
+pub(crate) fn except<T>(kind: Kind, result: Result<T, Error>) -> Answer<Option<T>> {
+    match result {
+        Err(error) if error.kind == kind => Ok(None),
+        result => Ok(Some(result?)),
+    }
+}

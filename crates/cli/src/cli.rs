@@ -2,10 +2,10 @@
 
 use crate::{
     commands::{
-        actor, board, build, completions, deploy, describe, explain, grant, ingest, init, inspect,
-        invite, join, key, kv, leave, lifecycle, log, members, new, observe, ops, packages, page,
-        plugins, program, programs, readings, repair, role, sign, snapshot, status, test, token,
-        transform, up,
+        actor, board, build, capsule, completions, deploy, describe, explain, grant, ingest, init,
+        inspect, invite, join, key, keys, kv, leave, lifecycle, log, members, new, observe, ops,
+        packages, page, plugins, policy, program, programs, readings, repair, role, sign, snapshot,
+        status, test, token, transform, trust, up,
     },
     context::{Context, Globals},
     exit::{self, Outcome, Stop},
@@ -22,6 +22,7 @@ Values and args are text, @FILE, or @- for stdin. Every command takes --json.
 Examples:
   althing up                              make a realm here and run its node
   althing kv put /notes/first hello       write a key
+  althing capsule put photo.jpg /photos/  keep a file of any size
   althing new contract shop --lang python a project of your own: build, test, deploy it
   althing deploy counter.wasm             upload, stage and activate a program
   althing actor spawn bank/alice ledger   an actor of a program that is deployed
@@ -48,6 +49,12 @@ enum Command {
     Page(page::Args),
     #[command(subcommand)]
     Kv(kv::Command),
+    #[command(subcommand)]
+    Capsule(capsule::Command),
+    #[command(subcommand)]
+    Policy(policy::Command),
+    #[command(subcommand)]
+    Trust(trust::Command),
     #[command(subcommand)]
     Readings(readings::Command),
     Plugins(plugins::Args),
@@ -98,6 +105,8 @@ enum Command {
     #[command(subcommand)]
     Key(key::Command),
     #[command(subcommand)]
+    Keys(keys::Command),
+    #[command(subcommand)]
     Ops(ops::Command),
     Ingest(ingest::Args),
     Transform(transform::Args),
@@ -133,6 +142,9 @@ async fn run(cli: Cli) -> Outcome {
         Command::Status(args) => status::run(&context, args).await,
         Command::Page(args) => page::run(&context, &args).await,
         Command::Kv(command) => kv::run(&context, command).await,
+        Command::Capsule(command) => capsule::run(&context, command).await,
+        Command::Policy(command) => policy::run(&context, command).await,
+        Command::Trust(command) => trust::run(&context, command).await,
         Command::Readings(command) => readings::run(&context, command).await,
         Command::Plugins(args) => plugins::run(&context, args).await,
         Command::Board(args) => board::run(&context, args).await,
@@ -174,8 +186,9 @@ async fn run(cli: Cli) -> Outcome {
         Command::Snapshot(command) => snapshot::run(&context, command).await,
         Command::Repair(args) => repair::run(&context, args).await,
         Command::Key(command) => key::run(&context, command),
+        Command::Keys(command) => keys::run(&context, command).await,
         Command::Ops(command) => ops::run(&context, command).await,
-        Command::Transform(args) => transform::run(&context, &args),
+        Command::Transform(args) => transform::run(&context, &args).await,
         Command::Ingest(args) => ingest::run(&context, args).await,
         Command::Completions(args) => completions::run(&context, &args),
     }
@@ -209,7 +222,8 @@ fn trace(cli: &Cli) {
     let filter = EnvFilter::try_from_env("ALTHING_LOG").unwrap_or_else(|_| {
         // The crates below follow -v late, and consensus warns of what is no news with one voter.
         let below = if cli.globals.verbose > 2 { "debug" } else { "warn,openraft=error" };
-        EnvFilter::new(format!("{below},althing={level}"))
+        // s3s logs each refusal as an error, and signatures for debugging.
+        EnvFilter::new(format!("{below},s3s=off,althing={level}"))
     });
     let terminal = io::IsTerminal::is_terminal(&io::stderr());
     tracing_subscriber::fmt()

@@ -1,12 +1,14 @@
 //! What every command has: the global flags, where to print, and the node to talk to.
 
 use crate::{output::Output, values};
+use althing_capsules::{Concluded, Unsigned};
 use althing_client::{Client, Endpoint, Keystore, Options, Token};
 use althing_operations::Freshness;
-use althing_protocol::{Error, PublicKey, Result, SecretKey};
+use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey};
 use clap::Args;
 use etcetera::BaseStrategy as _;
-use serde_json::Value;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
 use std::{
     path::{Path, PathBuf},
     time::Duration,
@@ -208,5 +210,46 @@ impl Remote {
     /// The operation's, and `unavailable`.
     pub(crate) async fn call(&self, operation: &str, input: Value) -> Result<Value> {
         self.client.call(operation, input, self.read).await
+    }
+
+    /// Runs an operation whose output has the type `T`.
+    pub(crate) async fn ask<T: DeserializeOwned>(
+        &self,
+        operation: &str,
+        input: Value,
+    ) -> Result<T> {
+        serde_json::from_value(self.call(operation, input).await?)
+            .map_err(|e| Error::internal(format!("answer to {operation}: {e}")))
+    }
+
+    /// Whether the user's own key signs.
+    pub(crate) fn signs(&self) -> bool {
+        self.client.author().is_some()
+    }
+
+    /// Runs an action that needs the realm keys, so the node prepares its transaction. With `--key`, the user's
+    /// key signs the transaction. Gives the index of the entry, or none if there was nothing to change.
+    ///
+    /// # Errors
+    /// The operation's; `conflict` when another writer came between preparation and signature.
+    pub(crate) async fn change(&self, operation: &str, mut input: Value) -> Result<Option<u64>> {
+        input["sign"] = self.signs().into();
+        let Concluded { index, unsigned } = self.ask(operation, input).await?;
+        let Some(Unsigned { txn, ticket }) = unsigned else { return Ok(index) };
+        let done = match self.call("action:kv.txn.v1", txn).await {
+            // The entry may be committed yet, so the node must go on holding the chunks.
+            Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Internal) => {
+                return Err(error);
+            }
+            decided => decided,
+        };
+        let confirmed = self.call("action:capsule.confirm.v1", json!({ "ticket": ticket })).await;
+        let done = done?;
+        if done["succeeded"] != true {
+            return Err(Error::conflict(
+                "transaction: another writer changed one of its paths meanwhile; repeat the command",
+            ));
+        }
+        confirmed.map(|_| done["index"].as_u64())
     }
 }

@@ -81,7 +81,7 @@ pub(crate) fn document(error: &Error) -> Value {
 /// The error for people. An actor in Python can only end a call by a trap, which says nothing to people. What
 /// it logged last does.
 pub(crate) fn text(error: &Error) -> String {
-    let mut text = error.to_string();
+    let mut text = requoted(error.to_string());
     if let Some((before, rest)) = text.split_once("handle trapped: unreachable code")
         && let Some((_, reason)) = rest.split_once("; it logged: ")
     {
@@ -91,6 +91,16 @@ pub(crate) fn text(error: &Error) -> String {
         let _ = write!(text, "\ntry again in {ms} ms");
     }
     text
+}
+
+/// A denial ends with a command to paste, whose path may be any file's name. The realm writes `\'` and `\xc3` there.
+/// A shell reads those only in `$'...'`; elsewhere `\'` would end the quotes.
+fn requoted(text: String) -> String {
+    let parts = text.strip_suffix('\'').and_then(|text| text.rsplit_once(" --prefix '"));
+    match parts.filter(|(_, path)| path.contains('\\')) {
+        Some((before, path)) => format!("{before} --prefix $'{}'", path.replace(r"\'", r"\x27")),
+        None => text,
+    }
 }
 
 #[cfg(test)]
@@ -112,6 +122,12 @@ mod tests {
                 "help does not say that {kind} is {number}"
             );
         }
+    }
+
+    #[test]
+    fn the_path_in_a_denial_is_one_word_of_a_shell() {
+        assert_eq!(requoted("grant --prefix '/a b'".into()), "grant --prefix '/a b'");
+        assert_eq!(requoted(r"grant --prefix '/it\'s'".into()), r"grant --prefix $'/it\x27s'");
     }
 
     #[test]

@@ -1,6 +1,6 @@
 # Stands before the commands of a page when the test `manual` runs them. `althing` does what it does for a
 # reader, but for two things: a command that waits for Ctrl-C runs in the background, and a sample program
-# comes from target/guests, where the test suite has built it.
+# or transform comes from target/, where the test suite has built it.
 
 set -e
 running=
@@ -9,6 +9,7 @@ trap 'kill $running 2>/dev/null; wait' EXIT
 althing() {
     case " $* " in
     *" packages install "*) deploy "$@" ;;
+    *" packages build "*) copy_built "$@" ;;
     # No key changes while it runs, so it prints earlier changes.
     *" kv watch "*) in_background althing "$@" --from 1 ;;
     *" up "* | *" join "* | *" observe "* | *" --follow "* | *" --watch "*) in_background althing "$@" ;;
@@ -20,6 +21,13 @@ deploy() {
     shift 2
     for program; do
         command althing deploy "target/guests/$program.wasm"
+    done
+}
+
+copy_built() {
+    shift 2
+    for transform; do
+        cp "target/transforms/$transform.wasm" .
     done
 }
 

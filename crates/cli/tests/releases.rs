@@ -53,6 +53,22 @@ fn released_data_opens_whole() {
     assert_eq!(user.says(&["kv", "get", "/written/later"]), "1");
 }
 
+#[test]
+fn a_released_realm_takes_capsules_after_the_grants_that_up_prints() {
+    let user = User::new();
+    unpack("data.tar.gz", &user);
+    let mut node = user.start_for_people(&["up", "--listen", "127.0.0.1:0"]);
+    while !node.text().contains("lacks grants") {}
+    let put = || user.run_with(&["capsule", "put", "-", "/letter"], b"abc");
+    let refused = put();
+    assert!(refused.code != 0 && refused.err.contains("althing grant"), "{refused:?}");
+    for command in [node.text(), node.text()] {
+        user.says(&Vec::from_iter(command.replace('\'', "").split_whitespace().skip(1)));
+    }
+    assert_eq!(put().err, "");
+    assert_eq!(user.says(&["capsule", "get", "/letter"]), "abc");
+}
+
 /// Its programs have names that a later version may want for its own.
 #[test]
 fn a_released_realm_keeps_the_names_of_its_programs() {

@@ -67,7 +67,8 @@ pub type Watch = rpc::WatchRequest;
 /// Without one, the node acts in the name of the token's caller.
 pub struct Client {
     stub: Stub,
-    options: Options,
+    pub(crate) endpoint: Endpoint,
+    pub(crate) options: Options,
     key: Option<SecretKey>,
     /// The session of single submits; opened when it is first needed.
     session: Mutex<Option<Arc<Session>>>,
@@ -107,6 +108,7 @@ impl Client {
         let kept = options.session_file.as_deref().and_then(KeptSession::take);
         Ok(Self {
             stub,
+            endpoint: endpoint.clone(),
             options,
             key,
             session: Mutex::default(),

@@ -1,27 +1,30 @@
-//! `GET` requests, for files and streams that gRPC does not carry.
+//! `GET` and `PUT` requests, for files and streams that gRPC does not carry.
 
-use crate::{Endpoint, secure::Speaks};
+use crate::{Endpoint, client::no_answer, secure::Speaks};
 use althing_protocol::{Error, Kind, Result};
-use futures::FutureExt as _;
-use http_body_util::{BodyExt, Empty};
+use futures::{FutureExt as _, Stream, TryStreamExt as _, stream};
+use http_body_util::{BodyExt, Empty, StreamBody};
 use hyper::{
-    Request, StatusCode,
-    body::{Body as _, Bytes, Incoming},
+    Method, Request, StatusCode,
+    body::{Body as HttpBody, Bytes, Frame, Incoming},
     client::conn::http1,
     header,
     http::request,
 };
 use hyper_util::rt::TokioIo;
 use serde::Deserialize;
-use std::time::Duration;
+use std::{error::Error as StdError, pin::pin, time::Duration};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
-    task::AbortHandle,
-    time::timeout,
+    sync::mpsc,
+    time::{sleep, timeout},
 };
+use tokio_util::task::AbortOnDropHandle;
 
 /// For the head of an answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(60);
+/// For the node to take the next piece of a request. It is longer than the node's own waits, whose errors say more.
+const TAKE_WAIT: Duration = Duration::from_secs(90);
 /// A refusal, in bytes.
 const REFUSAL_BYTES_MAX: usize = 64 << 10;
 
@@ -29,7 +32,7 @@ const REFUSAL_BYTES_MAX: usize = 64 << 10;
 #[derive(Debug)]
 pub struct Body {
     incoming: Incoming,
-    connection: AbortHandle,
+    _connection: AbortOnDropHandle<()>,
 }
 
 impl Body {
@@ -68,12 +71,6 @@ impl Body {
     }
 }
 
-impl Drop for Body {
-    fn drop(&mut self) {
-        self.connection.abort();
-    }
-}
-
 impl Endpoint {
     /// Asks the node for `path` by HTTP.
     ///
@@ -88,16 +85,72 @@ impl Endpoint {
     /// # Errors
     /// The refusal of the node; `unavailable` when there is no node.
     pub async fn get_from(&self, path: &str, start: u64) -> Result<Body> {
-        let stream = self.dial(Speaks::Http1).await?;
-        let secret = self.token.expose();
-        let bearer = (!secret.is_empty()).then(|| format!("Bearer {secret}"));
-        let request = Request::get(path).header(header::HOST, self.authority());
-        let request = match start {
-            0 => request,
-            start => request.header(header::RANGE, format!("bytes={start}-")),
-        };
-        send(stream, request, bearer).await
+        let range = (start > 0).then(|| format!("{start}-"));
+        self.get_range(path, range.as_deref(), ANSWER_WAIT).await
     }
+
+    /// Asks the node for `path`, or for a `range` of it like `0-99`. The answer must begin within `wait`.
+    ///
+    /// # Errors
+    /// The refusal of the node; `unavailable` when there is no node.
+    pub async fn get_range(&self, path: &str, range: Option<&str>, wait: Duration) -> Result<Body> {
+        let mut request = self.request(Method::GET, path);
+        if let Some(range) = range {
+            request = request.header(header::RANGE, format!("bytes={range}"));
+        }
+        let answer = send(self.dial(Speaks::Http1).await?, request, Empty::new());
+        timeout(wait, answer).await.map_err(|_| no_answer(wait))?
+    }
+
+    /// Sends `pieces` to `path` as they come. If `pieces` fails, the request breaks off: the node sees no clean end.
+    ///
+    /// # Errors
+    /// Those of `pieces`; the refusal of the node; `unavailable` when the connection breaks or stalls.
+    pub async fn put(&self, path: &str, pieces: impl Stream<Item = Result<Bytes>>) -> Result<Body> {
+        let (sender, mut receiver) = mpsc::channel::<Option<Bytes>>(1);
+        let frames = stream::poll_fn(move |context| {
+            receiver.poll_recv(context).map(|received| match received {
+                Some(piece) => piece.map(Frame::data).map(Ok),
+                None => Some(Err(Error::unavailable("request: was given up"))),
+            })
+        });
+        let (stream, request) = (self.dial(Speaks::Http1).await?, self.request(Method::PUT, path));
+        tokio::select! {
+            answer = send(stream, request, StreamBody::new(frames)) => answer,
+            error = feed(pieces, &sender) => Err(error),
+        }
+    }
+
+    fn request(&self, method: Method, path: &str) -> request::Builder {
+        let request =
+            Request::builder().method(method).uri(path).header(header::HOST, self.authority());
+        match self.token.expose() {
+            "" => request,
+            secret => request.header(header::AUTHORIZATION, format!("Bearer {secret}")),
+        }
+    }
+}
+
+/// Hands `pieces` to a request, and then none for their end. Returns only if they fail or the node stalls.
+async fn feed(
+    pieces: impl Stream<Item = Result<Bytes>>,
+    request: &mpsc::Sender<Option<Bytes>>,
+) -> Error {
+    let mut pieces = pin!(pieces);
+    loop {
+        let piece = match pieces.try_next().await {
+            Ok(piece) => piece,
+            Err(error) => return error,
+        };
+        let is_end = piece.is_none();
+        let Ok(taken) = timeout(TAKE_WAIT, request.send(piece)).await else { break };
+        // If the request takes no more, its answer has the reason.
+        if is_end || taken.is_err() {
+            sleep(TAKE_WAIT).await;
+            break;
+        }
+    }
+    no_answer(TAKE_WAIT)
 }
 
 /// Asks the node at the other end of `stream` for `path`, without a token.
@@ -108,26 +161,23 @@ pub(crate) async fn get_on(
     bytes_max: usize,
 ) -> Result<Vec<u8>> {
     let request = Request::get(path).header(header::HOST, authority);
-    send(stream, request, None).await?.all(bytes_max).await
+    let answer = timeout(ANSWER_WAIT, send(stream, request, Empty::new())).await;
+    answer.map_err(|_| no_answer(ANSWER_WAIT))??.all(bytes_max).await
 }
 
 async fn send(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    mut request: request::Builder,
-    bearer: Option<String>,
+    request: request::Builder,
+    body: impl HttpBody<Data = Bytes, Error: StdError + Send + Sync> + Send + 'static,
 ) -> Result<Body> {
-    if let Some(bearer) = bearer {
-        request = request.header(header::AUTHORIZATION, bearer);
-    }
-    let request = request.body(Empty::<Bytes>::new());
+    let request = request.body(body);
     let request = request.map_err(|error| Error::invalid(format!("request: {error}")))?;
     let handshake = http1::handshake(TokioIo::new(stream)).await;
     let (mut sender, connection) = handshake.map_err(|error| broken(&error))?;
-    let connection = tokio::spawn(connection.map(drop)).abort_handle();
-    let answer = timeout(ANSWER_WAIT, sender.send_request(request)).await;
-    let answer = answer.map_err(|_| crate::client::no_answer(ANSWER_WAIT))?;
+    let connection = AbortOnDropHandle::new(tokio::spawn(connection.map(drop)));
+    let answer = sender.send_request(request).await;
     let (head, incoming) = answer.map_err(|error| broken(&error))?.into_parts();
-    let body = Body { incoming, connection };
+    let body = Body { incoming, _connection: connection };
     match head.status {
         StatusCode::OK | StatusCode::PARTIAL_CONTENT => Ok(body),
         status => Err(refusal(status, body.all(REFUSAL_BYTES_MAX).await?)),

@@ -40,9 +40,17 @@ pub fn generate() -> Result<SecretKey> {
 /// # Errors
 /// `conflict` when there is a file already.
 pub fn write_key(path: &Path, key: &SecretKey) -> Result<()> {
-    let dir = path.parent().unwrap_or(Path::new("."));
     let seed = Zeroizing::new(HEXLOWER.encode(key.seed().as_slice()));
     let text = Zeroizing::new(format!("{HEADER}\n{}\n{COMMENT}{}\n", *seed, key.public()));
+    write_secret(path, &text)
+}
+
+/// Writes `text` to a new file that only this user can read. The file appears whole or not at all.
+///
+/// # Errors
+/// `conflict` when the file exists.
+pub fn write_secret(path: &Path, text: &str) -> Result<()> {
+    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
     // The temporary file has mode 0600 from the start.
     let write = || -> io::Result<_> {
         let mut file = tempfile::NamedTempFile::new_in(dir)?;

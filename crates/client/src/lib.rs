@@ -4,6 +4,7 @@
 //! sequence number, so nothing is done twice. What a node does in the name of a token is not sent
 //! again when its fate is unknown.
 
+mod capsule;
 mod client;
 mod endpoint;
 mod http;
@@ -19,10 +20,12 @@ mod upload;
 
 pub use althing_operations::Descriptor;
 pub use althing_rpc::v1::{EventAt, KeyChange, LogEntry};
+pub use capsule::{Download, Upload};
 pub use client::{Client, Options, Watch};
 pub use endpoint::{Endpoint, Token};
 pub use http::Body;
-pub use keystore::{KeyInfo, Keystore, generate, read_key, write_key};
+pub use hyper::body::Bytes;
+pub use keystore::{KeyInfo, Keystore, generate, read_key, write_key, write_secret};
 pub use retry::RetryPolicy;
 pub use shell::{shell_word, start_command};
 pub use stream::{Pending, SubmitStream};

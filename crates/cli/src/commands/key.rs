@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 /// Manage your signing keys; needs no node
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-The keys are files in your configuration directory. Only you can read them.
+The keys are files in your configuration directory. Only you can read them. For the keys that
+encrypt capsules, see `althing keys`.
 
 Examples:
   althing key new camera

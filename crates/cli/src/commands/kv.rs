@@ -10,8 +10,10 @@ use crate::{
     pages::Pages,
     values::{self, Source},
 };
+use althing_capsules::path::RESERVED;
+use althing_client::shell_word;
 use althing_operations::text;
-use althing_protocol::{Error, limits};
+use althing_protocol::{Error, is_prefix, limits};
 use serde_json::{Map, Value, json};
 
 /// Read and write keys
@@ -70,7 +72,7 @@ pub(crate) struct Get {
 pub(crate) struct Del {
     /// The key; with --prefix, the start of the keys
     key: String,
-    /// Delete all keys that start with KEY; asks first
+    /// Delete all keys that start with KEY; asks first. /.althing stays unless KEY names it
     #[arg(long)]
     prefix: bool,
     /// Do not ask
@@ -165,6 +167,15 @@ async fn get(context: &Context, args: Get) -> Outcome {
     if context.out.json() {
         return context.out.show(&output, String::new);
     }
+    // A file with the record in it would pass for a copy of the capsule.
+    if let Some(bytes) = output["capsule_bytes"].as_u64() {
+        let (key, size) = (shell_word(&args.key), output::size(bytes));
+        return Err(Error::invalid(format!(
+            "key {key}: holds a capsule of {size}; read it with `althing capsule get {key}`, or its \
+             record with --json"
+        ))
+        .into());
+    }
     let value = values::extract(&output, "value")
         .ok_or_else(|| Error::internal(format!("key {}: the answer has no value", args.key)))?;
     context.out.bytes(&value)
@@ -200,7 +211,8 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
         false => args.key.clone().into_bytes(),
     };
     let mut pages = Pages::new(&remote, &start).keys_only();
-    while let Some(page) = pages.next().await? {
+    while let Some(mut page) = pages.next().await? {
+        page.retain(|pair| !is_spared(pair, &start));
         keys += page.len() as u64;
         if args.dry_run {
             let names = page.iter().filter_map(|pair| values::extract(pair, "key"));
@@ -216,7 +228,8 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
     }
     let mut deleted = 0u64;
     let mut pages = Pages::new(&remote, &start).keys_only();
-    while let Some(page) = pages.next().await? {
+    while let Some(mut page) = pages.next().await? {
+        page.retain(|pair| !is_spared(pair, &start));
         for some in page.chunks(limits::TXN_OPS_MAX) {
             let ops: Vec<Value> =
                 some.iter().map(|pair| json!({ "delete": key_of(pair) })).collect();
@@ -226,6 +239,17 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
         }
     }
     context.out.show(&json!({ "deleted": deleted }), || format!("deleted {}", counted(deleted)))
+}
+
+/// Policies and realm keys go only if `start` names their path. Without the keys, all capsules are lost.
+fn is_spared(pair: &Value, start: &[u8]) -> bool {
+    let is_reserved = |key: &[u8]| is_prefix(RESERVED.as_bytes(), key);
+    !is_reserved(start) && values::extract(pair, "key").is_some_and(|key| is_reserved(&key))
+}
+
+/// A capsule in the place of a value.
+fn capsule(bytes: u64) -> String {
+    format!("(capsule, {})", output::size(bytes))
 }
 
 fn counted(keys: u64) -> String {
@@ -256,7 +280,8 @@ async fn list(context: &Context, args: List) -> Outcome {
         let row = |pair: &Value| {
             let value = values::extract(pair, "value").unwrap_or_default();
             let key = values::extract(pair, "key").unwrap_or_default();
-            vec![preview(&key, usize::MAX), number(pair, "modify").to_string(), preview(&value, 60)]
+            let value = pair["capsule_bytes"].as_u64().map_or_else(|| preview(&value, 60), capsule);
+            vec![preview(&key, usize::MAX), number(pair, "modify").to_string(), value]
         };
         let mut text = table(&["KEY", "CHANGED", "VALUE"], items.iter().map(row), "no keys");
         if more {

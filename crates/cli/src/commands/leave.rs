@@ -1,6 +1,6 @@
 //! `althing leave` and `transfer-leader`: what a node does about its own place.
 
-use super::{confirm, members::consequence, number, text};
+use super::{capsule::check_may_depart, confirm, members::consequence, number, text};
 use crate::{context::Context, exit::Outcome, output::fields};
 use serde_json::{Map, Value, json};
 
@@ -10,6 +10,9 @@ use serde_json::{Map, Value, json};
 The node stops, and its data directory is of no more use. The machine can come back as a new member:
 it needs a new invitation and an empty data directory. If a machine is lost, run
 `althing remove MEMBER` on another one.
+
+The machine still knows the realm keys. If the realm has capsules, run `althing keys rotate` on a
+remaining member afterwards.
 
 Examples:
   althing leave --dry-run
@@ -57,6 +60,9 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
         });
     }
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
+    if voters > 0 {
+        check_may_depart(&remote, id).await?;
+    }
     if voters > 0 && !args.yes {
         let realm = text(&status, "name");
         let question =
@@ -69,7 +75,8 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
     context.out.show(&document, || match &index {
         Some(index) => format!("member {id}: left, by entry {index}; the node stops"),
         None => format!("member {id}: left; the node stops"),
-    })
+    })?;
+    context.out.say("If the realm has capsules, run on a remaining member: althing keys rotate")
 }
 
 pub(crate) async fn transfer_leader(context: &Context, args: TransferLeader) -> Outcome {

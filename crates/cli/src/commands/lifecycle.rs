@@ -64,7 +64,8 @@ A program: only a snapshot brings it back. Grants that the program holds are del
 that let others use the program stay.
 
 A member: its node gets no more entries, and its key can never join again. The machine can come back
-as a new member: it needs a new invitation and an empty data directory.
+as a new member: it needs a new invitation and an empty data directory. The command also rotates the
+realm keys, so that the machine lacks the key of later capsules.
 
 Examples:
   althing snapshot save before-removal

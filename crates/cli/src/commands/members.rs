@@ -1,6 +1,9 @@
 //! `althing members`, `promote`, `demote`, and `remove` of a member.
 
-use super::{confirm, grant, lifecycle::Remove, names::Names, number, rows, text};
+use super::{
+    capsule::check_may_depart, confirm, grant, keys::rotate_after_removal, lifecycle::Remove,
+    names::Names, number, rows, text,
+};
 use crate::{
     context::{Context, Remote},
     exit::Outcome,
@@ -196,18 +199,35 @@ pub(super) async fn remove(context: &Context, id: u64, args: &Remove) -> Outcome
         });
     }
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
+    if voters > 0 {
+        check_may_depart(&remote, id).await?;
+    }
     if voters > 0 && !args.yes {
         confirm(&format!("Remove {}? Then {}.", named(member), consequence(voters)), "--yes")?;
     }
+    end_membership(context, &remote, member, args.grants).await
+}
+
+async fn end_membership(
+    context: &Context,
+    remote: &Remote,
+    member: &Value,
+    with_grants: bool,
+) -> Outcome {
+    let id = number(member, "id");
     let output = remote.call("action:member.remove.v1", json!({ "id": id })).await?;
     // Callers on that machine sign with a key of their own.
     let local = member.pointer("/labels/local").and_then(Value::as_str).map(str::to_owned);
     let keys: Vec<String> = [Some(text(member, "key")), local].into_iter().flatten().collect();
-    let left = grant::left(&remote, &keys, args.grants).await?;
-    let document = json!({ "id": id, "index": number(&output, "index"), "note": left });
+    let left = grant::left(remote, &keys, with_grants).await;
+    let (rotated, rotation) = rotate_after_removal(remote).await;
+    let (index, left) = (number(&output, "index"), left?);
+    let document = json!({
+        "id": id, "index": index, "note": left, "keys_rotated": rotated, "keys_note": rotation,
+    });
     context.out.show(&document, || {
-        let done = format!("member {id}: removed, by entry {}", number(&document, "index"));
-        left.map_or_else(|| done.clone(), |left| format!("{done}\n{left}"))
+        let done = format!("member {id}: removed, by entry {index}");
+        [Some(done), left, rotation].into_iter().flatten().collect::<Vec<_>>().join("\n")
     })
 }
 

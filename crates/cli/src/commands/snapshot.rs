@@ -4,10 +4,12 @@ use super::{confirm, number, text};
 use crate::{
     context::Context,
     exit::Outcome,
-    output::{self, fields},
+    output::{self, counted, fields, printable},
 };
+use althing_capsules::{limits::PATHS_SHOWN_MAX, path::RESERVED};
+use althing_node::Restored;
 use serde_json::json;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Save the state of a realm to a file, or restore it
 #[derive(Debug, clap::Subcommand)]
@@ -19,6 +21,9 @@ its log begins after the snapshot. The old state and log are moved aside.
 On a new machine, restore into an empty data directory. The machine gets new keys, and you may do
 everything there. Other callers need new tokens and grants. Programs are disabled until you deploy
 and enable them, so keep their .wasm files with the snapshot.
+
+A snapshot holds the records of capsules, but not their chunks. For a new machine, also keep a copy
+of DATA/capsules and a file of `althing keys export`.
 
 Examples:
   althing snapshot save before-upgrade
@@ -65,7 +70,11 @@ async fn save(context: &Context, args: Save) -> Outcome {
             ("pairs", output::number(number(&saved, "pairs"))),
             ("state hash", text(&saved, "state_hash")),
         ]);
-        format!("{saved}\n\nThe file holds no programs. Keep their .wasm files with it.")
+        format!(
+            "{saved}\n\nThe file holds no programs. Keep their .wasm files with it.\n\
+             The file holds no chunks of capsules. Keep a copy of DATA/capsules and a file of \
+             `althing keys export`."
+        )
     })
 }
 
@@ -81,6 +90,7 @@ async fn restore(context: &Context, args: Restore) -> Outcome {
         "realm": restored.snapshot.realm, "index": restored.snapshot.index,
         "pairs": restored.snapshot.pairs, "state_hash": restored.snapshot.state_hash,
         "previous": restored.previous, "dry_run": args.dry_run, "elsewhere": restored.is_elsewhere,
+        "incomplete": restored.incomplete,
     });
     context.out.show(&document, || {
         let previous = match &restored.previous {
@@ -103,6 +113,35 @@ async fn restore(context: &Context, args: Restore) -> Outcome {
             ("state hash", restored.snapshot.state_hash.clone()),
             ("before", previous),
             ("keys", keys.to_owned()),
-        ])
+        ]) + &about_capsules(&restored, &data)
     })
+}
+
+/// The paragraphs about capsules that cannot be read yet.
+fn about_capsules(restored: &Restored, data: &Path) -> String {
+    let (mut text, paths) = (String::new(), &restored.incomplete);
+    if !paths.is_empty() {
+        text += &format!(
+            "\n\nThis machine lacks chunks of {}:",
+            counted(paths.len() as u64, "capsule")
+        );
+        text.extend(
+            paths.iter().take(PATHS_SHOWN_MAX).map(|path| format!("\n  {}", printable(path))),
+        );
+    }
+    if paths.len() > PATHS_SHOWN_MAX {
+        text += "\n  (--json names all)";
+    }
+    if restored.is_elsewhere {
+        text += &format!(
+            "\n\nIf the realm has capsules:\n  \
+             1. Copy the content of the old machine's DATA/capsules into {}\n  \
+             2. Start the node: {}\n  \
+             3. althing grant local 'sys/put|delete' --prefix {RESERVED} --exclusive\n  \
+             4. althing keys import FILE",
+            data.join("capsules").display(),
+            althing_client::start_command(data),
+        );
+    }
+    text
 }

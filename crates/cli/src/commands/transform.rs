@@ -14,7 +14,6 @@ use std::{
     path::{Path, PathBuf},
 };
 use tempfile::Builder;
-use tokio::{runtime::Handle, task::block_in_place};
 
 /// Bytes of one read of the input.
 const READ_BYTES: usize = 512 << 10;
@@ -59,12 +58,7 @@ fn argument(text: &str) -> Result<(String, String), String> {
     Ok((name.to_owned(), value.to_owned()))
 }
 
-/// Blocks: nothing else happens in this process.
-pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
-    block_in_place(|| Handle::current().block_on(transform(context, args)))
-}
-
-async fn transform(context: &Context, args: &Args) -> Outcome {
+pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     let input = read(&args.file)?;
     let output = chain(args)?.stream(input);
     let Some(out) = &args.out else { return Ok(print(output).await?) };

@@ -2,6 +2,7 @@
 //! which holds one item of each.
 
 use super::walk::{Problem, Record, Walked};
+use althing_capsules::claimed_size;
 use althing_protocol::{Error, Result};
 use futures::{Stream, StreamExt as _, stream::Peekable};
 use std::{cmp::Ordering, pin::Pin};
@@ -11,6 +12,13 @@ use std::{cmp::Ordering, pin::Pin};
 pub(crate) struct Kept {
     pub key: Vec<u8>,
     pub value: Vec<u8>,
+}
+
+impl Kept {
+    /// An ingest never replaces or deletes a capsule. The form decides, because a node may lack the realm keys.
+    fn is_capsule(&self) -> bool {
+        claimed_size(&self.value).is_some()
+    }
 }
 
 /// One step of the comparison.
@@ -24,7 +32,7 @@ pub(crate) enum Change {
     Deleted(Vec<u8>),
     /// In both, and the same.
     Unchanged(Record),
-    /// In the realm, and the tree could not be asked: left as it is.
+    /// Left as it is in the realm: a capsule, or a key about which the tree could not be asked.
     Withheld,
     /// A file that could not be taken.
     Problem(Problem),
@@ -112,13 +120,19 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
         let Some(Walked::Found(record)) = self.walked.next().await else { return Ok(None) };
         self.order.walked(&record.key);
         let Some(kept) = self.next_kept().await? else { return Ok(None) };
+        if kept.is_capsule() {
+            let reason =
+                "its key holds a capsule; move the capsule, or use another --prefix".into();
+            return Ok(Some(Change::Problem(Problem { path: record.file.path, reason })));
+        }
         let same = kept.value == record.value;
         Ok(Some(if same { Change::Unchanged(record) } else { Change::Changed(record) }))
     }
 
     async fn only_kept(&mut self) -> Result<Option<Change>> {
         let Some(kept) = self.next_kept().await? else { return Ok(None) };
-        let withheld = self.unreadable.as_deref().is_some_and(|known| covers(known, &kept.key));
+        let withheld = kept.is_capsule()
+            || self.unreadable.as_deref().is_some_and(|known| covers(known, &kept.key));
         Ok(Some(if withheld { Change::Withheld } else { Change::Deleted(kept.key) }))
     }
 

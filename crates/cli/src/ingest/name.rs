@@ -4,7 +4,8 @@
 //! byte order exactly when it is walked in depth, siblings ordered by [`segment`]: what is below
 //! `a/` stays together, and `a.b`, which sorts before `a/`, comes before all of it.
 
-use althing_protocol::{Error, Result};
+use althing_capsules::path::RESERVED;
+use althing_protocol::{Error, Result, is_prefix};
 use std::{
     ffi::OsStr,
     fmt::{self, Write as _},
@@ -69,6 +70,11 @@ impl Prefix {
         if !trimmed.starts_with('/') || trimmed.contains("//") {
             return Err(Error::invalid(format!(
                 "prefix {prefix:?}: wants whole segments after a slash, like /files"
+            )));
+        }
+        if is_prefix(RESERVED.as_bytes(), trimmed.as_bytes()) {
+            return Err(Error::invalid(format!(
+                "prefix {prefix:?}: {RESERVED} holds the policies and keys of the realm; use another, like /files"
             )));
         }
         Ok(Self(trimmed.to_owned()))

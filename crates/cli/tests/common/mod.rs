@@ -110,8 +110,12 @@ impl User {
 
     /// Starts a command that prints a JSON document a line until it is interrupted.
     pub(crate) fn start(&self, args: &[&str]) -> Running {
-        let args = [args, &["--json"]].concat();
-        let mut child = self.command(&args).stderr(Stdio::inherit()).spawn().unwrap();
+        self.start_for_people(&[args, &["--json"]].concat())
+    }
+
+    /// Starts a command that prints text until it is interrupted.
+    pub(crate) fn start_for_people(&self, args: &[&str]) -> Running {
+        let mut child = self.command(args).stderr(Stdio::inherit()).spawn().unwrap();
         let lines = BufReader::new(child.stdout.take().unwrap());
         Running { child, lines }
     }
@@ -188,10 +192,15 @@ pub(crate) struct Running {
 impl Running {
     /// The next line it prints.
     pub(crate) fn line(&mut self) -> Value {
+        serde_json::from_str(&self.text()).unwrap()
+    }
+
+    /// The next line it prints for people.
+    pub(crate) fn text(&mut self) -> String {
         let mut line = String::new();
         self.lines.read_line(&mut line).unwrap();
         assert!(!line.is_empty(), "it ended: {:?}", self.child.wait());
-        serde_json::from_str(&line).unwrap()
+        line
     }
 
     /// Waits until it ends by itself, which must be well.

@@ -1,10 +1,12 @@
 //! `althing kv watch`.
 
+use super::capsule;
 use crate::{
     context::Context,
     exit::{Outcome, Stop},
     output::preview,
 };
+use althing_capsules::claimed_size;
 use althing_client::{KeyChange, Watch};
 use althing_operations::text::{changed_key, decode_base64};
 use althing_protocol::{Kind, Result};
@@ -98,8 +100,9 @@ async fn follow(context: &Context, watch: &mut Watch, node: &mut Node) -> Result
 
 fn shown(change: &KeyChange) -> String {
     let key = preview(&change.key, usize::MAX);
+    let value_of = |value: &[u8]| claimed_size(value).map_or_else(|| preview(value, 80), capsule);
     match &change.value {
-        Some(value) => format!("{:>8}  {key}  {}", change.index, preview(value, 80)),
+        Some(value) => format!("{:>8}  {key}  {}", change.index, value_of(value)),
         None => format!("{:>8}  {key}  (deleted)", change.index),
     }
 }

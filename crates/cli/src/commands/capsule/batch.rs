@@ -1,0 +1,142 @@
+//! Work on several capsules at once, with one progress bar and one summary.
+
+use crate::{
+    exit::{self, Outcome},
+    output::{Output, counted, number, printable, size},
+};
+use althing_protocol::{Error, Kind, Result};
+use futures::{StreamExt as _, stream};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use serde::Serialize;
+use std::{cell::Cell, time::Duration};
+
+/// Capsules under way at once. Their records share the flushes of the log.
+const AT_ONCE: usize = 8;
+
+/// The sum of the work on some capsules.
+#[derive(Debug, Default, Serialize)]
+struct Summary {
+    capsules: u64,
+    bytes: u64,
+    /// The last entry that changed the realm.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    index: Option<u64>,
+    /// The message of each failure.
+    failures: Vec<String>,
+}
+
+/// The work on one capsule.
+pub(super) struct Done {
+    pub bytes: u64,
+    pub index: Option<u64>,
+}
+
+pub(super) struct Batch {
+    out: Output,
+    bar: ProgressBar,
+}
+
+impl Batch {
+    /// A batch of `bytes` in all, if that number is known.
+    pub(super) fn new(out: Output, bytes: Option<u64>) -> Self {
+        // indicatif hides a bar by itself where stderr is no terminal.
+        let bar = if out.json() { ProgressBar::hidden() } else { ProgressBar::no_length() };
+        let template = match bytes {
+            Some(_) => "{wide_bar} {bytes} of {total_bytes}  {bytes_per_sec}  {eta}  {msg}",
+            None => "{spinner} {bytes}  {bytes_per_sec}  {elapsed}  {msg}",
+        };
+        if let Ok(style) = ProgressStyle::with_template(template) {
+            bar.set_style(style);
+        }
+        if let Some(bytes) = bytes {
+            bar.set_length(bytes);
+        }
+        bar.enable_steady_tick(Duration::from_millis(200));
+        Self { out, bar: bar.with_finish(ProgressFinish::AndClear) }
+    }
+
+    /// The part of the bar for one more capsule.
+    pub(super) fn progress(&self) -> Progress {
+        Progress { bar: self.bar.clone(), bytes: Cell::new(0) }
+    }
+
+    /// Does `work` for all jobs, and prints a summary that begins with `verb`. One failure does not stop the others.
+    pub(super) async fn run<J>(
+        self,
+        verb: &str,
+        jobs: Vec<J>,
+        work: impl AsyncFn(J, &Progress) -> Result<Done>,
+    ) -> Outcome {
+        let count = jobs.len() as u64;
+        let each = async |job| {
+            let progress = self.progress();
+            work(job, &progress).await.inspect(|done| progress.set(done.bytes))
+        };
+        let mut results = stream::iter(jobs).map(&each).buffer_unordered(AT_ONCE);
+        let (mut summary, mut first) = (Summary::default(), None);
+        while !summary.is_hopeless() {
+            match results.next().await {
+                Some(Ok(done)) => summary.add(&done),
+                Some(Err(error)) if count == 1 => return Err(error.into()),
+                Some(Err(error)) => {
+                    if !self.out.json() && summary.failures.last() != Some(&error.message) {
+                        self.bar.suspend(|| eprintln!("{}", printable(&exit::text(&error))));
+                    }
+                    first.get_or_insert(error.kind);
+                    summary.failures.push(error.message);
+                }
+                None => break,
+            }
+            self.bar.set_message(format!("{} of {}", number(summary.capsules), number(count)));
+        }
+        self.bar.finish_and_clear();
+        let shown = self.out.show(&summary, || {
+            format!("{verb} {}, {}", counted(summary.capsules, "capsule"), size(summary.bytes))
+        });
+        let Some(kind) = first else { return shown };
+        let left = count - summary.capsules;
+        let message = format!("{left} of {count} capsules: not {verb}; see the failures above");
+        Err(Error::new(kind, message).into())
+    }
+}
+
+impl Summary {
+    fn add(&mut self, done: &Done) {
+        self.capsules += 1;
+        self.bytes += done.bytes;
+        self.index = self.index.max(done.index);
+    }
+
+    /// If many capsules fail in the same words, the cause is the node, and the rest would fail too.
+    fn is_hopeless(&self) -> bool {
+        let last = self.failures.last_chunk::<AT_ONCE>();
+        last.is_some_and(|last| last.iter().all(|message| *message == last[0]))
+    }
+}
+
+/// The share of one capsule in a progress bar.
+pub(super) struct Progress {
+    bar: ProgressBar,
+    bytes: Cell<u64>,
+}
+
+impl Progress {
+    /// Progress that no bar shows.
+    pub(super) fn hidden() -> Self {
+        Self { bar: ProgressBar::hidden(), bytes: Cell::new(0) }
+    }
+
+    /// Notes that the capsule has come as far as `bytes`. Bytes that are sent again do not count twice.
+    pub(super) fn set(&self, bytes: u64) {
+        let before = self.bytes.replace(bytes.max(self.bytes.get()));
+        self.bar.inc(bytes.saturating_sub(before));
+    }
+}
+
+/// `error` with the capsule's `path` in front, unless the error has the path, or is about the node.
+pub(super) fn naming(path: &str, error: Error) -> Error {
+    if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) || error.message.contains(path) {
+        return error;
+    }
+    Error { message: format!("capsule {}: {}", printable(path), error.message), ..error }
+}

@@ -1,0 +1,156 @@
+//! `althing capsule get`.
+
+use super::{
+    batch::{Batch, Done, Progress, naming},
+    select::{Item, Selected, name, placed, select},
+    sink,
+};
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    values::file_error,
+};
+use althing_client::Download;
+use althing_protocol::{Error, Result};
+use std::{
+    fs,
+    io::{IsTerminal as _, stdout},
+    path::Path,
+};
+
+/// Read a capsule or a folder, through the transforms of its policy
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+A file appears whole or not at all, and replaces a file of the same name. On stdout, only the exit
+code says whether the bytes are complete.
+
+Examples:
+  althing capsule get /photos/beach.jpg small.jpg
+  althing capsule get /photos originals --raw
+  althing capsule get /logs/today.txt --range -1000
+  althing capsule get /backup/documents.tar | tar x")]
+pub(crate) struct Args {
+    /// Path or UUID of a capsule, or a folder
+    path: String,
+    /// The file or folder to write; - for stdout
+    #[arg(default_value = "-")]
+    file: String,
+    /// Read the original, without the on-read transforms; needs the grant sys/get_raw
+    #[arg(long)]
+    raw: bool,
+    /// Only these bytes: 0-99 are the first hundred, 100- the rest, -100 the last hundred
+    #[arg(long, value_name = "FIRST-LAST", allow_hyphen_values = true, value_parser = range)]
+    range: Option<String>,
+}
+
+/// A node answers a malformed range with all bytes, as HTTP says. So the command checks the form.
+fn range(text: &str) -> Result<String, &'static str> {
+    let number = |text: &str| text.parse::<u64>().ok();
+    let is_range = match text.split_once('-') {
+        Some(("", length)) => number(length) > Some(0),
+        Some((first, "")) => number(first).is_some(),
+        Some((first, last)) => number(first).is_some() && number(first) <= number(last),
+        None => false,
+    };
+    is_range.then(|| text.to_owned()).ok_or("wants bytes like 0-99, 100- or -100")
+}
+
+pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
+    let get = Get { context, args, remote: context.remote().await? };
+    let all = async {
+        match select(&get.remote, &args.path).await? {
+            Selected::One(item) if args.file == "-" => get.print(&item).await,
+            Selected::One(item) => get.one(&item).await,
+            Selected::Folder(folder, items) => get.folder(&folder, &items).await,
+        }
+    };
+    // An orderly end removes the files that are not whole.
+    tokio::select! {
+        outcome = all => outcome,
+        Ok(()) = tokio::signal::ctrl_c() => {
+            Err(Error::unavailable("download: was interrupted; run the command again").into())
+        }
+    }
+}
+
+struct Get<'a> {
+    context: &'a Context,
+    args: &'a Args,
+    remote: Remote,
+}
+
+impl Get<'_> {
+    async fn open(&self, item: &Item) -> Result<Download<'_>> {
+        let Args { raw, range, .. } = self.args;
+        self.remote
+            .client
+            .download(&item.path, *raw, range.as_deref(), self.context.globals.read)
+            .await
+    }
+
+    async fn print(&self, item: &Item) -> Outcome {
+        let download = self.open(item).await?;
+        if stdout().is_terminal() {
+            return sink::to_terminal(download).await;
+        }
+        // The program behind a pipe may use the terminal itself.
+        let progress = match Path::new("/dev/stdout").is_file() {
+            true => Batch::new(self.context.out, download.length()).progress(),
+            false => Progress::hidden(),
+        };
+        sink::to_stdout(download, &progress).await
+    }
+
+    async fn one(&self, item: &Item) -> Outcome {
+        let (download, target) = (self.open(item).await?, Path::new(&self.args.file));
+        let batch = Batch::new(self.context.out, download.length());
+        let all = batch.run("fetched", vec![download], async |download, progress| {
+            let bytes = if self.args.file.ends_with('/') || target.is_dir() {
+                fs::create_dir_all(target).map_err(|error| file_error(target, &error))?;
+                sink::to_file(download, &sink::inside(target, name(&item.path))?, progress).await?
+            } else {
+                sink::to_named(download, target, progress).await?
+            };
+            Ok(Done { bytes, index: None })
+        });
+        all.await
+    }
+
+    async fn folder(&self, folder: &str, items: &[Item]) -> Outcome {
+        let Args { path, file, raw, range } = self.args;
+        if file == "-" || range.is_some() {
+            return Err(Error::invalid(format!(
+                "{folder}: is a folder; name a folder of this machine for it, and no --range"
+            ))
+            .into());
+        }
+        let root = placed(path, file);
+        fs::create_dir_all(&root).map_err(|error| file_error(&root, &error))?;
+        let bytes = items.iter().map(|item| if *raw { Some(item.size) } else { item.read_size });
+        let batch = Batch::new(self.context.out, bytes.sum());
+        let all = batch.run("fetched", Vec::from_iter(items), async |item, progress| {
+            check_is_no_folder(item, items)?;
+            let below = item.path.strip_prefix(folder).unwrap_or(&item.path);
+            let file = sink::inside(Path::new(&root), below).map_err(|e| naming(&item.path, e))?;
+            let bytes = match item.path.ends_with('/') {
+                true => 0,
+                false => sink::to_file(self.open(item).await?, &file, progress).await?,
+            };
+            Ok(Done { bytes, index: None })
+        });
+        all.await
+    }
+}
+
+/// The realm can have both `a` and `a/b`. A file system cannot, and the folder gets the name.
+fn check_is_no_folder(item: &Item, sorted: &[Item]) -> Result<()> {
+    let folder = format!("{}/", item.path);
+    let next = sorted.get(sorted.partition_point(|other| other.path < folder));
+    if !item.path.ends_with('/') && next.is_some_and(|next| next.path.starts_with(&folder)) {
+        return Err(Error::conflict(format!(
+            "capsule {}: a folder has the same name; get this capsule by itself",
+            item.path
+        )));
+    }
+    Ok(())
+}

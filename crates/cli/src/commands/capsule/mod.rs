@@ -1,0 +1,72 @@
+//! `althing capsule`: files of any size in the realm.
+
+mod batch;
+mod copy;
+mod departure;
+mod get;
+mod list;
+mod put;
+mod remove;
+mod select;
+mod sink;
+mod source;
+mod store;
+
+pub(super) use departure::check_may_depart;
+pub(super) use source::send_part;
+
+use crate::{context::Context, exit::Outcome};
+
+/// Keep files of any size in the realm: encrypted, and copied to other machines
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+If a target ends with a slash, each source keeps its name below the target. If a source ends with a
+slash, it stands for the content of that folder.
+
+Examples:
+  althing capsule put photo.jpg /photos/
+  althing capsule put Documents /backup/
+  althing capsule list /photos
+  althing capsule get /photos/photo.jpg copy.jpg
+  althing capsule mv /photos/photo.jpg /best/")]
+pub(crate) enum Command {
+    Put(put::Args),
+    Get(get::Args),
+    /// Describe a capsule, and name its paths
+    Stat {
+        /// Path or UUID of the capsule
+        path: String,
+    },
+    #[command(visible_alias = "ls")]
+    List(list::Args),
+    /// Give a capsule, or all capsules of a folder, one more path
+    Cp(copy::Args),
+    /// Move a capsule or a folder
+    Mv(copy::Args),
+    Rm(remove::Args),
+    /// Show which machines keep capsules, and how far their copies are
+    Status,
+    /// Read the chunks on all machines, and replace damaged ones; exit code 1 if damage stays
+    Verify {
+        /// A capsule or a folder
+        #[arg(default_value = "/")]
+        path: String,
+    },
+    /// Delete the chunks that no capsule and no saved snapshot needs
+    Gc,
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    match command {
+        Command::Put(args) => put::run(context, &args).await,
+        Command::Get(args) => get::run(context, &args).await,
+        Command::Stat { path } => list::stat(context, &path).await,
+        Command::List(args) => list::run(context, args).await,
+        Command::Cp(args) => copy::run(context, &args, "action:capsule.copy.v1", "copied").await,
+        Command::Mv(args) => copy::run(context, &args, "action:capsule.move.v1", "moved").await,
+        Command::Rm(args) => remove::run(context, &args).await,
+        Command::Status => store::status(context).await,
+        Command::Verify { path } => store::verify(context, &path).await,
+        Command::Gc => store::collect(context).await,
+    }
+}

@@ -1,0 +1,168 @@
+//! `althing capsule put`.
+
+use super::{
+    batch::{Batch, Done, Progress, naming},
+    select::{folder, placed},
+    source,
+};
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    output::printable,
+    values::file_error,
+};
+use althing_capsules::{Attributes, path};
+use althing_client::{Bytes, Upload};
+use althing_protocol::{Error, Result};
+use serde_json::json;
+use std::{
+    collections::{BTreeMap, HashSet},
+    fs,
+    path::{Path, PathBuf},
+};
+use walkdir::{DirEntry, WalkDir};
+
+/// Put files, folders or stdin into the realm
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+If the connection breaks, the put goes on by itself. If the command ends early, run it again: it
+continues each file where the node's bytes end. In a folder, links and devices are left out.
+
+Examples:
+  althing capsule put photo.jpg /photos/beach.jpg --meta place=Vik
+  althing capsule put *.jpg /photos/
+  althing capsule put Documents /backup/
+  tar c Documents | althing capsule put - /backup/documents.tar")]
+pub(crate) struct Args {
+    /// Files and folders of this machine; - for stdin
+    #[arg(required = true, value_name = "FILE")]
+    files: Vec<String>,
+    /// The path in the realm; with a slash at its end, the folder in which each FILE keeps its name
+    path: String,
+    /// Leave out the on-write transforms; needs the grant sys/put_raw
+    #[arg(long)]
+    raw: bool,
+    /// The media type [default: by the ending of the path]
+    #[arg(long = "type", value_name = "TYPE")]
+    content_type: Option<String>,
+    /// A name and a value to keep with each capsule; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = pair)]
+    meta: Vec<(String, String)>,
+}
+
+fn pair(text: &str) -> Result<(String, String), String> {
+    let pair = text.split_once('=').filter(|(name, _)| !name.is_empty());
+    let (name, value) = pair.ok_or("wants NAME=VALUE, like place=Vik")?;
+    Ok((name.to_owned(), value.to_owned()))
+}
+
+/// One capsule to be.
+struct Job {
+    /// None for the mark of an empty folder.
+    file: Option<PathBuf>,
+    path: String,
+    /// None for a pipe.
+    bytes: Option<u64>,
+}
+
+pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
+    let metadata = BTreeMap::from_iter(args.meta.clone());
+    let attributes = Attributes { content_type: args.content_type.clone(), metadata, etag: None };
+    attributes.check()?;
+    let remote = context.remote().await?;
+    let jobs = plan(args)?;
+    let batch = Batch::new(context.out, jobs.iter().flatten().map(|job| job.bytes).sum());
+    let all = batch.run("put", jobs, async |job, progress| {
+        put(&remote, job?, args.raw, &attributes, progress).await
+    });
+    all.await
+}
+
+async fn put(
+    remote: &Remote,
+    job: Job,
+    raw: bool,
+    attributes: &Attributes,
+    progress: &Progress,
+) -> Result<Done> {
+    let mut upload = Upload::new(&path::parse(&job.path)?, raw);
+    let put = async {
+        let bytes = match &job.file {
+            Some(file) => source::send(&remote.client, &mut upload, file, progress).await?,
+            None => source::send_part(&remote.client, &upload, 0, Bytes::new()).await?,
+        };
+        let input = json!({
+            "path": upload.path, "upload": upload.name, "size": bytes,
+            "content_type": attributes.content_type, "metadata": attributes.metadata,
+        });
+        Ok(Done { bytes, index: remote.change("action:capsule.put.v1", input).await? })
+    };
+    put.await.map_err(|error| naming(&job.path, error))
+}
+
+/// The jobs for all files. An inner error is a file in a folder that cannot be put.
+fn plan(args: &Args) -> Result<Vec<Result<Job>>> {
+    // Otherwise `put *.jpg` would take the last photo for a folder.
+    if args.files.len() > 1 && !args.path.ends_with('/') {
+        return Err(Error::invalid(format!(
+            "path {}: several files need a folder; end the path with a slash",
+            args.path
+        )));
+    }
+    let mut jobs = Vec::new();
+    for file in &args.files {
+        let path = path::rooted(&placed(file, &args.path));
+        let found = (file != "-").then(|| fs::metadata(file)).transpose();
+        match found.map_err(|error| file_error(file, &error))? {
+            None if args.path.ends_with('/') => {
+                return Err(Error::invalid(
+                    "stdin: has no name; give the whole path, like /backup/a.tar",
+                ));
+            }
+            Some(found) if found.is_dir() => jobs.extend(walk(Path::new(file), &folder(&path))),
+            found => {
+                let bytes = found.filter(fs::Metadata::is_file).map(|found| found.len());
+                jobs.push(Ok(Job { file: Some(file.into()), path, bytes }));
+            }
+        }
+    }
+    let mut seen = HashSet::new();
+    if let Some(twice) = jobs.iter().flatten().find(|job| !seen.insert(&job.path)) {
+        return Err(Error::invalid(format!(
+            "path {:?}: two files would get it; put them into two folders",
+            twice.path
+        )));
+    }
+    Ok(jobs)
+}
+
+fn walk(root: &Path, folder: &str) -> impl Iterator<Item = Result<Job>> {
+    let entries = WalkDir::new(root).min_depth(1).sort_by_file_name().into_iter();
+    entries.filter_map(move |entry| {
+        entry.map_err(unreadable).and_then(|entry| job(root, folder, entry)).transpose()
+    })
+}
+
+fn job(root: &Path, folder: &str, entry: DirEntry) -> Result<Option<Job>> {
+    let below = entry.path().strip_prefix(root).ok().and_then(Path::to_str).ok_or_else(|| {
+        Error::invalid(format!("{:?}: its name is not UTF-8; rename it", entry.path()))
+    })?;
+    let path = format!("{folder}{below}");
+    if entry.file_type().is_dir() {
+        let is_empty = fs::read_dir(entry.path()).is_ok_and(|mut all| all.next().is_none());
+        return Ok(is_empty.then(|| Job { file: None, path: path + "/", bytes: Some(0) }));
+    }
+    if !entry.file_type().is_file() {
+        eprintln!("skipped {}: is no regular file", printable(&entry.path().to_string_lossy()));
+        return Ok(None);
+    }
+    let bytes = Some(entry.metadata().map_err(unreadable)?.len());
+    Ok(Some(Job { file: Some(entry.into_path()), path, bytes }))
+}
+
+fn unreadable(error: walkdir::Error) -> Error {
+    match error.path().zip(error.io_error()) {
+        Some((path, error)) => file_error(path, error),
+        None => Error::invalid(error.to_string()),
+    }
+}

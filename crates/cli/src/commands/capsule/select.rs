@@ -1,0 +1,88 @@
+//! From a path on the command line to the capsules that it means.
+
+use crate::context::Remote;
+use althing_capsules::{
+    Capsule,
+    limits::PAGE_ITEMS_MAX,
+    operations::capsule::{CapsulePage, Stat},
+    path::rooted,
+};
+use althing_protocol::{Error, Kind, Result};
+use serde_json::json;
+
+/// The facts about a capsule that the work on a folder needs. A folder may have millions of capsules.
+pub(super) struct Item {
+    pub path: String,
+    pub size: u64,
+    /// Bytes after the `on-read` transforms, if the node knows them.
+    pub read_size: Option<u64>,
+}
+
+impl From<Capsule> for Item {
+    fn from(capsule: Capsule) -> Self {
+        let read_size = capsule.result.map(|result| result.size);
+        Self { path: capsule.path, size: capsule.size, read_size }
+    }
+}
+
+pub(super) enum Selected {
+    One(Item),
+    /// A path that ends with a slash, and all capsules below it in the order of their paths.
+    Folder(String, Vec<Item>),
+}
+
+/// The capsule that `path` names. If there is none, or `path` ends with a slash, the folder.
+pub(super) async fn select(remote: &Remote, path: &str) -> Result<Selected> {
+    let missing = match path.ends_with('/') {
+        true => empty(path),
+        false => match stat(remote, path).await {
+            Ok(stat) => return Ok(Selected::One(stat.capsule.into())),
+            Err(error) if error.kind == Kind::NotFound => error,
+            Err(error) => return Err(error),
+        },
+    };
+    let folder = folder(path);
+    match starting_with(remote, &folder).await {
+        Ok(items) if items.is_empty() => Err(missing),
+        Err(error) if error.kind == Kind::Denied && !path.ends_with('/') => Err(missing),
+        items => Ok(Selected::Folder(folder, items?)),
+    }
+}
+
+pub(super) async fn stat(remote: &Remote, path: &str) -> Result<Stat> {
+    remote.ask("query:capsule.stat.v1", json!({ "path": path })).await
+}
+
+/// All capsules whose paths begin with `prefix`.
+pub(super) async fn starting_with(remote: &Remote, prefix: &str) -> Result<Vec<Item>> {
+    let mut input = json!({ "prefix": prefix, "recursive": true, "limit": PAGE_ITEMS_MAX });
+    let mut items = Vec::new();
+    loop {
+        let page: CapsulePage = remote.ask("query:capsule.list.v1", input.clone()).await?;
+        items.extend(page.capsules.into_iter().map(Item::from));
+        let Some(next) = page.next else { return Ok(items) };
+        input["after"] = next.into();
+    }
+}
+
+pub(super) fn empty(folder: &str) -> Error {
+    Error::not_found(format!(
+        "folder {folder}: has no capsules; `althing capsule list` shows the folders"
+    ))
+}
+
+/// `path` with a slash at both ends.
+pub(super) fn folder(path: &str) -> String {
+    let path = rooted(path);
+    if path.ends_with('/') { path } else { path + "/" }
+}
+
+/// The last part of `path`. It is empty if `path` stands for the content of a folder.
+pub(super) fn name(path: &str) -> &str {
+    path.rsplit('/').next().filter(|name| !matches!(*name, "." | "..")).unwrap_or_default()
+}
+
+/// The path that `source` gets. Below a `target` that ends with a slash, `source` keeps its name.
+pub(super) fn placed(source: &str, target: &str) -> String {
+    if target.ends_with('/') { format!("{target}{}", name(source)) } else { target.to_owned() }
+}

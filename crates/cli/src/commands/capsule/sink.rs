@@ -1,0 +1,141 @@
+//! Places of this machine for the bytes of a capsule.
+
+use super::batch::Progress;
+use crate::{
+    exit::{Outcome, Stop},
+    output::printable,
+    values::file_error,
+};
+use althing_client::Download;
+use althing_protocol::{Error, Result};
+use std::{
+    fs::{self, Permissions},
+    io::{self, Write as _},
+    os::{fd::AsFd as _, unix::fs::PermissionsExt as _},
+    path::{Path, PathBuf},
+};
+use tokio::{fs::File, io::AsyncWriteExt as _};
+
+/// A capsule that a terminal shows, in bytes.
+const SHOWN_BYTES_MAX: usize = 4 << 20;
+
+/// Shows a text. A capsule must not steer the terminal.
+pub(super) async fn to_terminal(mut download: Download<'_>) -> Outcome {
+    let mut bytes = Vec::new();
+    while let Some(piece) = download.next().await? {
+        bytes.extend_from_slice(&piece);
+        if piece.contains(&0) || bytes.len() > SHOWN_BYTES_MAX {
+            return Err(Error::invalid(
+                "FILE: is missing, and the capsule is no short text; name a file, or use a pipe",
+            )
+            .into());
+        }
+    }
+    for line in String::from_utf8_lossy(&bytes).lines() {
+        let cells: Vec<_> = line.split('\t').map(printable).collect();
+        writeln!(io::stdout(), "{}", cells.join("\t")).map_err(|error| Stop::of_stdout(&error))?;
+    }
+    Ok(())
+}
+
+pub(super) async fn to_stdout(download: Download<'_>, progress: &Progress) -> Outcome {
+    let failed = |error| Stop::of_stdout(&error);
+    // The standard library's stdout would search all bytes for line ends.
+    let stdout = io::stdout().as_fd().try_clone_to_owned().map_err(failed)?;
+    copy(download, &mut File::from_std(stdout.into()), progress, failed).await.map(drop)
+}
+
+/// Writes to a file that the user named, which may be a link, a pipe or a device. Gives the number of bytes.
+pub(super) async fn to_named(
+    download: Download<'_>,
+    path: &Path,
+    progress: &Progress,
+) -> Result<u64> {
+    let failed = |error| file_error(path, &error);
+    match fs::metadata(path) {
+        Ok(found) if found.is_file() => {
+            to_file(download, &path.canonicalize().map_err(failed)?, progress).await
+        }
+        Ok(_) => {
+            copy(download, &mut File::create(path).await.map_err(failed)?, progress, failed).await
+        }
+        Err(_) => to_file(download, path, progress).await,
+    }
+}
+
+/// Makes or replaces the file at `path`, whole or not at all. Gives the number of bytes.
+pub(super) async fn to_file(
+    download: Download<'_>,
+    path: &Path,
+    progress: &Progress,
+) -> Result<u64> {
+    let failed = |error| file_error(path, &error);
+    // A private file stays private.
+    let old = fs::symlink_metadata(path).ok().filter(fs::Metadata::is_file);
+    let mode = old.map_or(0o666, |old| old.permissions().mode() & 0o777);
+    let temporary = tempfile::Builder::new()
+        .prefix(".althing-")
+        .permissions(Permissions::from_mode(mode))
+        .tempfile_in(path.parent().unwrap_or(Path::new(".")));
+    let (file, temporary) = temporary.map_err(failed)?.into_parts();
+    let mut file = File::from_std(file);
+    let bytes = copy(download, &mut file, progress, failed).await?;
+    file.sync_data().await.map_err(failed)?;
+    temporary.persist(path).map_err(|error| failed(error.error))?;
+    Ok(bytes)
+}
+
+async fn copy<E: From<Error>>(
+    mut download: Download<'_>,
+    file: &mut File,
+    progress: &Progress,
+    failed: impl Fn(io::Error) -> E,
+) -> Result<u64, E> {
+    let mut bytes = 0;
+    while let Some(piece) = download.next().await? {
+        file.write_all(&piece).await.map_err(&failed)?;
+        bytes += piece.len() as u64;
+        progress.set(bytes);
+    }
+    file.flush().await.map_err(failed)?;
+    Ok(bytes)
+}
+
+/// Makes the folders of the path `below` in `root`, and gives the place of the file. The place is never outside `root`.
+pub(super) fn inside(root: &Path, below: &str) -> Result<PathBuf> {
+    if below.split_terminator('/').any(|part| matches!(part, "" | "." | "..")) {
+        return Err(Error::invalid(
+            "a part of the path is no name for a file; get this capsule by itself",
+        ));
+    }
+    for (end, _) in below.match_indices('/') {
+        let folder = root.join(&below[..end]);
+        match fs::symlink_metadata(&folder) {
+            Ok(found) if found.is_dir() => {}
+            Ok(_) => {
+                return Err(Error::conflict(format!(
+                    "{folder:?}: is a file or a link, and no folder; move it away"
+                )));
+            }
+            Err(_) => fs::create_dir(&folder).map_err(|error| file_error(&folder, &error))?,
+        }
+    }
+    Ok(root.join(below))
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn no_path_leaves_the_folder() {
+        let root = tempfile::tempdir().unwrap();
+        for below in ["..", "../a", "a/../../b", "/a", "/", "a//b", "a//", "./a"] {
+            assert!(inside(root.path(), below).is_err(), "{below}");
+        }
+        for below in ["", "a/", "a/b", "..a", "é +%"] {
+            assert_eq!(inside(root.path(), below), Ok(root.path().join(below)));
+        }
+    }
+}

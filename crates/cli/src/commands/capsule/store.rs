@@ -1,0 +1,153 @@
+//! `althing capsule status`, `verify` and `gc`: a row for each machine.
+
+use crate::{
+    commands::{self, members, names::Names},
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{counted, number, printable, size, table},
+};
+use althing_capsules::{Checked, Collected, Report, operations::store::Answers};
+use althing_protocol::{Error, Result};
+use indicatif::ProgressBar;
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+use std::{collections::BTreeSet, time::Duration};
+
+pub(super) async fn status(context: &Context) -> Outcome {
+    let remote = context.remote().await?;
+    let survey =
+        Survey::<Report>::of(context, &remote, "query:capsule.status.v1", json!({})).await?;
+    if let Some(Report { paths, bytes, .. }) = survey.answered().next() {
+        context.out.say(format!("{}, {}", counted(*paths, "capsule"), size(*bytes)))?;
+    }
+    let row = |report: &Report| {
+        let free = report.free_bytes.map(size).unwrap_or_default();
+        let free = if report.full { format!("{free} (too full)") } else { free };
+        vec![copy(report), number(report.uploads), size(report.cache_bytes), free]
+    };
+    survey.show(context, &["COPY", "UPLOADS", "CACHE", "FREE"], row, needs)
+}
+
+fn copy(report: &Report) -> String {
+    match report {
+        Report { needs_import: true, .. } => "unknown".to_owned(),
+        Report { keeps: false, .. } => "keeps none".to_owned(),
+        Report { damaged: 1.., .. } => format!("{} damaged", counted(report.damaged, "capsule")),
+        Report { to_fill: 1.., .. } => format!("{} to go", counted(report.to_fill, "capsule")),
+        _ => "complete".to_owned(),
+    }
+}
+
+fn needs(report: &Report) -> Vec<String> {
+    let measuring =
+        format!("The transforms have yet to run on {}.", counted(report.to_measure, "capsule"));
+    let all = [
+        (report.to_measure > 0, measuring.as_str()),
+        (report.damaged > 0, "`althing capsule verify` names the damaged capsules."),
+        (report.full, "A disk is too full for puts. Make room, or run `althing capsule gc`."),
+        (report.needs_import, "No member has the realm keys. Run `althing keys import FILE`."),
+        (report.needs_rotation, "A former member has the realm keys. Run `althing keys rotate`."),
+    ];
+    all.into_iter().filter(|(holds, _)| *holds).map(|(_, text)| text.to_owned()).collect()
+}
+
+pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
+    let (remote, input) = (context.patient_remote().await?, json!({ "prefix": path }));
+    let survey = Survey::<Checked>::of(context, &remote, "action:capsule.verify.v1", input).await?;
+    let row = |checked: &Checked| {
+        vec![
+            number(checked.chunks),
+            size(checked.bytes),
+            number(checked.mended),
+            number(checked.damaged),
+        ]
+    };
+    let damaged = |checked: &Checked| {
+        let line = |path| format!("{path}: no machine gives all its chunks; put it again");
+        checked.damaged_paths.iter().map(line).collect()
+    };
+    let shown =
+        survey.show(context, &["CHUNKS", "SIZE", "MENDED", "DAMAGED CAPSULES"], row, damaged);
+    if survey.answered().any(|checked| checked.damaged > 0) {
+        return Err(Stop::Refuted);
+    }
+    survey.check_all_answered().and(shown)
+}
+
+pub(super) async fn collect(context: &Context) -> Outcome {
+    let remote = context.patient_remote().await?;
+    let survey =
+        Survey::<Collected>::of(context, &remote, "action:capsule.gc.v1", json!({})).await?;
+    let cell = |bytes, chunks| format!("{} in {}", size(bytes), counted(chunks, "chunk"));
+    let row = |done: &Collected| {
+        vec![cell(done.freed_bytes, done.freed_chunks), cell(done.kept_bytes, done.kept_chunks)]
+    };
+    let shown = survey.show(context, &["FREED", "KEPT"], row, |_| Vec::new());
+    survey.check_all_answered().and(shown)
+}
+
+/// The answers of all members, and the names of their machines in the same order.
+struct Survey<T> {
+    answers: Answers<T>,
+    machines: Vec<String>,
+}
+
+impl<T: Serialize + DeserializeOwned> Survey<T> {
+    async fn of(context: &Context, remote: &Remote, operation: &str, input: Value) -> Result<Self> {
+        let spinner = ProgressBar::new_spinner();
+        if !context.out.json() {
+            spinner.set_message("waiting for the machines");
+            spinner.enable_steady_tick(Duration::from_millis(200));
+        }
+        let answers: Answers<T> = remote.ask(operation, input).await?;
+        // A caller without the grant for members sees numbers.
+        let members = members::list(remote, false).await.unwrap_or_default();
+        let (members, names) =
+            (commands::rows(&members, "members"), Names::of(context, remote).await);
+        let machine = |id: u64| {
+            let member = members.iter().find(|member| member["id"] == id);
+            let name = member.and_then(|member| names.find(&commands::text(member, "key")));
+            name.unwrap_or_else(|| format!("member {id}"))
+        };
+        let machines = answers.members.iter().map(|answer| machine(answer.member)).collect();
+        Ok(Self { answers, machines })
+    }
+
+    fn answered(&self) -> impl Iterator<Item = &T> {
+        self.answers.members.iter().filter_map(|member| member.answer.as_ref())
+    }
+
+    /// Prints a table. Below it stand the errors, and each of the `notes` once.
+    fn show(
+        &self,
+        context: &Context,
+        titles: &[&str],
+        row: impl Fn(&T) -> Vec<String>,
+        notes: impl Fn(&T) -> Vec<String>,
+    ) -> Outcome {
+        context.out.show(&self.answers, || {
+            let all = || self.machines.iter().zip(&self.answers.members);
+            let rows = all().map(|(machine, member)| {
+                let cells = member.answer.as_ref().map_or_else(|| vec!["unknown".to_owned()], &row);
+                [vec![machine.clone()], cells].concat()
+            });
+            let errors = all().filter_map(|(machine, member)| {
+                Some(format!("{machine}: {}", member.error.as_ref()?))
+            });
+            let notes: BTreeSet<String> = self.answered().flat_map(notes).collect();
+            let below: Vec<_> =
+                errors.chain(notes).map(|line| printable(&line).into_owned()).collect();
+            format!("{}\n\n{}", table(&[&["MACHINE"], titles].concat(), rows, ""), below.join("\n"))
+        })
+    }
+
+    fn check_all_answered(&self) -> Outcome {
+        match self.machines.len() - self.answered().count() {
+            0 => Ok(()),
+            failed => Err(Stop::Failed(Error::unavailable(format!(
+                "{}: did not finish; see the reasons above, and run the command again",
+                counted(failed as u64, "machine")
+            )))),
+        }
+    }
+}

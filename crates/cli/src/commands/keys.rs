@@ -1,0 +1,105 @@
+//! `althing keys`: the realm keys, which encrypt capsules.
+
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    output::counted,
+    values::Source,
+};
+use althing_capsules::operations::keys::Export;
+use althing_client::write_secret;
+use althing_protocol::{Error, Result};
+use serde_json::json;
+use std::path::{Path, PathBuf};
+
+const EXPORT_BYTES_MAX: usize = 1 << 20;
+const EXPORT_IS_DUE: &str =
+    "Earlier exports lack the new key, so a new export is due: althing keys export FILE";
+
+/// Manage the realm keys, which encrypt capsules; for your signing keys, see `key`
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+Each member has the realm keys. If all members are lost, only an export opens a backup of the
+capsules. Keep the export away from the machines and from the backup.
+
+Examples:
+  althing keys export /media/stick/house.keys
+  althing keys rotate
+  althing keys import /media/stick/house.keys")]
+pub(crate) enum Command {
+    /// Make a new key for later puts, which former members do not get; no data is rewritten
+    Rotate,
+    /// Write the keys in the clear to a new file that only you can read
+    Export {
+        /// The file; an existing file is never overwritten
+        file: PathBuf,
+    },
+    /// Give exported keys to the members, after a restore on another machine
+    Import {
+        /// The file of `althing keys export`; - for stdin
+        file: String,
+    },
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    let remote = context.remote().await?;
+    let (index, done) = match command {
+        Command::Export { file } => return export(context, &remote, &file).await,
+        Command::Rotate => (rotate(&remote).await?, "rotated"),
+        Command::Import { file } => {
+            let input = json!({ "export": read(&file)? });
+            (remote.change("action:keys.import.v1", input).await?, "imported and rotated")
+        }
+    };
+    context.out.show(&json!({ "index": index }), || match index {
+        Some(index) => changed(done, index),
+        None => "realm keys: there are none yet; the first capsule makes them".to_owned(),
+    })
+}
+
+async fn rotate(remote: &Remote) -> Result<Option<u64>> {
+    remote.change("action:keys.rotate.v1", json!({})).await
+}
+
+fn changed(done: &str, index: u64) -> String {
+    format!("realm keys: {done}, by entry {index}\n{EXPORT_IS_DUE}")
+}
+
+/// Rotates the keys after a member was removed. Gives whether that happened, and a note for the user. The removal
+/// stands in any case, so a failure is only a note.
+pub(super) async fn rotate_after_removal(remote: &Remote) -> (bool, Option<String>) {
+    match rotate(remote).await {
+        Ok(index) => (index.is_some(), index.map(|index| changed("rotated", index))),
+        Err(error) => {
+            let remedy = "If the realm has capsules, its owner must run: althing keys rotate";
+            (false, Some(format!("realm keys: not rotated ({})\n{remedy}", error.message)))
+        }
+    }
+}
+
+async fn export(context: &Context, remote: &Remote, file: &Path) -> Outcome {
+    if file == "-" {
+        return Err(Error::invalid("keys: are never printed; name a file for them").into());
+    }
+    let export: Export = remote.ask("action:keys.export.v1", json!({})).await?;
+    write_secret(file, &format!("{:#}\n", json!(export)))?;
+    context.out.show(&json!({ "file": file.to_string_lossy(), "keys": export.keys.len() }), || {
+        format!(
+            "{}: has {} in the clear. Keep the file safe, and away from this machine.",
+            file.display(),
+            counted(export.keys.len() as u64, "realm key")
+        )
+    })
+}
+
+fn read(file: &str) -> Result<Export> {
+    let source = if file == "-" { Source::Stdin } else { Source::File(file.to_owned()) };
+    // The parser's message could repeat a key.
+    serde_json::from_str(&source.read_text(EXPORT_BYTES_MAX)?).map_err(|error| {
+        Error::invalid(format!(
+            "{file}: is no export of realm keys (line {}, column {}); use a file of `althing keys export`",
+            error.line(),
+            error.column()
+        ))
+    })
+}

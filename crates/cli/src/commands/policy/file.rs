@@ -1,0 +1,70 @@
+//! Reads a policy file, and sends its `file://` images. A node never reads a file that a policy names.
+
+use super::{Proposal, rule};
+use crate::{commands::capsule::send_part, context::Remote, values::Source};
+use althing_capsules::path::{IMAGES, rooted};
+use althing_client::Upload;
+use althing_protocol::{Error, Kind, Result};
+use althing_transforms::{Policy, Transform, limits::IMAGE_BYTES_MAX};
+use serde_json::{Value, json};
+use std::{collections::BTreeMap, path::Path};
+
+const POLICY_BYTES_MAX: usize = 4 << 20;
+
+impl Proposal {
+    pub(super) fn read(&self) -> Result<Policy> {
+        let (source, name) = match self.file.as_str() {
+            "-" => (Source::Stdin, "stdin"),
+            file => (Source::File(file.to_owned()), file),
+        };
+        Policy::parse(&source.read_text(POLICY_BYTES_MAX)?)
+            .map_err(|error| Error::new(error.kind, format!("{name}: {}", error.message)))
+    }
+
+    /// Sends the images of `policy`, and gives the input for setting or testing it.
+    pub(super) async fn upload(&self, remote: &Remote, policy: &Policy) -> Result<Value> {
+        // All files are read first, so that a missing one leaves no upload behind on the node.
+        let mut modules = BTreeMap::new();
+        for transform in &policy.transform {
+            let module = self.module(remote, transform).await?;
+            modules.extend(module.map(|module| (&transform.image, module)));
+        }
+        let mut uploads = BTreeMap::new();
+        for (image, module) in modules {
+            let upload = Upload::new(IMAGES, false);
+            send_part(&remote.client, &upload, 0, module.into()).await?;
+            uploads.insert(image, upload.name);
+        }
+        Ok(
+            json!({ "prefix": self.prefix, "policy": policy, "uploads": uploads, "sign": remote.signs() }),
+        )
+    }
+
+    /// The module of `transform`; none if the node finds the module itself.
+    async fn module(&self, remote: &Remote, transform: &Transform) -> Result<Option<Vec<u8>>> {
+        let Some(file) = transform.image.strip_prefix("file://") else { return Ok(None) };
+        let path = Path::new(&self.file).with_file_name("").join(file);
+        let error = match Source::File(path.display().to_string()).read(IMAGE_BYTES_MAX as usize) {
+            Ok(module) => return Ok(Some(module)),
+            Err(error) => error,
+        };
+        let remedy = match error.kind {
+            Kind::NotFound if self.is_pinned(remote, transform).await? => return Ok(None),
+            Kind::NotFound => "; `althing packages build NAME` makes a shipped transform",
+            _ => "",
+        };
+        Err(Error::new(
+            error.kind,
+            format!("transform {}: {}{remedy}", transform.name, error.message),
+        ))
+    }
+
+    /// Whether the present policy of the prefix has a module with the hash that `transform` names.
+    async fn is_pinned(&self, remote: &Remote, transform: &Transform) -> Result<bool> {
+        let now = rule(remote, &self.prefix).await?;
+        let is_same =
+            |pinned: &Transform| pinned.verification.sha256 == transform.verification.sha256;
+        Ok(now.prefix == rooted(self.prefix.trim_end_matches('/'))
+            && now.policy.transform.iter().any(is_same))
+    }
+}

@@ -1,0 +1,150 @@
+//! `althing policy`: how the capsules under a prefix are stored and changed.
+
+mod file;
+mod yaml;
+
+use crate::{
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{counted, printable, size, table},
+};
+use althing_capsules::{
+    Rule,
+    operations::policy::{Policies, Sample, Trial},
+};
+use althing_protocol::Result;
+use althing_transforms::{Policy, Trigger};
+use clap::builder::NonEmptyStringValueParser;
+use serde_json::json;
+
+/// Say how capsules are stored, and which programs change them
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+A policy holds for all capsules under its prefix. The longest prefix wins. A policy is YAML:
+
+  transform:
+    - name: small
+      image: file://resize.wasm
+      args: {width: 1920}
+
+Examples:
+  althing packages build resize
+  althing policy test /photos photos.yaml
+  althing policy set /photos photos.yaml
+  althing policy get /photos/beach.jpg")]
+pub(crate) enum Command {
+    /// Set the policy of a prefix, and pin its images
+    Set(Proposal),
+    /// Show the changes that a policy would make; exit code 1 if a read would fail
+    Test(Proposal),
+    /// Print the policy that holds for a path, as YAML that `set` takes
+    Get {
+        /// The path of a capsule or a folder
+        path: String,
+    },
+    /// List all policies
+    List,
+    /// Remove the policy of a prefix
+    Rm {
+        /// The prefix for which the policy was set
+        #[arg(value_parser = NonEmptyStringValueParser::new())]
+        prefix: String,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Proposal {
+    /// The policy holds at this path and below it
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    prefix: String,
+    /// The policy in YAML; - for stdin. A relative file:// image begins at this file's directory
+    file: String,
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    match command {
+        Command::Set(proposal) => set(context, &proposal).await,
+        Command::Test(proposal) => test(context, &proposal).await,
+        Command::Get { path } => {
+            let rule = rule(&context.remote().await?, &path).await?;
+            context.out.show(&rule, || yaml::document(&rule))
+        }
+        Command::List => list(context).await,
+        Command::Rm { prefix } => {
+            let (remote, input) = (context.remote().await?, json!({ "prefix": prefix }));
+            let index = remote.change("action:policy.remove.v1", input).await?;
+            context.out.show(&json!({ "index": index }), || format!("policy of {prefix}: removed"))
+        }
+    }
+}
+
+async fn rule(remote: &Remote, path: &str) -> Result<Rule> {
+    remote.ask("query:policy.get.v1", json!({ "path": path })).await
+}
+
+async fn set(context: &Context, proposal: &Proposal) -> Outcome {
+    let policy = proposal.read()?;
+    let remote = context.patient_remote().await?;
+    let input = proposal.upload(&remote, &policy).await?;
+    let index = remote.change("action:policy.set.v1", input).await?;
+    context.out.show(&json!({ "index": index }), || {
+        let (on_read, on_write) =
+            (chain(&policy, Trigger::OnRead), chain(&policy, Trigger::OnWrite));
+        format!(
+            "policy of {}: set; reads run {on_read}; later puts run {on_write}",
+            proposal.prefix
+        )
+    })
+}
+
+async fn test(context: &Context, proposal: &Proposal) -> Outcome {
+    let policy = proposal.read()?;
+    let remote = context.patient_remote().await?;
+    let input = proposal.upload(&remote, &policy).await?;
+    let trial: Trial = remote.ask("action:policy.test.v1", input).await?;
+    let shown = context.out.show(&trial, || {
+        let row = |sample: &Sample| {
+            let read = |bytes: Option<u64>| bytes.map_or_else(|| "fails".to_owned(), size);
+            let failure = sample.failure.as_ref().map(|failure| format!("fails: {failure}"));
+            let after = failure.unwrap_or_else(|| read(sample.after_bytes));
+            vec![sample.path.clone(), read(sample.before_bytes), after]
+        };
+        format!(
+            "{}\n\nThe policy would hold for {} under {}. It is not set.\n\n{}",
+            yaml::difference(&trial.before.policy, &trial.after.policy),
+            counted(trial.capsules, "capsule"),
+            printable(&trial.after.prefix),
+            table(&["CAPSULE", "A READ NOW", "THEN"], trial.samples.iter().map(row), ""),
+        )
+    });
+    if trial.samples.iter().any(|sample| sample.failure.is_some()) {
+        Err(Stop::Refuted)
+    } else {
+        shown
+    }
+}
+
+async fn list(context: &Context) -> Outcome {
+    let all: Policies = context.remote().await?.ask("query:policy.list.v1", json!({})).await?;
+    context.out.show(&all, || {
+        let row = |Rule { prefix, policy, .. }: &Rule| {
+            vec![
+                prefix.clone(),
+                chain(policy, Trigger::OnWrite),
+                chain(policy, Trigger::OnRead),
+                yaml::word(policy.compression),
+                yaml::word(policy.encryption),
+            ]
+        };
+        let titles = ["PREFIX", "ON WRITE", "ON READ", "COMPRESSION", "ENCRYPTION"];
+        let none = "no policies; set one with `althing policy set PREFIX FILE`";
+        table(&titles, all.policies.iter().map(row), none)
+    })
+}
+
+/// The names of the transforms with this trigger.
+fn chain(policy: &Policy, trigger: Trigger) -> String {
+    let transforms = policy.transform.iter().filter(|transform| transform.trigger == trigger);
+    let names: Vec<_> = transforms.map(|transform| transform.name.as_str()).collect();
+    if names.is_empty() { "no transform".to_owned() } else { names.join(", ") }
+}

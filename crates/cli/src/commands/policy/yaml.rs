@@ -1,0 +1,99 @@
+//! A policy as YAML. The patterns name every field, so that the compiler notices a new one.
+
+use crate::{commands::shown, output::printable};
+use althing_capsules::Rule;
+use althing_operations::text::steers;
+use althing_transforms::{Policy, Resources, Transform, Verification};
+use serde::Serialize;
+use serde_json::json;
+
+/// The policy of `rule`, under a comment with its prefix.
+pub(super) fn document(rule: &Rule) -> String {
+    let title = match rule.prefix.as_str() {
+        "" => "No policy is set here. These are the defaults.".to_owned(),
+        prefix => format!("The policy of {}", printable(prefix)),
+    };
+    format!("# {title}\n{}", blocks(&rule.policy).join("\n"))
+}
+
+/// The settings and transforms that differ, marked as in a patch.
+pub(super) fn difference(before: &Policy, after: &Policy) -> String {
+    let (before, after) = (blocks(before), blocks(after));
+    let mut lines = Vec::new();
+    for at in (0..before.len().max(after.len())).filter(|at| before.get(*at) != after.get(*at)) {
+        for (mark, block) in [('-', before.get(at)), ('+', after.get(at))] {
+            let block = block.map_or("", String::as_str);
+            lines.extend(block.lines().map(|line| format!("{mark} {line}")));
+        }
+    }
+    if lines.is_empty() {
+        "The policy equals the one that holds now.".to_owned()
+    } else {
+        lines.join("\n")
+    }
+}
+
+/// A text for each setting and each transform.
+fn blocks(policy: &Policy) -> Vec<String> {
+    let Policy { transform, compression, encryption, dedupe, require_signature } = policy;
+    let settings = [
+        format!("compression: {}", word(compression)),
+        format!("encryption: {}", word(encryption)),
+        format!("dedupe: {dedupe}"),
+        format!("require_signature: {require_signature}"),
+        format!("transform:{}", if transform.is_empty() { " []" } else { "" }),
+    ];
+    settings.into_iter().chain(transform.iter().map(block)).collect()
+}
+
+fn block(transform: &Transform) -> String {
+    let Transform { name, image, trigger, args, resources, verification } = transform;
+    let Resources { max_memory_pages, fuel_limit } = resources;
+    let Verification { sha256, signature } = verification;
+    let mut lines = vec![
+        format!("  - name: {}", quoted(name)),
+        format!("image: {}", quoted(image)),
+        format!("trigger: {}", word(trigger)),
+    ];
+    lines.extend((!args.is_empty()).then(|| "args:".to_owned()));
+    lines.extend(args.iter().map(|(name, value)| format!("  {}: {}", quoted(name), quoted(value))));
+    lines.extend(["resources:".to_owned(), format!("  max_memory_pages: {max_memory_pages}")]);
+    lines.extend(fuel_limit.map(|fuel| format!("  fuel_limit: {fuel}")));
+    lines.extend((*verification != Verification::default()).then(|| "verification:".to_owned()));
+    lines.extend(sha256.iter().map(|hash| format!("  sha256: {}", quoted(hash))));
+    lines.extend(signature.iter().map(|signature| format!("  signature: {}", quoted(signature))));
+    lines.join("\n    ")
+}
+
+/// A choice as a policy file spells it.
+pub(super) fn word(choice: impl Serialize) -> String {
+    shown(&json!(choice))
+}
+
+/// `text` as a scalar that neither YAML nor a terminal takes for anything else.
+fn quoted(text: &str) -> String {
+    let escape = |c| match c {
+        '"' | '\\' => format!("\\{c}"),
+        c if steers(c) || matches!(c, '\u{fffe}' | '\u{ffff}') => {
+            format!("\\U{:08x}", u32::from(c))
+        }
+        c => c.to_string(),
+    };
+    format!("\"{}\"", text.chars().map(escape).collect::<String>())
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use proptest::prelude::*;
+
+    proptest! {
+        #[test]
+        fn a_printed_policy_is_read_back(name in "(?s).{0,8}|null|no", value in "(?s).{0,16}|007|~") {
+            let transform = vec![Transform::of("a #b.wasm".as_ref(), &[(name, value)]).unwrap()];
+            let rule = Rule { policy: Policy { transform, ..Policy::default() }, ..Rule::default() };
+            prop_assert_eq!(Policy::parse(&document(&rule)), Ok(rule.policy));
+        }
+    }
+}

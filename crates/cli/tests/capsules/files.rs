@@ -1,0 +1,128 @@
+//! Files and folders, in and out.
+
+use crate::{House, common::User};
+use std::{fs, os::unix::fs::symlink};
+use walkdir::WalkDir;
+
+#[test]
+fn a_file_comes_back_whole_and_in_ranges() {
+    let house = House::new();
+    let bytes = house.random("a.bin", 3 << 20);
+    house.says("capsule put a.bin in/ --type a/b --meta place=Vik=1");
+    let capsule = &house.json("capsule stat /in/a.bin")["capsule"];
+    assert!(capsule["content_type"] == "a/b" && capsule["metadata"]["place"] == "Vik=1");
+    house.says(&format!("capsule get {} b.bin", capsule["id"].as_str().unwrap()));
+    assert!(house.read("b.bin") == bytes);
+    assert_eq!(house.bytes("capsule get /in/a.bin --range 5-9"), bytes[5..10]);
+    assert_eq!(house.bytes("capsule get /in/a.bin --range -3"), bytes[bytes.len() - 3..]);
+    house.ends("capsule get /in/a.bin --range 9-5", 2, "wants bytes like");
+    house.ends("capsule get /in/a.bin --range 9999999-", 2, "behind the end");
+    house.ends("capsule get /in/none", 3, "does not exist");
+    house.ends("capsule put a.bin b.bin /in", 2, "end the path with a slash");
+    house.ends("capsule put a.bin ./a.bin /in/", 2, "two files");
+    assert_eq!(house.user.run_unheard(&["capsule", "get", "/in/a.bin"]).code, 0);
+}
+
+#[test]
+fn a_token_puts_and_gets_over_tls() {
+    let user = User::new();
+    let mut node = user.start(&["up", "--listen", "0.0.0.0:0"]);
+    node.line();
+    let url = fs::read_to_string(user.path("data/address")).unwrap().trim().to_owned();
+    let house = House { node, user, url };
+    let bytes = house.random("a", 2 << 20);
+    house.says("token new far --role writer --prefix /in --out token");
+    let far = format!("--token-file token --url {}", house.url.replace("http:", "https:"));
+    house.says(&format!("{far} capsule put a /in/"));
+    assert!(house.bytes(&format!("{far} capsule get /in/a")) == bytes);
+    house.ends(&format!("{far} capsule put a /out/"), 4, "sys/put");
+}
+
+#[test]
+fn a_folder_is_put_copied_moved_fetched_and_removed() {
+    let house = House::new();
+    let files = [("a/b", "1"), ("zero", ""), ("é +%?#", "2")];
+    files.iter().for_each(|(name, text)| house.user.write(&format!("tree/{name}"), text));
+    fs::create_dir(house.user.path("tree/empty")).unwrap();
+    symlink("zero", house.user.path("tree/link")).unwrap();
+    house.ends("capsule put tree /", 0, "skipped tree/link");
+    house.says("capsule cp /tree /tree2");
+    house.says("capsule mv /tree/ /t/");
+    assert_eq!(house.paths("/t"), ["/t/a/b", "/t/empty/", "/t/zero", "/t/é +%?#"]);
+    house.ends("capsule list /t --limit 1", 0, "there are more");
+    house.says("capsule get /t out");
+    for (name, text) in files {
+        assert_eq!(house.read(&format!("out/{name}")), text.as_bytes());
+    }
+    assert!(house.user.path("out/empty").is_dir());
+
+    house.put("/t/a/a/b", "3");
+    house.ends("capsule mv /t/a/ /t/", 2, "would be replaced");
+    house.ends("capsule rm /t", 2, "--recursive");
+    house.ends("capsule rm /t -r", 2, "--yes");
+    house.ends("capsule rm /t -r --dry-run", 0, "would remove 5");
+    house.ends("capsule rm /t -r --yes", 0, "removed 5");
+    assert_eq!(house.paths("/").len(), 4, "/tree2 stays");
+}
+
+#[test]
+fn a_folder_reports_the_paths_that_no_file_in_it_can_have() {
+    let house = House::new();
+    let paths = ["/f/a", "/f/a/b", "/f/a//b", "/f/link/c", "/f/last"];
+    paths.iter().for_each(|path| house.put(path, path));
+    house.user.write("outside/c", "mine");
+    fs::create_dir(house.user.path("out")).unwrap();
+    symlink("../outside", house.user.path("out/link")).unwrap();
+    symlink("../outside/c", house.user.path("out/last")).unwrap();
+    house.ends("capsule get /f out", 5, "3 of 5 capsules");
+    assert_eq!(house.read("out/a/b"), b"/f/a/b");
+    assert_eq!(house.read("outside/c"), b"mine");
+    for path in paths {
+        assert_eq!(house.says(&format!("capsule get {path}")), path);
+    }
+}
+
+#[test]
+fn damage_behind_the_first_byte_is_named_and_replaces_no_file() {
+    let house = House::new();
+    house.user.write("plain.yaml", "encryption: none");
+    house.says("policy set / plain.yaml");
+    let bytes = house.random("a", 10 << 20);
+    house.says("capsule put a /a");
+    house.says("capsule verify");
+    let middle = &bytes[5 << 20..][..8];
+    let mut chunks = WalkDir::new(house.user.path("data/capsules")).into_iter().flatten();
+    let has_middle = |stored: Vec<u8>| stored.windows(8).any(|window| window == middle);
+    let chunk = chunks.find(|chunk| fs::read(chunk.path()).is_ok_and(has_middle));
+    fs::write(chunk.unwrap().path(), "rot").unwrap();
+
+    house.user.write("out/a", "old");
+    house.ends("capsule get /a out", 10, "damaged");
+    assert_eq!(house.read("out/a"), b"old");
+    assert_eq!(fs::read_dir(house.user.path("out")).unwrap().count(), 1);
+    house.ends("capsule get /a", 10, "damaged");
+    house.ends("capsule verify", 1, "/a: ");
+    house.ends("capsule status", 0, "1 capsule damaged");
+    house.says("capsule rm /a");
+    house.ends("capsule gc", 0, "MiB in");
+}
+
+#[test]
+fn kv_and_ingest_spare_capsules_and_realm_keys() {
+    let house = House::new();
+    house.user.write("tree/a", "");
+    let tree = format!("/files{}", house.user.path("tree").display());
+    let paths = ["a", "b"].map(|name| format!("{tree}/{name}"));
+    paths.iter().for_each(|path| house.put(path, "abc"));
+    house.ends("ingest tree --no-tag", 0, "holds a capsule");
+    assert_eq!(house.paths("/"), paths);
+    house.ends("ingest tree --no-tag --prefix /.althing/x", 2, "policies and keys");
+
+    house.ends("kv list /files", 0, "(capsule, 3 B)");
+    let mut watch = house.user.start_for_people(&["kv", "watch", &paths[0], "--from", "1"]);
+    assert!(watch.text().contains("(capsule, 3 B)"));
+    house.ends(&format!("kv get {tree}/a"), 2, "althing capsule get");
+    house.says("kv del --prefix / --yes");
+    assert!(house.paths("/").is_empty());
+    house.ends("kv list /", 0, "/.althing/nodes/keys");
+}

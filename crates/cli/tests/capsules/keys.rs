@@ -1,0 +1,52 @@
+//! The realm keys, when machines come and go.
+
+use crate::{
+    House,
+    common::{User, until},
+    from_windows,
+};
+use std::{fs, os::unix::fs::MetadataExt as _};
+
+#[test]
+fn an_export_opens_the_capsules_on_another_machine() {
+    let old = House::new();
+    old.put("/letter", "abc");
+    old.ends("keys rotate", 0, "a new export is due");
+    old.says("keys export keys");
+    assert_eq!(fs::metadata(old.user.path("keys")).unwrap().mode() & 0o777, 0o600);
+    old.ends("keys export keys", 5, "never overwritten");
+    let export = String::from_utf8(old.read("keys")).unwrap();
+    let saved = old.json("snapshot save");
+    old.node.interrupt();
+
+    let user = User::new();
+    let told = user.says(&["snapshot", "restore", "--yes", saved["path"].as_str().unwrap()]);
+    assert!(told.contains("lacks chunks of 1 capsule:\n  /letter"), "{told}");
+    fs::rename(old.user.path("data/capsules"), user.path("data/capsules")).unwrap();
+    fs::write(user.path("FILE"), from_windows(&export)).unwrap();
+    let new = House::of(user, &[]);
+    new.ends("capsule get /letter", 5, "althing keys import");
+    for (_, step) in told.lines().filter_map(|line| line.split_once(". althing ")) {
+        new.says(&step.replace('\'', ""));
+    }
+    assert_eq!(new.says("capsule get /letter"), "abc");
+}
+
+#[test]
+fn the_only_keeper_stays_and_a_removal_rotates_the_keys() {
+    let house = House::of(User::new(), &["--peers", "127.0.0.1:0"]);
+    house.put("/a", "abc");
+    let (invitation, other) = (house.json("invite"), User::new());
+    let join = format!(
+        "join {} --listen 127.0.0.1:0 --peers 127.0.0.1:0 --set capsules.keep=false",
+        invitation["token"].as_str().unwrap()
+    );
+    let mut node = other.start(&Vec::from_iter(join.split(' ')));
+    node.line();
+    until("its report", || house.says("capsule status").contains("keeps none").then_some(()));
+    house.ends("leave --yes", 5, "complete copy");
+    house.ends("remove 1 --yes", 5, "complete copy");
+    house.ends("remove 2 --yes", 0, "realm keys: rotated");
+    assert!(!house.says("capsule status").contains("keys rotate"));
+    assert_eq!(house.says("capsule get /a"), "abc");
+}

@@ -1,0 +1,148 @@
+//! Policies, their images, and their publishers.
+
+use crate::{House, from_windows};
+use std::{fs, process::Command};
+
+const RESIZE: &str = r#"
+transform:
+  - name: resize_1080p
+    image: capsule://wasm-registry/resize.wasm
+    trigger: on-read
+    args:
+      width: "1920"
+      height: "1080"
+    resources:
+      max_memory_pages: 16
+      fuel_limit: 10000000
+    verification:
+      sha256: "<hex>"
+      signature: "<optional ed25519 sig>"
+"#;
+
+fn policy(image: &str) -> String {
+    format!("transform:\n  - name: loud\n    image: {image}\n")
+}
+
+/// A house with the capsule `/t/a`, and the policy `rules/p.yaml` whose module lies beside it.
+fn with_policy() -> House {
+    let house = House::new();
+    house.put("/t/a", "abc");
+    house.user.write("rules/p.yaml", &policy("file://loud.wasm"));
+    house.take("target/transforms/uppercase.wasm", "rules/loud.wasm");
+    house
+}
+
+#[test]
+fn a_picture_is_resized_for_the_command_and_for_curl() {
+    let house = House::new();
+    house.take("target/transforms/resize.wasm", "resize.wasm");
+    house.take("docs/house.png", "a.png");
+    house.says("capsule put resize.wasm wasm-registry/");
+    house.says("capsule put a.png /photos/");
+    house.says("key new release");
+    house.says("trust add release");
+    let signed = house.json("sign resize.wasm --key release");
+    let tight = RESIZE
+        .replace("<hex>", signed["sha256"].as_str().unwrap())
+        .replace("<optional ed25519 sig>", signed["signature"].as_str().unwrap());
+    house.user.write("p.yaml", &tight);
+    house.ends("policy test /photos p.yaml", 1, "max_memory_pages");
+    house.says("policy set /photos p.yaml");
+    house.ends("capsule get /photos/a.png small.png", 8, "max_memory_pages");
+
+    house
+        .user
+        .write("p.yaml", &tight.replace(": 16", ": 4096").replace(": 10000000", ": 50000000000"));
+    house.says("policy set /photos p.yaml");
+    let small = house.bytes("capsule get /photos/a.png");
+    assert_eq!(small[20..24], 1080_u32.to_be_bytes(), "the height in the header of a PNG");
+    assert!(house.bytes("capsule get /photos/a.png --raw") == house.read("a.png"));
+    let token = String::from_utf8(house.read("data/callers/local.token")).unwrap();
+    let url = format!("{}/v1/capsules/photos/a.png", house.url);
+    let curl = Command::new("curl").args(["-sf", "--oauth2-bearer", token.trim(), &url]).output();
+    assert!(curl.unwrap().stdout == small);
+}
+
+#[test]
+fn a_policy_outlives_the_file_of_its_image() {
+    let house = with_policy();
+    house.ends("policy test /t rules/p.yaml", 0, "+   - name: \"loud\"");
+    assert_eq!(house.says("capsule get /t/a"), "abc");
+    house.says("policy set /t rules/p.yaml");
+    let pinned = house.says("policy get /t/a");
+    fs::write(house.user.path("rules/pinned.yaml"), from_windows(&pinned)).unwrap();
+
+    house.take("target/transforms/lines.wasm", "rules/loud.wasm");
+    house.ends("policy set /t rules/pinned.yaml", 4, "verification.sha256");
+    fs::remove_file(house.user.path("rules/loud.wasm")).unwrap();
+    house.ends("policy set /t rules/p.yaml", 3, "rules/loud.wasm");
+    house.says("policy set t/ rules/pinned.yaml");
+    assert_eq!(house.says("policy get /t"), pinned);
+    house.says("capsule gc");
+    house.put("/t/b", "def");
+    assert_eq!(house.says("capsule get /t/b"), "DEF");
+
+    house.user.write("typo.yaml", "transfrom: []");
+    house.ends("policy set /t typo.yaml", 2, "transfrom");
+    house.says("policy rm /t");
+    assert_eq!(house.says("capsule get /t/a"), "abc");
+}
+
+#[test]
+fn a_policy_outlives_the_capsule_of_its_image() {
+    let house = with_policy();
+    house.says("capsule put rules/loud.wasm /m");
+    let stat = house.json("capsule stat /m");
+    let image = format!("capsule://{}", stat["capsule"]["id"].as_str().unwrap());
+    house.user.write("p.yaml", &(policy(&image) + "    trigger: on-write"));
+    house.says("policy set /t p.yaml");
+    house.put("/m", "no module");
+    house.ends("policy set /u p.yaml", 3, "does not exist");
+    house.user.write("b", "def");
+    house.says("capsule put b /t/b");
+    house.says("capsule put b /t/c --raw");
+    let read = ["a", "b", "c"].map(|name| house.says(&format!("capsule get /t/{name}")));
+    assert_eq!(read, ["abc", "DEF", "def"]);
+}
+
+#[test]
+fn a_signature_counts_while_its_publisher_is_trusted() {
+    let house = with_policy();
+    let unsigned = format!("require_signature: true\n{}", policy("file://rules/loud.wasm"));
+    house.user.write("p.yaml", &unsigned);
+    house.ends("policy set /t p.yaml", 4, "althing sign");
+    let [ann, bob] = ["ann", "bob"].map(|name| house.says(&format!("key new {name}")));
+    let signed = unsigned + &house.says("sign rules/loud.wasm --key ann");
+    house.says("trust add bob");
+    house.user.write("p.yaml", &signed.replace(ann.trim(), bob.trim()));
+    house.ends("policy set /t p.yaml", 4, "is no signature");
+    house.user.write("p.yaml", &signed);
+    house.ends("policy set /t p.yaml", 4, "does not trust");
+    house.says(&format!("trust add {} --name Ann", ann.trim()));
+    house.says("policy set /t p.yaml");
+    assert_eq!(house.says("capsule get /t/a"), "ABC");
+    house.says("trust remove Ann");
+    house.ends("capsule get /t/a", 4, "althing trust add");
+}
+
+#[test]
+fn the_users_own_key_signs_under_an_exclusive_grant() {
+    let house = with_policy();
+    house.says("key new desk");
+    house.says("grant desk sys/put|delete --prefix /t --exclusive");
+    house.says("grant desk sys/get");
+    house.user.write("in/b", "def");
+    house.user.write("in/c", "ghi");
+    house.ends("capsule put in /t", 4, "sys/put");
+    house.says("--key desk capsule put in /t");
+    house.ends("--key desk capsule put in /u", 4, "sys/put");
+    house.says("--key desk capsule mv /t/b /t/d");
+    house.says("--key desk capsule rm /t/a");
+    assert_eq!(house.paths("/"), ["/t/c", "/t/d"]);
+
+    house.ends("--key desk policy set /t rules/p.yaml", 4, "/.althing");
+    house.says("grant desk sys/put|delete --prefix /.althing");
+    house.says("--key desk policy set /t rules/p.yaml");
+    assert!(house.json("--key desk keys rotate")["index"].is_u64());
+    assert_eq!(house.says("capsule get /t/d"), "DEF");
+}

@@ -1,0 +1,121 @@
+//! Puts through a connection that breaks.
+
+use crate::{
+    House,
+    common::{PATIENCE, Ran, User},
+};
+use std::{
+    fs::File,
+    io::{self, Read as _, Write as _},
+    net::{Shutdown, TcpListener, TcpStream},
+    os::unix::fs::FileExt as _,
+    process::Child,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+        mpsc,
+    },
+    thread,
+};
+
+const FILE_BYTES: usize = 16 << 20;
+const STALL_BYTES: usize = 12 << 20;
+
+/// A house whose node answers to the address of a relay.
+fn house() -> House {
+    House::of(User::new(), &["--set", r#"http.names=["127.0.0.1"]"#])
+}
+
+/// Stands before a node. After `STALL_BYTES` in all, one connection stalls.
+struct Relay {
+    url: String,
+    passed: Arc<AtomicUsize>,
+    stalled: mpsc::Receiver<TcpStream>,
+}
+
+impl Relay {
+    fn before(house: &House) -> Self {
+        let node = house.url.trim_start_matches("http://").to_owned();
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let (passed, (stall, stalled)) = (Arc::new(AtomicUsize::new(0)), mpsc::channel());
+        let relay = Self { url, passed: Arc::clone(&passed), stalled };
+        thread::spawn(move || {
+            for client in listener.incoming().flatten() {
+                let node = TcpStream::connect(&node).unwrap();
+                let (passed, stall) = (Arc::clone(&passed), stall.clone());
+                thread::spawn(move || pass(client, node, &passed).map(|client| stall.send(client)));
+            }
+        });
+        relay
+    }
+
+    /// Puts `source`, with the file `a` on stdin. Calls `meanwhile` during the stall, and then cuts the connection.
+    fn put(&self, house: &House, source: &str, meanwhile: impl FnOnce(&mut Child)) -> Ran {
+        let mut put = house.command(&format!("--url {} capsule put {source} /a", self.url));
+        let mut put = put.stdin(File::open(house.user.path("a")).unwrap()).spawn().unwrap();
+        let connection = self.stalled.recv_timeout(PATIENCE).unwrap();
+        meanwhile(&mut put);
+        // A killed command has closed it already.
+        let _ = connection.shutdown(Shutdown::Both);
+        put.wait_with_output().unwrap().into()
+    }
+
+    fn check_resumed(&self, house: &House, bytes: &[u8]) {
+        assert!(house.bytes("capsule get /a") == bytes);
+        let passed = self.passed.load(Ordering::SeqCst);
+        assert!(passed < FILE_BYTES + STALL_BYTES, "{passed} bytes were sent");
+    }
+}
+
+/// Relays one connection. Gives the client's side if this connection is the one that stalls.
+fn pass(mut client: TcpStream, mut node: TcpStream, passed: &AtomicUsize) -> Option<TcpStream> {
+    let (mut from, mut to) = (node.try_clone().unwrap(), client.try_clone().unwrap());
+    thread::spawn(move || io::copy(&mut from, &mut to));
+    let mut buffer = vec![0; 64 << 10];
+    loop {
+        let length = client.read(&mut buffer).ok().filter(|length| *length > 0)?;
+        node.write_all(&buffer[..length]).ok()?;
+        let before = passed.fetch_add(length, Ordering::SeqCst);
+        if (before..before + length).contains(&STALL_BYTES) {
+            return Some(client);
+        }
+    }
+}
+
+#[test]
+fn a_put_goes_on_after_a_broken_connection() {
+    let house = house();
+    for source in ["a", "-"] {
+        let (bytes, relay) = (house.random("a", FILE_BYTES), Relay::before(&house));
+        let ran = relay.put(&house, source, |_| ());
+        assert_eq!(ran.code, 0, "{ran:?}");
+        relay.check_resumed(&house, &bytes);
+    }
+}
+
+#[test]
+fn the_same_command_continues_a_killed_put() {
+    let house = house();
+    let (bytes, relay) = (house.random("a", FILE_BYTES), Relay::before(&house));
+    relay.put(&house, "a", |put| put.kill().unwrap());
+    house.ends("capsule get /a", 3, "does not exist");
+    house.says(&format!("--url {} capsule put a /a", relay.url));
+    relay.check_resumed(&house, &bytes);
+}
+
+#[test]
+fn a_file_that_changes_fails_its_put_and_begins_anew() {
+    let house = house();
+    house.random("a", FILE_BYTES);
+    let ran = Relay::before(&house).put(&house, "a", |_| {
+        let file = File::options().write(true).open(house.user.path("a")).unwrap();
+        let modified = file.metadata().unwrap().modified().unwrap();
+        file.write_all_at(b"changed", 0).unwrap();
+        file.set_modified(modified).unwrap();
+    });
+    assert!(ran.code == 5 && ran.err.contains("changed during the put"), "{ran:?}");
+    house.ends("capsule get /a", 3, "does not exist");
+    house.says("capsule put a /a");
+    assert!(house.bytes("capsule get /a") == house.read("a"));
+}

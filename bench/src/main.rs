@@ -15,9 +15,11 @@
 //!   actors     k  messages to actors, in the sandbox, the machine and a node
 //!   drivers    l  plugins: memory, start, polls
 //!   watch      m  a thousand watchers; HTTPS beside HTTP; an observer behind a long log
+//!   capsules   n  puts and gets of files, by stage and whole; transforms; restic and rclone
 //! ```
 
 mod actors;
+mod capsules;
 mod cluster;
 mod contracts;
 mod drivers;
@@ -53,7 +55,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// Letters and names of the sections.
-const SECTIONS: [(char, &str); 13] = [
+const SECTIONS: [(char, &str); 14] = [
     ('a', "raw"),
     ('b', "puts"),
     ('c', "calls"),
@@ -67,6 +69,7 @@ const SECTIONS: [(char, &str); 13] = [
     ('k', "actors"),
     ('l', "drivers"),
     ('m', "watch"),
+    ('n', "capsules"),
 ];
 
 /// Measures Althing and prints one table.
@@ -74,7 +77,7 @@ const SECTIONS: [(char, &str); 13] = [
 #[command(name = "cargo xtask bench --", version, about)]
 struct Args {
     /// The sections to run, by name or as letters like `abh`: raw, puts, calls, inside, ingest,
-    /// restart, memory, etcd, contracts, cluster, actors, drivers, watch [default: all]
+    /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Everything at a tenth of its size: to look at, not to compare
@@ -172,7 +175,7 @@ fn run(args: &Args) -> Result<()> {
     };
     // What others are compared with comes first; the table is in the order of the letters.
     type Section = fn(&mut Bench) -> Result<()>;
-    let order: [(&str, Section); 12] = [
+    let order: [(&str, Section); 13] = [
         ("a", raw::run),
         ("h", etcd::run),
         ("b", writes::puts),
@@ -186,6 +189,7 @@ fn run(args: &Args) -> Result<()> {
         ("k", actors::run),
         ("l", drivers::run),
         ("m", watch::run),
+        ("n", capsules::run),
     ];
     for (letters, section) in order {
         if letters.chars().any(|letter| sections.contains(letter)) {

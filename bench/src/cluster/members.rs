@@ -56,6 +56,11 @@ impl Cluster {
         self.nodes.iter().map(|node| node.process.id()).collect()
     }
 
+    /// The node that made the realm, for as long as none was taken. Its caller is an owner.
+    pub(crate) fn founder(&self) -> &Node {
+        &self.nodes[0]
+    }
+
     /// The one that leads.
     pub(crate) async fn leader(&self) -> Result<&Node> {
         self.with(true).await?.pop().context("no node leads")

@@ -67,7 +67,7 @@ pub(super) fn test() -> Result<Tested> {
 }
 
 /// Installs what checks and makes the sources in Python, and gives its folder of programs.
-fn python_tools() -> Result<PathBuf> {
+pub(super) fn python_tools() -> Result<PathBuf> {
     let dir = root().join("target/tools").join(PYTHON.join("+"));
     let bin = dir.join("bin");
     if works(Command::new(bin.join("schemathesis")).arg("--version")) {

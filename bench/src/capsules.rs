@@ -1,0 +1,118 @@
+//! (n) Capsules: each stage of a put and a get, the whole of both, transforms, small capsules, and two other tools.
+
+mod beside;
+mod data;
+mod loads;
+mod stages;
+mod transforms;
+
+use crate::{
+    Bench,
+    node::Node,
+    say,
+    table::{Limit, Row, mebibytes, thousands, time},
+};
+use anyhow::{Context, Result, ensure};
+use data::{Data, Kind};
+use std::{
+    fs,
+    time::{Duration, Instant},
+};
+
+const MIB: u64 = 1 << 20;
+/// The part of its slowest stage that a whole put or get is to reach.
+const WHOLE_MIN: f64 = 0.8;
+const MEMORY_BYTES_MAX: u64 = 128 * MIB;
+
+pub(crate) fn run(bench: &mut Bench) -> Result<()> {
+    let node = start(bench, "capsules", &[])?;
+    for kind in [Kind::Random, Kind::Text] {
+        let data = Data::write(bench, kind, bench.count(1_024, 2))?;
+        whole(bench, &node, &data)?;
+    }
+    loads::small(bench, &node)?;
+    stop(node)?;
+    transforms::run(bench)?;
+    memory(bench)?;
+    loads::beside_copies(bench)
+}
+
+fn whole(bench: &mut Bench, node: &Node, data: &Data) -> Result<()> {
+    let name = format!("{} MiB {}", thousands(data.bytes / MIB), data.kind.name());
+    say(format_args!("n: {name}"));
+    let (of_put, of_get) = stages::measure(bench, data)?;
+    let put_speed = put(node, data, "/first")?;
+    let got = get(bench, node, "/first", data.bytes)?;
+    for (verb, measured, stages) in [("put", put_speed, of_put), ("get", got.speed, of_get)] {
+        let aim = WHOLE_MIN * stages.slowest();
+        let limit =
+            Limit::at_least(format!("{WHOLE_MIN} x slowest stage, {}", speed(aim)), measured, aim);
+        bench.table.add(
+            Row::new('n', format!("{verb} {name}"), speed(measured))
+                .goes(stages.shown())
+                .limit(limit),
+        );
+    }
+    bench.table.add(Row::new('n', "first byte of that get", time(got.first_byte)));
+    let again = put(node, data, "/second")?;
+    bench.table.add(Row::new('n', "put of the same bytes again", speed(again)));
+    beside::run(bench, data, put_speed, got.speed)
+}
+
+/// The peak of a fresh node's memory over a put and a get of ten times the usual size.
+fn memory(bench: &mut Bench) -> Result<()> {
+    say("n: memory");
+    let (node, data) = (
+        start(bench, "capsules-memory", &[])?,
+        Data::write(bench, Kind::Random, bench.count(10_240, 2))?,
+    );
+    let (put, got) = (put(&node, &data, "/large")?, get(bench, &node, "/large", data.bytes)?);
+    let peak = node.process.memory_bytes("VmHWM:")?;
+    let what = format!("most memory of a node for {} MiB", thousands(data.bytes / MIB));
+    let limit = Limit::at_most(mebibytes(MEMORY_BYTES_MAX), peak as f64, MEMORY_BYTES_MAX as f64);
+    let goes = format!("put {}, get {}", speed(put), speed(got.speed));
+    bench.table.add(Row::new('n', what, mebibytes(peak)).goes(goes).limit(limit));
+    stop(node)
+}
+
+fn start(bench: &Bench, name: &str, settings: &[String]) -> Result<Node> {
+    bench.runtime.block_on(Node::start(&bench.althing, &bench.place(name), settings))
+}
+
+fn stop(node: Node) -> Result<()> {
+    node.process.stop()?;
+    fs::remove_dir_all(&node.launch.data).context("removing a directory")
+}
+
+/// Bytes per second of `althing capsule put`.
+fn put(node: &Node, data: &Data, path: &str) -> Result<f64> {
+    data.speed_of(|| node.althing(&["capsule", "put", &data.file.to_string_lossy(), path]))
+}
+
+/// One read over HTTP.
+struct Got {
+    speed: f64,
+    first_byte: Duration,
+}
+
+fn get(bench: &Bench, node: &Node, path: &str, expected: u64) -> Result<Got> {
+    bench.runtime.block_on(async {
+        let begun = Instant::now();
+        let mut body = node.endpoint().get(&format!("/v1/capsules{path}")).await?;
+        let (mut bytes, mut first_byte) = (0, None);
+        while let Some(piece) = body.next().await? {
+            first_byte.get_or_insert_with(|| begun.elapsed());
+            bytes += piece.len() as u64;
+        }
+        ensure!(bytes == expected, "{path}: gave {bytes} bytes, not {expected}");
+        Ok(Got {
+            speed: bytes as f64 / begun.elapsed().as_secs_f64(),
+            first_byte: first_byte.unwrap_or_default(),
+        })
+    })
+}
+
+/// `1,234 MB/s`.
+fn speed(bytes_per_second: f64) -> String {
+    format!("{} MB/s", thousands((bytes_per_second / 1e6) as u64))
+}

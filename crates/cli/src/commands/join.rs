@@ -137,7 +137,7 @@ fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: 
     let document = json!({
         "realm": status.realm, "name": status.name, "member": status.member,
         "node": joined.node.to_string(), "address": address, "peers": peers, "data": data,
-        "local": joined.local.to_string(), "grant": grant,
+        "local": joined.local.to_string(), "grant": grant, "s3": node.s3_url(),
     });
     context.out.item(&document, || {
         let mut pairs = vec![
@@ -147,6 +147,7 @@ fn welcome(context: &Context, data: &Path, node: &Node, joined: &Joined, exits: 
             ("address", address.clone()),
             ("data", data.display().to_string()),
         ];
+        pairs.extend(node.s3_url().map(|url| ("s3", url)));
         if !peers.is_empty() {
             pairs.insert(4, ("peers", peers.clone()));
         }

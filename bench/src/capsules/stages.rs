@@ -42,7 +42,7 @@ pub(super) fn measure(bench: &Bench, data: &Data) -> Result<(Stages, Stages)> {
         |name, work: &mut dyn FnMut() -> Result<()>| anyhow::Ok((name, data.speed_of(work)?));
     let socket = stage("socket", &mut || send(&plain))?;
     let cut = stage("cut", &mut || {
-        consume(FastCDC::new(&plain, CHUNK_BYTES / 2, CHUNK_BYTES, 4 * CHUNK_BYTES).map(Ok))
+        consume(FastCDC::new(&plain, CHUNK_BYTES / 2, CHUNK_BYTES, 3 * CHUNK_BYTES).map(Ok))
     })?;
     let hash = stage("hash", &mut || consume(plain.chunks(CHUNK_BYTES).map(blake3::hash).map(Ok)))?;
     let (mut put, mut get) = (vec![socket, cut, hash], vec![socket, hash]);

@@ -2,7 +2,7 @@
 //!
 //! The tree holds other keys too, perhaps millions. With the catalog, a list costs only as much as it shows.
 
-use crate::{Capsules, keys::Keys, path, record::Record, store::Placement, tasks::lock};
+use crate::{Capsules, Rule, keys::Keys, path, record::Record, store::Placement, tasks::lock};
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, LogEntry, View, blocking, changed_keys, kv};
 use std::{
@@ -51,7 +51,8 @@ impl Index {
     fn note(&mut self, keys: &Keys, key: &[u8], value: Option<&[u8]>) {
         let Ok(path) = str::from_utf8(key) else { return };
         if let Some(prefix) = path.strip_prefix(path::POLICIES) {
-            self.to_measure.extend(self.under(prefix));
+            self.to_measure
+                .extend(self.under(prefix).into_iter().filter(|path| Rule::applies_to(path)));
         }
         let weight = u64::from(!path::is_reserved(path));
         if let Some((_, size)) = self.paths.remove(path) {
@@ -65,7 +66,7 @@ impl Index {
             let path = Path::from(path);
             self.totals = (self.totals.0 + weight, self.totals.1 + weight * record.size());
             self.to_fill.insert(Arc::clone(&path));
-            self.to_measure.insert(Arc::clone(&path));
+            self.to_measure.extend(Rule::applies_to(&path).then(|| Arc::clone(&path)));
             self.paths.insert(path, (record.details.id, record.size()));
         }
     }

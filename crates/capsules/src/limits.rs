@@ -11,7 +11,7 @@ pub const TYPE_BYTES_MAX: usize = 256;
 /// Names and values of a capsule's metadata, in bytes.
 pub const METADATA_BYTES_MAX: usize = 8 << 10;
 /// A chunk before compression, in bytes.
-pub const CHUNK_BYTES_MAX: usize = 4 << 20;
+pub const CHUNK_BYTES_MAX: usize = 3 << 20;
 /// Copies of a chunk in the realm.
 pub const COPIES_MAX: usize = 3;
 /// Capsules and folders on one page of a list.

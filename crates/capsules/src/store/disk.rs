@@ -3,6 +3,7 @@
 use super::Chunk;
 use crate::chunk::STORED_BYTES_MAX;
 use althing_protocol::{Error, Hash, Result};
+use rustix::fs::{Advice, fadvise};
 use std::{
     collections::BTreeSet,
     fs::{self, File},
@@ -74,7 +75,10 @@ impl Disk {
     fn write(&self, chunks: &[Chunk]) -> io::Result<()> {
         let write = |chunk: &Chunk| {
             let mut file = self.temporary()?;
-            file.write_all(&chunk.bytes).map(|()| file)
+            file.write_all(&chunk.bytes)?;
+            // With this hint, Linux begins to write now, and not only at the flush.
+            let _ = fadvise(&file, 0, None, Advice::DontNeed);
+            Ok(file)
         };
         let files = chunks.iter().map(write).collect::<io::Result<Vec<_>>>()?;
         files.iter().try_for_each(|file| file.as_file().sync_data())?;

@@ -42,7 +42,7 @@ use std::{
 use tokio::sync::Semaphore;
 
 /// A put cuts, sends and flushes about this many bytes at once.
-const BATCH_BYTES: usize = 6 << 20;
+const BATCH_BYTES: usize = 4 << 20;
 /// Full batches that all puts of a node work on at once.
 const BATCHES_MAX: usize = 3;
 /// Answers of other members that operations wait for at once.

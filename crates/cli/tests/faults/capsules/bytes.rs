@@ -9,7 +9,7 @@ use std::{fs, io::Write, process::Stdio, thread};
 async fn any_size_and_range_comes_back() {
     let node = alone(&[]).await;
     let (http, large) = (node.http(), noise(1, 20 * MIB));
-    let all = [("/a", 0), ("/a/b", 1), ("/a//b", 6 * MIB), ("/%C3%A9%20+%25", large.len())];
+    let all = [("/a", 0), ("/a/b", 1), ("/a//b", 4 * MIB), ("/%C3%A9%20+%25", large.len())];
     for (path, size) in all {
         http.put(path, &large[..size]).ok();
     }
@@ -96,7 +96,7 @@ async fn a_put_streams_and_a_body_that_breaks_off_makes_no_capsule() {
     until("the upload goes on", async || {
         let offset = http.call("query:capsule.upload.v1", json!({"path": "/a", "upload": "u"}));
         let offset = offset["offset"].as_u64().unwrap() as usize;
-        assert!(offset >= 6 * MIB);
+        assert!(offset >= 4 * MIB);
         http.put(&format!("/a?upload=u&offset={offset}"), &bytes[offset..]).status == 200
     })
     .await;

@@ -58,9 +58,11 @@ impl UploadId {
     }
 }
 
+/// None says that the bytes are complete. A channel that just closes fails the put.
+type Pieces = mpsc::Sender<Option<Bytes>>;
+
 struct Upload {
-    /// None says that the bytes are complete. A channel that just closes fails the put.
-    pieces: mpsc::Sender<Option<Bytes>>,
+    pieces: Pieces,
     put: Shared<Task<Received>>,
     offset: u64,
     is_complete: bool,
@@ -101,11 +103,7 @@ impl Uploads {
     }
 
     /// The channel and the put of an upload that has `offset` bytes.
-    fn at(
-        &self,
-        id: &UploadId,
-        offset: u64,
-    ) -> Result<(mpsc::Sender<Option<Bytes>>, Shared<Task<Received>>)> {
+    fn at(&self, id: &UploadId, offset: u64) -> Result<(Pieces, Shared<Task<Received>>)> {
         self.with(id, |upload| {
             id.check_offset(upload.offset, offset)?;
             Ok((upload.pieces.clone(), upload.put.clone()))

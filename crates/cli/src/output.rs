@@ -48,6 +48,13 @@ impl Output {
         if self.json { Ok(()) } else { self.line(&text.to_string()) }
     }
 
+    /// A hint for people, on stderr, so that the answer stays as it is.
+    pub(crate) fn note(self, text: &str) {
+        if !self.json() {
+            let _ = writeln!(std::io::stderr(), "note: {}", printable(text));
+        }
+    }
+
     /// Bytes as they are. A terminal gets a line end after them.
     pub(crate) fn bytes(self, bytes: &[u8]) -> Outcome {
         let mut out = stdout().lock();

@@ -31,6 +31,8 @@ pub struct Collected {
     pub kept_chunks: u64,
     /// Their stored bytes.
     pub kept_bytes: u64,
+    /// The part of these bytes that only saved snapshots, or running puts and reads, need.
+    pub held_bytes: u64,
 }
 
 impl Capsules {
@@ -38,7 +40,8 @@ impl Capsules {
         let _alone = self.collecting.lock().await;
         let here = self.store.shelf.list().await?;
         let placement = self.fresh_placement().await?;
-        let unused = self.unused(&placement, here.iter().map(|(name, _)| *name).collect()).await?;
+        let (unused, unrecorded) =
+            self.unused(&placement, here.iter().map(|(name, _)| *name).collect()).await?;
         if self.fresh_placement().await? != placement {
             return Err(Error::unavailable("gc: the members have changed meanwhile; run it again"));
         }
@@ -52,6 +55,7 @@ impl Capsules {
             } else {
                 collected.kept_chunks += 1;
                 collected.kept_bytes += bytes;
+                collected.held_bytes += if unrecorded.contains(&name) { bytes } else { 0 };
             }
         }
         if self.realm.leads() {
@@ -65,12 +69,12 @@ impl Capsules {
         self.store.placement()
     }
 
-    /// Those of `names` that nothing needs now, and that no later put can find.
+    /// Those of `names` that nothing needs now, and that no later put can find. Then all of `names` that no record has.
     async fn unused(
         self: &Arc<Self>,
         placement: &Placement,
         mut names: HashSet<Hash>,
-    ) -> Result<HashSet<Hash>> {
+    ) -> Result<(HashSet<Hash>, HashSet<Hash>)> {
         let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
         for &member in &placement.members {
             if member != self.realm.me() {
@@ -96,7 +100,7 @@ impl Capsules {
             needed.extend(hear_witness(line, &unrecorded, index).await.map_err(silent(member))?);
         }
         self.strike(&mut names, needed).await?;
-        Ok(names)
+        Ok((names, unrecorded.into_iter().collect()))
     }
 
     /// Removes from `names` the chunks that `links` lead to. Gives the lists that no member has.

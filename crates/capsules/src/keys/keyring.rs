@@ -55,7 +55,8 @@ impl Keyring {
             );
         }
         if self.members().is_ok_and(|members| members.iter().any(|key| wrapped.is_for(key))) {
-            let waits = "realm keys: this node waits for them; start a member that has them";
+            let waits = "realm keys: this node waits for them; start a member that has them, or `althing remove` \
+                         the members that are gone for good";
             return Error::unavailable(waits).retry_after_ms(500);
         }
         Error::conflict(

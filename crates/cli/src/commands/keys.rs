@@ -19,8 +19,8 @@ const EXPORT_IS_DUE: &str =
 /// Manage the realm keys, which encrypt capsules; for your signing keys, see `key`
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-Each member has the realm keys. If all members are lost, only an export opens a backup of the
-capsules. Keep the export away from the machines and from the backup.
+Each member has the realm keys. After `snapshot restore` on another machine, only an export opens
+the capsules. Keep the export away from the machines and from the backup.
 
 Examples:
   althing keys export /media/stick/house.keys

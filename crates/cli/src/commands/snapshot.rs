@@ -63,6 +63,13 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 async fn save(context: &Context, args: Save) -> Outcome {
     let remote = context.patient_remote().await?;
     let saved = remote.call("action:snapshot.save.v1", json!({ "name": args.name })).await?;
+    let status = remote.call("query:realm.status.v1", json!({})).await.unwrap_or_default();
+    if number(&status, "voters") > 1 {
+        context.out.note(
+            "several members vote, so `snapshot restore` refuses this file; to back up capsules, run \
+             `althing capsule get / FOLDER --raw`",
+        );
+    }
     context.out.show(&saved, || {
         let saved = fields(&[
             ("file", text(&saved, "path")),

@@ -126,3 +126,25 @@ fn kv_and_ingest_spare_capsules_and_realm_keys() {
     assert!(house.paths("/").is_empty());
     house.ends("kv list /", 0, "/.althing/nodes/keys");
 }
+
+#[test]
+fn a_forgotten_slash_a_forgotten_raw_and_a_misspelt_prefix_are_pointed_out() {
+    let house = House::new();
+    house.user.write("a.txt", "a");
+    house.user.write("p.yaml", "transform: [{name: same, image: 'file://same.wasm'}]");
+    let module = wat::parse_str(althing_transforms::identity::V0).unwrap();
+    fs::write(house.user.path("same.wasm"), module).unwrap();
+    for (line, note) in [
+        ("capsule put a.txt /notes/a.txt", None),
+        ("capsule get /notes copy", None),
+        ("policy set /nots p.yaml", Some("no capsule lies below /nots/")),
+        ("policy set /notes p.yaml", None),
+        ("capsule get /notes copy", Some("--raw")),
+        ("capsule get /notes copy --raw", None),
+        ("capsule put a.txt /notes", Some("a folder has the same name")),
+    ] {
+        let ran = crate::Ran::from(house.command(line).output().unwrap());
+        let is_told = note.map_or(ran.err.is_empty(), |note| ran.err.contains(note));
+        assert!(ran.code == 0 && is_told, "{line}: {ran:?}");
+    }
+}

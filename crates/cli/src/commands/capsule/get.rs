@@ -88,6 +88,13 @@ impl Get<'_> {
             .await
     }
 
+    /// A person who takes the files for the originals may put them back.
+    fn note_transforms(&self, items: &[Item]) {
+        if !self.args.raw && items.iter().any(|item| item.is_transformed) {
+            self.context.out.note("transforms change these bytes; --raw gives the originals");
+        }
+    }
+
     async fn print(&self, item: &Item) -> Outcome {
         let download = self.open(item).await?;
         if stdout().is_terminal() {
@@ -102,6 +109,7 @@ impl Get<'_> {
     }
 
     async fn one(&self, item: &Item) -> Outcome {
+        self.note_transforms(std::slice::from_ref(item));
         let (download, target) = (self.open(item).await?, Path::new(&self.args.file));
         let batch = Batch::new(self.context.out, download.length());
         let all = batch.run("fetched", vec![download], async |download, progress| {
@@ -124,6 +132,7 @@ impl Get<'_> {
             ))
             .into());
         }
+        self.note_transforms(items);
         let root = placed(path, file);
         fs::create_dir_all(&root).map_err(|error| file_error(&root, &error))?;
         let bytes = items.iter().map(|item| if *raw { Some(item.size) } else { item.read_size });

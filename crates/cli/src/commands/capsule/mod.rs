@@ -7,7 +7,7 @@ mod get;
 mod list;
 mod put;
 mod remove;
-mod select;
+pub(super) mod select;
 mod sink;
 mod source;
 mod store;

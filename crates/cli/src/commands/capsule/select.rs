@@ -16,12 +16,18 @@ pub(super) struct Item {
     pub size: u64,
     /// Bytes after the `on-read` transforms, if the node knows them.
     pub read_size: Option<u64>,
+    pub is_transformed: bool,
 }
 
 impl From<Capsule> for Item {
     fn from(capsule: Capsule) -> Self {
         let read_size = capsule.result.map(|result| result.size);
-        Self { path: capsule.path, size: capsule.size, read_size }
+        Self {
+            path: capsule.path,
+            size: capsule.size,
+            read_size,
+            is_transformed: !capsule.transforms.is_empty(),
+        }
     }
 }
 
@@ -65,6 +71,13 @@ pub(super) async fn starting_with(remote: &Remote, prefix: &str) -> Result<Vec<I
     }
 }
 
+/// Whether capsules lie below `path`. None if the node does not say.
+pub(crate) async fn is_folder(remote: &Remote, path: &str) -> Option<bool> {
+    let input = json!({ "prefix": folder(path), "recursive": true, "limit": 1 });
+    let page: CapsulePage = remote.ask("query:capsule.list.v1", input).await.ok()?;
+    Some(!page.capsules.is_empty())
+}
+
 pub(super) fn empty(folder: &str) -> Error {
     Error::not_found(format!(
         "folder {folder}: has no capsules; `althing capsule list` shows the folders"
@@ -72,7 +85,7 @@ pub(super) fn empty(folder: &str) -> Error {
 }
 
 /// `path` with a slash at both ends.
-pub(super) fn folder(path: &str) -> String {
+pub(crate) fn folder(path: &str) -> String {
     let path = rooted(path);
     if path.ends_with('/') { path } else { path + "/" }
 }

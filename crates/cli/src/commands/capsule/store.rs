@@ -33,14 +33,18 @@ fn copy(report: &Report) -> String {
         Report { needs_import: true, .. } => "unknown".to_owned(),
         Report { keeps: false, .. } => "keeps none".to_owned(),
         Report { damaged: 1.., .. } => format!("{} damaged", counted(report.damaged, "capsule")),
-        Report { to_fill: 1.., .. } => format!("{} to go", counted(report.to_fill, "capsule")),
+        Report { to_fill: 1.., .. } => {
+            format!("{} to check or fetch", counted(report.to_fill, "capsule"))
+        }
         _ => "complete".to_owned(),
     }
 }
 
 fn needs(report: &Report) -> Vec<String> {
-    let measuring =
-        format!("The transforms have yet to run on {}.", counted(report.to_measure, "capsule"));
+    let measuring = format!(
+        "The leader has yet to check or compute the size of a read for {}.",
+        counted(report.to_measure, "capsule")
+    );
     let all = [
         (report.to_measure > 0, measuring.as_str()),
         (report.damaged > 0, "`althing capsule verify` names the damaged capsules."),
@@ -82,7 +86,14 @@ pub(super) async fn collect(context: &Context) -> Outcome {
     let row = |done: &Collected| {
         vec![cell(done.freed_bytes, done.freed_chunks), cell(done.kept_bytes, done.kept_chunks)]
     };
-    let shown = survey.show(context, &["FREED", "KEPT"], row, |_| Vec::new());
+    let held = |done: &Collected| {
+        let note = format!(
+            "{} stay for running transfers or saved snapshots. Snapshots lie in DATA/realm*/snapshots of each machine.",
+            size(done.held_bytes)
+        );
+        Vec::from_iter((done.held_bytes > 0).then_some(note))
+    };
+    let shown = survey.show(context, &["FREED", "KEPT"], row, held);
     survey.check_all_answered().and(shown)
 }
 

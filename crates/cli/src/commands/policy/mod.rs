@@ -3,6 +3,7 @@
 mod file;
 mod yaml;
 
+use super::capsule::select;
 use crate::{
     context::{Context, Remote},
     exit::{Outcome, Stop},
@@ -87,6 +88,11 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
     let remote = context.patient_remote().await?;
     let input = proposal.upload(&remote, &policy).await?;
     let index = remote.change("action:policy.set.v1", input).await?;
+    if select::is_folder(&remote, &proposal.prefix).await == Some(false) {
+        context
+            .out
+            .note(&format!("no capsule lies below {} yet", select::folder(&proposal.prefix)));
+    }
     context.out.show(&json!({ "index": index }), || {
         let (on_read, on_write) =
             (chain(&policy, Trigger::OnRead), chain(&policy, Trigger::OnWrite));

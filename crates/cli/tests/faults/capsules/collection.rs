@@ -15,7 +15,7 @@ async fn chunks_stay_for_a_second_path_and_a_snapshot_and_a_restore_names_those_
     assert_eq!(http.gc(), 0);
     let saved = http.call("action:snapshot.save.v1", json!({}));
     http.remove("/b");
-    assert_eq!(http.gc(), 0);
+    assert!(http.sum("action:capsule.gc.v1", "held_bytes") as usize > 16 * MIB);
     fs::rename(saved["path"].as_str().unwrap(), node.user.path("moved")).unwrap();
     assert!(http.gc() as usize > 16 * MIB);
     assert_eq!(node.stored(), 0);

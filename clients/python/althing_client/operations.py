@@ -65,6 +65,22 @@ class Queries:
         """Shows how much of a blob this node has. Needs the grant sys/blob_stat."""
         return self._call("query:blob.stat.v1", input, read)
 
+    def capsule_list(self, input: types.QueryCapsuleListV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleListV1Output:
+        """Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix."""
+        return self._call("query:capsule.list.v1", input, read)
+
+    def capsule_stat(self, input: types.QueryCapsuleStatV1Input, read: Read = "linearizable") -> types.QueryCapsuleStatV1Output:
+        """Describes a capsule, and names its paths. Needs the grant sys/get at the path in path."""
+        return self._call("query:capsule.stat.v1", input, read)
+
+    def capsule_status(self, input: types.QueryCapsuleStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleStatusV1Output:
+        """Says which members keep capsules, and how far their copies are. Needs the grant sys/status."""
+        return self._call("query:capsule.status.v1", input, read)
+
+    def capsule_upload(self, input: types.QueryCapsuleUploadV1Input, read: Read = "linearizable") -> types.QueryCapsuleUploadV1Output:
+        """Says at which offset an upload goes on. Needs the grant sys/put at the path in path."""
+        return self._call("query:capsule.upload.v1", input, read)
+
     def device_list(self, input: types.QueryDeviceListV1Input | None = None, read: Read = "linearizable") -> types.QueryDeviceListV1Output:
         """Shows the board of the machine that answers, its devices and its plugins. Needs the grant sys/status."""
         return self._call("query:device.list.v1", input, read)
@@ -117,6 +133,14 @@ class Queries:
         """Lists all operations of this node: schemas of input and output, and the grant each needs. Needs the grant node/operation_list."""
         return self._call("query:operation.list.v1", input, read)
 
+    def policy_get(self, input: types.QueryPolicyGetV1Input, read: Read = "linearizable") -> types.QueryPolicyGetV1Output:
+        """Gives the policy that holds for a path. Needs the grant sys/get at the path in path."""
+        return self._call("query:policy.get.v1", input, read)
+
+    def policy_list(self, input: types.QueryPolicyListV1Input | None = None, read: Read = "linearizable") -> types.QueryPolicyListV1Output:
+        """Lists all policies. Needs the grant sys/list at /.althing/policies."""
+        return self._call("query:policy.list.v1", input, read)
+
     def program_describe(self, input: types.QueryProgramDescribeV1Input, read: Read = "linearizable") -> types.QueryProgramDescribeV1Output:
         """Describes what a program takes: calls and queries of a contract, or messages of actors. Needs the grant sys/programs."""
         return self._call("query:program.describe.v1", input, read)
@@ -164,6 +188,10 @@ class Queries:
     def token_list(self, input: types.QueryTokenListV1Input | None = None, read: Read = "linearizable") -> types.QueryTokenListV1Output:
         """Lists the tokens that this node takes. Needs the grant node/token_list."""
         return self._call("query:token.list.v1", input, read)
+
+    def trust_list(self, input: types.QueryTrustListV1Input | None = None, read: Read = "linearizable") -> types.QueryTrustListV1Output:
+        """Lists the trusted publishers. Needs the grant sys/list at /.althing/publishers."""
+        return self._call("query:trust.list.v1", input, read)
 
 
 class Actions:
@@ -228,6 +256,34 @@ class Actions:
         """Makes a device of the simulated board fail, or mends it. Needs the grant node/board_fault."""
         return self._call("action:board.fault.v1", input)
 
+    def capsule_confirm(self, input: types.ActionCapsuleConfirmV1Input) -> types.ActionCapsuleConfirmV1Output:
+        """Ends a change that the client has signed. Success says that the node kept the chunks until now. Needs the grant sys/sessions."""
+        return self._call("action:capsule.confirm.v1", input)
+
+    def capsule_copy(self, input: types.ActionCapsuleCopyV1Input) -> types.ActionCapsuleCopyV1Output:
+        """Gives a capsule one more path. The caller must be allowed to read the original. Needs the grant sys/put at the path in to."""
+        return self._call("action:capsule.copy.v1", input)
+
+    def capsule_gc(self, input: types.ActionCapsuleGcV1Input | None = None) -> types.ActionCapsuleGcV1Output:
+        """Has every member delete the chunks that no capsule and no saved snapshot needs. Needs the grant sys/gc."""
+        return self._call("action:capsule.gc.v1", input)
+
+    def capsule_move(self, input: types.ActionCapsuleMoveV1Input) -> types.ActionCapsuleMoveV1Output:
+        """Copies a capsule and removes its old path, in one transaction. Needs the grant sys/put at the path in to."""
+        return self._call("action:capsule.move.v1", input)
+
+    def capsule_put(self, input: types.ActionCapsulePutV1Input) -> types.ActionCapsulePutV1Output:
+        """Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent. Needs the grant sys/put at the path in path."""
+        return self._call("action:capsule.put.v1", input)
+
+    def capsule_remove(self, input: types.ActionCapsuleRemoveV1Input) -> types.ActionCapsuleRemoveV1Output:
+        """Removes one path of a capsule. Needs the grant sys/delete at the path in path."""
+        return self._call("action:capsule.remove.v1", input)
+
+    def capsule_verify(self, input: types.ActionCapsuleVerifyV1Input | None = None) -> types.ActionCapsuleVerifyV1Output:
+        """Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path in prefix."""
+        return self._call("action:capsule.verify.v1", input)
+
     def grant_add(self, input: types.ActionGrantAddV1Input) -> types.ActionGrantAddV1Output:
         """Lets a subject use a method of a program, at a path and below it. Needs the grant sys/grant."""
         return self._call("action:grant.add.v1", input)
@@ -243,6 +299,18 @@ class Actions:
     def instruction_submit(self, input: types.ActionInstructionSubmitV1Input) -> types.ActionInstructionSubmitV1Output:
         """Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Needs the grant {program}/{method} at the path in args, as the program says."""
         return self._call("action:instruction.submit.v1", input)
+
+    def keys_export(self, input: types.ActionKeysExportV1Input | None = None) -> types.ActionKeysExportV1Output:
+        """Gives the realm keys in the clear. With them, anybody can read the chunks of this realm. Needs the grant sys/put at /.althing."""
+        return self._call("action:keys.export.v1", input)
+
+    def keys_import(self, input: types.ActionKeysImportV1Input) -> types.ActionKeysImportV1Output:
+        """Gives exported realm keys to the members, and rotates the keys. Needs the grant sys/put at /.althing."""
+        return self._call("action:keys.import.v1", input)
+
+    def keys_rotate(self, input: types.ActionKeysRotateV1Input | None = None) -> types.ActionKeysRotateV1Output:
+        """Makes a new realm key that only the members of now get. A realm without keys stays as it is. Needs the grant sys/put at /.althing."""
+        return self._call("action:keys.rotate.v1", input)
 
     def kv_cas(self, input: types.ActionKvCasV1Input) -> types.ActionKvCasV1Output:
         """Writes a key if it is in the expected state, else fails with a conflict. Needs the grant sys/get and put at the path in key."""
@@ -287,6 +355,18 @@ class Actions:
     def plugin_page(self, input: types.ActionPluginPageV1Input) -> types.ActionPluginPageV1Output:
         """Renders the page of a plugin, and gives the address at which a browser's frame shows it, once. Needs the grant sys/status."""
         return self._call("action:plugin.page.v1", input)
+
+    def policy_remove(self, input: types.ActionPolicyRemoveV1Input) -> types.ActionPolicyRemoveV1Output:
+        """Removes the policy of a prefix. Needs the grant sys/put at /.althing."""
+        return self._call("action:policy.remove.v1", input)
+
+    def policy_set(self, input: types.ActionPolicySetV1Input) -> types.ActionPolicySetV1Output:
+        """Sets the policy of a prefix, and pins its modules. Needs the grant sys/put at /.althing."""
+        return self._call("action:policy.set.v1", input)
+
+    def policy_test(self, input: types.ActionPolicyTestV1Input) -> types.ActionPolicyTestV1Output:
+        """Shows the changes that a policy would make. The policy is not set. Needs the grant sys/put at /.althing."""
+        return self._call("action:policy.test.v1", input)
 
     def program_activate(self, input: types.ActionProgramActivateV1Input) -> types.ActionProgramActivateV1Output:
         """Switches a program to its staged image, from this entry on. Needs the grant sys/activate at the path in program."""
@@ -347,3 +427,15 @@ class Actions:
     def token_revoke(self, input: types.ActionTokenRevokeV1Input) -> types.ActionTokenRevokeV1Output:
         """Forgets a caller, its token and its key. Needs the grant node/token_revoke at the path in name."""
         return self._call("action:token.revoke.v1", input)
+
+    def token_seal(self, input: types.ActionTokenSealV1Input) -> types.ActionTokenSealV1Output:
+        """Keeps the secret of a token in the realm, sealed, so that every node takes it as credentials for S3. Needs the grant sys/put at /.althing."""
+        return self._call("action:token.seal.v1", input)
+
+    def trust_add(self, input: types.ActionTrustAddV1Input) -> types.ActionTrustAddV1Output:
+        """Trusts a publisher of transforms. Needs the grant sys/put at /.althing."""
+        return self._call("action:trust.add.v1", input)
+
+    def trust_remove(self, input: types.ActionTrustRemoveV1Input) -> types.ActionTrustRemoveV1Output:
+        """Ends the trust in a publisher. Policies with a signature of this publisher stop running. Needs the grant sys/put at /.althing."""
+        return self._call("action:trust.remove.v1", input)

@@ -374,6 +374,216 @@ class ActionBoardFaultV1Output(TypedDict):
     """The fault that it shows now."""
 
 
+class ActionCapsuleConfirmV1Input(TypedDict):
+    """A change whose transaction the client has submitted."""
+
+    ticket: str
+    """The ticket that came with the transaction."""
+
+
+class ActionCapsuleConfirmV1Output(TypedDict):
+    pass
+
+
+ActionCapsuleCopyV1Input = TypedDict(
+    'ActionCapsuleCopyV1Input',
+    {
+        'from': str,
+        'if_revision': NotRequired[int | None],
+        'sign': NotRequired[bool],
+        'to': str,
+    },
+)
+
+
+class ActionCapsuleCopyV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionCapsuleCopyV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionCapsuleCopyV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionCapsuleGcV1Input(TypedDict):
+    pass
+
+
+class ActionCapsuleGcV1OutputMemberAnswer(TypedDict):
+    """The answer. Null if there is an error."""
+
+    freed_bytes: int
+    """Their stored bytes."""
+    freed_chunks: int
+    """Chunks that were deleted."""
+    held_bytes: int
+    """The part of these bytes that only saved snapshots, or running puts and reads, need."""
+    kept_bytes: int
+    """Their stored bytes."""
+    kept_chunks: int
+    """Chunks that stay."""
+
+
+class ActionCapsuleGcV1OutputMember(TypedDict):
+    """The answer of one member, or its error."""
+
+    answer: ActionCapsuleGcV1OutputMemberAnswer | None
+    """The answer. Null if there is an error."""
+    error: str | None
+    """The reason why there is no answer."""
+    member: int
+    """The number of the member."""
+
+
+class ActionCapsuleGcV1Output(TypedDict):
+    """The answers of all members that know capsules."""
+
+    members: list[ActionCapsuleGcV1OutputMember]
+    """The answers, in the order of the members' numbers."""
+
+
+ActionCapsuleMoveV1Input = TypedDict(
+    'ActionCapsuleMoveV1Input',
+    {
+        'from': str,
+        'if_revision': NotRequired[int | None],
+        'sign': NotRequired[bool],
+        'to': str,
+    },
+)
+
+
+class ActionCapsuleMoveV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionCapsuleMoveV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionCapsuleMoveV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionCapsulePutV1Input(TypedDict):
+    """An upload that is complete, and the attributes of its capsule."""
+
+    content_type: NotRequired[str | None]
+    """The media type. Default: by the ending of the path."""
+    if_revision: NotRequired[int | None]
+    """Write only while the path has this revision. 0 stands for a free path."""
+    metadata: NotRequired[dict[str, str]]
+    """Names and values to keep with the capsule."""
+    path: str
+    """The path for which the bytes were sent."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    size: int
+    """The number of bytes that were sent. If the node has another number, nothing is written."""
+    upload: str
+    """The name of the upload."""
+
+
+class ActionCapsulePutV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionCapsulePutV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionCapsulePutV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionCapsuleRemoveV1Input(TypedDict):
+    """The path to remove."""
+
+    path: str
+    """The path of a capsule."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionCapsuleRemoveV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionCapsuleRemoveV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionCapsuleRemoveV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionCapsuleVerifyV1Input(TypedDict):
+    """The capsules to check."""
+
+    prefix: NotRequired[str]
+    """A capsule or a folder. Default: all capsules."""
+
+
+class ActionCapsuleVerifyV1OutputMemberAnswer(TypedDict):
+    """The answer. Null if there is an error."""
+
+    bytes: int
+    """Their stored bytes."""
+    chunks: int
+    """Chunks that were read."""
+    damaged: int
+    """Capsules with a chunk that no node has."""
+    damaged_paths: list[str]
+    """The first 100 of their paths."""
+    mended: int
+    """Missing or damaged chunks that another node replaced."""
+
+
+class ActionCapsuleVerifyV1OutputMember(TypedDict):
+    """The answer of one member, or its error."""
+
+    answer: ActionCapsuleVerifyV1OutputMemberAnswer | None
+    """The answer. Null if there is an error."""
+    error: str | None
+    """The reason why there is no answer."""
+    member: int
+    """The number of the member."""
+
+
+class ActionCapsuleVerifyV1Output(TypedDict):
+    """The answers of all members that know capsules."""
+
+    members: list[ActionCapsuleVerifyV1OutputMember]
+    """The answers, in the order of the members' numbers."""
+
+
 class ActionGrantAddV1Input(TypedDict):
     """A grant: a subject, the method that it may use, and the path at which it may."""
 
@@ -467,6 +677,80 @@ class ActionInstructionSubmitV1Output(TypedDict):
     """Index of the log entry."""
     outcomes: list[ActionInstructionSubmitV1OutputOutcome]
     """The result of each instruction, in order."""
+
+
+class ActionKeysExportV1Input(TypedDict):
+    pass
+
+
+class ActionKeysExportV1Output(TypedDict):
+    """The realm keys in the clear."""
+
+    keys: list[str]
+    """The keys in hexadecimal, the oldest first."""
+    realm: str
+    """The id of the realm."""
+
+
+class ActionKeysImportV1InputExport(TypedDict):
+    """The output of `action:keys.export.v1`."""
+
+    keys: list[str]
+    """The keys in hexadecimal, the oldest first."""
+    realm: str
+    """The id of the realm."""
+
+
+class ActionKeysImportV1Input(TypedDict):
+    """Keys to bring back."""
+
+    export: ActionKeysImportV1InputExport
+    """The output of `action:keys.export.v1`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionKeysImportV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionKeysImportV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionKeysImportV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionKeysRotateV1Input(TypedDict):
+    """The signer of the rotation."""
+
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionKeysRotateV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionKeysRotateV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionKeysRotateV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
 
 
 class ActionKvCasV1InputExpected(TypedDict):
@@ -866,6 +1150,329 @@ class ActionPluginPageV1Output(TypedDict):
     """Path at this node that shows the page once, within a minute, without a token."""
 
 
+class ActionPolicyRemoveV1Input(TypedDict):
+    """The policy to remove."""
+
+    prefix: str
+    """The prefix for which the policy was set."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionPolicyRemoveV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionPolicyRemoveV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionPolicyRemoveV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionPolicySetV1InputPolicyTransformItemResources(TypedDict):
+    """Its limits."""
+
+    fuel_limit: NotRequired[int | None]
+    """Fuel for each call; none is as much as a call can use in its time."""
+    max_memory_pages: NotRequired[int]
+    """Memory, in pages of 64 KiB."""
+
+
+class ActionPolicySetV1InputPolicyTransformItemVerification(TypedDict):
+    """The hash and the signature that its image must have."""
+
+    sha256: NotRequired[str | None]
+    """SHA-256 of the image, in hexadecimal."""
+    signature: NotRequired[str | None]
+    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
+
+
+class ActionPolicySetV1InputPolicyTransformItem(TypedDict):
+    """One program of a chain."""
+
+    args: NotRequired[dict[str, str]]
+    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    image: str
+    """Where its module is, like `file://resize.wasm`."""
+    name: str
+    """Its name in errors."""
+    resources: NotRequired[ActionPolicySetV1InputPolicyTransformItemResources]
+    """Its limits."""
+    trigger: NotRequired[Literal['on-read', 'on-write']]
+    """When it runs."""
+    verification: NotRequired[ActionPolicySetV1InputPolicyTransformItemVerification]
+    """The hash and the signature that its image must have."""
+
+
+class ActionPolicySetV1InputPolicy(TypedDict):
+    """The policy."""
+
+    compression: NotRequired[Literal['zstd', 'lz4', 'none']]
+    """How stored chunks are compressed."""
+    dedupe: NotRequired[bool]
+    """Whether equal chunks are stored once."""
+    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none']]
+    """How stored chunks are encrypted."""
+    require_signature: NotRequired[bool]
+    """Whether each transform needs the signature of a trusted publisher."""
+    transform: NotRequired[list[ActionPolicySetV1InputPolicyTransformItem]]
+    """The programs in their order: each gets the output of the one before it."""
+
+
+class ActionPolicySetV1Input(TypedDict):
+    """A policy for a prefix."""
+
+    policy: ActionPolicySetV1InputPolicy
+    """The policy."""
+    prefix: str
+    """The policy holds at this path and below it, unless a longer prefix has a policy."""
+    sign: NotRequired[bool]
+    """Whether the client signs with its own key."""
+    uploads: NotRequired[dict[str, str]]
+    """For each `file://` image of the policy, the name of an upload for the path `/.althing/images`."""
+
+
+class ActionPolicySetV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionPolicySetV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionPolicySetV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionPolicyTestV1InputPolicyTransformItemResources(TypedDict):
+    """Its limits."""
+
+    fuel_limit: NotRequired[int | None]
+    """Fuel for each call; none is as much as a call can use in its time."""
+    max_memory_pages: NotRequired[int]
+    """Memory, in pages of 64 KiB."""
+
+
+class ActionPolicyTestV1InputPolicyTransformItemVerification(TypedDict):
+    """The hash and the signature that its image must have."""
+
+    sha256: NotRequired[str | None]
+    """SHA-256 of the image, in hexadecimal."""
+    signature: NotRequired[str | None]
+    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
+
+
+class ActionPolicyTestV1InputPolicyTransformItem(TypedDict):
+    """One program of a chain."""
+
+    args: NotRequired[dict[str, str]]
+    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    image: str
+    """Where its module is, like `file://resize.wasm`."""
+    name: str
+    """Its name in errors."""
+    resources: NotRequired[ActionPolicyTestV1InputPolicyTransformItemResources]
+    """Its limits."""
+    trigger: NotRequired[Literal['on-read', 'on-write']]
+    """When it runs."""
+    verification: NotRequired[ActionPolicyTestV1InputPolicyTransformItemVerification]
+    """The hash and the signature that its image must have."""
+
+
+class ActionPolicyTestV1InputPolicy(TypedDict):
+    """The policy."""
+
+    compression: NotRequired[Literal['zstd', 'lz4', 'none']]
+    """How stored chunks are compressed."""
+    dedupe: NotRequired[bool]
+    """Whether equal chunks are stored once."""
+    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none']]
+    """How stored chunks are encrypted."""
+    require_signature: NotRequired[bool]
+    """Whether each transform needs the signature of a trusted publisher."""
+    transform: NotRequired[list[ActionPolicyTestV1InputPolicyTransformItem]]
+    """The programs in their order: each gets the output of the one before it."""
+
+
+class ActionPolicyTestV1Input(TypedDict):
+    """A policy for a prefix."""
+
+    policy: ActionPolicyTestV1InputPolicy
+    """The policy."""
+    prefix: str
+    """The policy holds at this path and below it, unless a longer prefix has a policy."""
+    sign: NotRequired[bool]
+    """Whether the client signs with its own key."""
+    uploads: NotRequired[dict[str, str]]
+    """For each `file://` image of the policy, the name of an upload for the path `/.althing/images`."""
+
+
+class ActionPolicyTestV1OutputAfterPolicyTransformItemResources(TypedDict):
+    """Its limits."""
+
+    fuel_limit: NotRequired[int | None]
+    """Fuel for each call; none is as much as a call can use in its time."""
+    max_memory_pages: int
+    """Memory, in pages of 64 KiB."""
+
+
+class ActionPolicyTestV1OutputAfterPolicyTransformItemVerification(TypedDict):
+    """The hash and the signature that its image must have."""
+
+    sha256: NotRequired[str | None]
+    """SHA-256 of the image, in hexadecimal."""
+    signature: NotRequired[str | None]
+    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
+
+
+class ActionPolicyTestV1OutputAfterPolicyTransformItem(TypedDict):
+    """One program of a chain."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    image: str
+    """Where its module is, like `file://resize.wasm`."""
+    name: str
+    """Its name in errors."""
+    resources: ActionPolicyTestV1OutputAfterPolicyTransformItemResources
+    """Its limits."""
+    trigger: Literal['on-read', 'on-write']
+    """When it runs."""
+    verification: ActionPolicyTestV1OutputAfterPolicyTransformItemVerification
+    """The hash and the signature that its image must have."""
+
+
+class ActionPolicyTestV1OutputAfterPolicy(TypedDict):
+    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+
+    compression: Literal['zstd', 'lz4', 'none']
+    """How stored chunks are compressed."""
+    dedupe: bool
+    """Whether equal chunks are stored once."""
+    encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
+    """How stored chunks are encrypted."""
+    require_signature: bool
+    """Whether each transform needs the signature of a trusted publisher."""
+    transform: list[ActionPolicyTestV1OutputAfterPolicyTransformItem]
+    """The programs in their order: each gets the output of the one before it."""
+
+
+class ActionPolicyTestV1OutputAfter(TypedDict):
+    """The policy as it would be set."""
+
+    policy: ActionPolicyTestV1OutputAfterPolicy
+    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+    prefix: str
+    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
+    publishers: list[str]
+    """Public keys of the publishers that signed its modules."""
+    seekable: bool
+    """Whether a range can be cut out of the original before the `on-read` transforms run."""
+
+
+class ActionPolicyTestV1OutputBeforePolicyTransformItemResources(TypedDict):
+    """Its limits."""
+
+    fuel_limit: NotRequired[int | None]
+    """Fuel for each call; none is as much as a call can use in its time."""
+    max_memory_pages: int
+    """Memory, in pages of 64 KiB."""
+
+
+class ActionPolicyTestV1OutputBeforePolicyTransformItemVerification(TypedDict):
+    """The hash and the signature that its image must have."""
+
+    sha256: NotRequired[str | None]
+    """SHA-256 of the image, in hexadecimal."""
+    signature: NotRequired[str | None]
+    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
+
+
+class ActionPolicyTestV1OutputBeforePolicyTransformItem(TypedDict):
+    """One program of a chain."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    image: str
+    """Where its module is, like `file://resize.wasm`."""
+    name: str
+    """Its name in errors."""
+    resources: ActionPolicyTestV1OutputBeforePolicyTransformItemResources
+    """Its limits."""
+    trigger: Literal['on-read', 'on-write']
+    """When it runs."""
+    verification: ActionPolicyTestV1OutputBeforePolicyTransformItemVerification
+    """The hash and the signature that its image must have."""
+
+
+class ActionPolicyTestV1OutputBeforePolicy(TypedDict):
+    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+
+    compression: Literal['zstd', 'lz4', 'none']
+    """How stored chunks are compressed."""
+    dedupe: bool
+    """Whether equal chunks are stored once."""
+    encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
+    """How stored chunks are encrypted."""
+    require_signature: bool
+    """Whether each transform needs the signature of a trusted publisher."""
+    transform: list[ActionPolicyTestV1OutputBeforePolicyTransformItem]
+    """The programs in their order: each gets the output of the one before it."""
+
+
+class ActionPolicyTestV1OutputBefore(TypedDict):
+    """The policy that holds at the prefix now."""
+
+    policy: ActionPolicyTestV1OutputBeforePolicy
+    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+    prefix: str
+    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
+    publishers: list[str]
+    """Public keys of the publishers that signed its modules."""
+    seekable: bool
+    """Whether a range can be cut out of the original before the `on-read` transforms run."""
+
+
+class ActionPolicyTestV1OutputSample(TypedDict):
+    """A read of one capsule, now and under the new policy."""
+
+    after_bytes: int | None
+    """Bytes that a read would give. Null if the read would fail."""
+    before_bytes: int | None
+    """Bytes that a read gives now. Null if the read fails."""
+    failure: str | None
+    """The reason why the read would fail."""
+    path: str
+    """The path."""
+
+
+class ActionPolicyTestV1Output(TypedDict):
+    """The changes that a policy would make."""
+
+    after: ActionPolicyTestV1OutputAfter
+    """The policy as it would be set."""
+    before: ActionPolicyTestV1OutputBefore
+    """The policy that holds at the prefix now."""
+    capsules: int
+    """The number of capsules for which it would hold."""
+    samples: list[ActionPolicyTestV1OutputSample]
+    """Reads of the first ten of them."""
+
+
 class ActionProgramActivateV1Input(TypedDict):
     """The staged image of a program."""
 
@@ -1163,6 +1770,89 @@ class ActionTokenRevokeV1Input(TypedDict):
 class ActionTokenRevokeV1Output(TypedDict):
     name: str
     """The caller's name."""
+
+
+class ActionTokenSealV1Input(TypedDict):
+    """A token that is to work over S3 too."""
+
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    token: str
+    """A token that every node takes."""
+
+
+class ActionTokenSealV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionTokenSealV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionTokenSealV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionTrustAddV1Input(TypedDict):
+    """A publisher to trust."""
+
+    key: str
+    """The publisher's public key, in hexadecimal."""
+    name: NotRequired[str]
+    """A name for people."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionTrustAddV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionTrustAddV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionTrustAddV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionTrustRemoveV1Input(TypedDict):
+    """A publisher that the realm trusts."""
+
+    key: str
+    """The publisher's public key, in hexadecimal."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionTrustRemoveV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionTrustRemoveV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionTrustRemoveV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
 
 
 class EntryCheckpoint(TypedDict):
@@ -2188,6 +2878,197 @@ class QueryBlobStatV1Output(TypedDict):
     """Bytes that the node has. The next chunk starts at this offset."""
 
 
+class QueryCapsuleListV1Input(TypedDict):
+    """A page of capsules."""
+
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    limit: NotRequired[int | None]
+    """Most capsules and folders to return, up to 1,000. Default: 100."""
+    prefix: NotRequired[str]
+    """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
+    recursive: NotRequired[bool]
+    """List the capsules of deeper folders too, and no folders."""
+
+
+class QueryCapsuleListV1OutputCapsuleResult(TypedDict):
+    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
+
+    etag: str
+    """The ETag for S3, without quotes."""
+    size: int
+    """The number of bytes."""
+
+
+class QueryCapsuleListV1OutputCapsule(TypedDict):
+    """A capsule at one of its paths."""
+
+    content_type: str
+    """The media type, like `image/jpeg`."""
+    encrypted: bool
+    """Whether the chunks are encrypted."""
+    failure: NotRequired[str | None]
+    """The error of the transforms, if they failed on this capsule."""
+    hash: NotRequired[str | None]
+    """BLAKE3 of the original. Absent if the caller may not read the original."""
+    id: str
+    """The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew."""
+    metadata: dict[str, str]
+    """Names and values that the writer gave."""
+    modified_us: int
+    """The time of the put, in microseconds since the Unix epoch."""
+    path: str
+    """The path."""
+    policy: NotRequired[str | None]
+    """The prefix of the policy that holds. Absent where no policy is set."""
+    result: NotRequired[QueryCapsuleListV1OutputCapsuleResult | None]
+    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
+    revision: int
+    """Index of the entry that wrote the record."""
+    size: int
+    """Bytes of the original."""
+    transforms: list[str]
+    """Names of the transforms that a read runs."""
+
+
+class QueryCapsuleListV1Output(TypedDict):
+    """Capsules and folders, each in the order of their paths."""
+
+    capsules: list[QueryCapsuleListV1OutputCapsule]
+    """The capsules. An empty capsule whose path ends with a slash marks a folder, for clients of S3."""
+    folders: list[str]
+    """The folders, each with a slash at its end."""
+    next: NotRequired[str | None]
+    """If there is another page, its `after`."""
+
+
+class QueryCapsuleStatV1Input(TypedDict):
+    """A capsule."""
+
+    path: str
+    """Its path, or its UUID."""
+
+
+class QueryCapsuleStatV1OutputCapsuleResult(TypedDict):
+    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
+
+    etag: str
+    """The ETag for S3, without quotes."""
+    size: int
+    """The number of bytes."""
+
+
+class QueryCapsuleStatV1OutputCapsule(TypedDict):
+    """The capsule at the path that was asked for."""
+
+    content_type: str
+    """The media type, like `image/jpeg`."""
+    encrypted: bool
+    """Whether the chunks are encrypted."""
+    failure: NotRequired[str | None]
+    """The error of the transforms, if they failed on this capsule."""
+    hash: NotRequired[str | None]
+    """BLAKE3 of the original. Absent if the caller may not read the original."""
+    id: str
+    """The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew."""
+    metadata: dict[str, str]
+    """Names and values that the writer gave."""
+    modified_us: int
+    """The time of the put, in microseconds since the Unix epoch."""
+    path: str
+    """The path."""
+    policy: NotRequired[str | None]
+    """The prefix of the policy that holds. Absent where no policy is set."""
+    result: NotRequired[QueryCapsuleStatV1OutputCapsuleResult | None]
+    """Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail."""
+    revision: int
+    """Index of the entry that wrote the record."""
+    size: int
+    """Bytes of the original."""
+    transforms: list[str]
+    """Names of the transforms that a read runs."""
+
+
+class QueryCapsuleStatV1Output(TypedDict):
+    """A capsule with all its paths."""
+
+    capsule: QueryCapsuleStatV1OutputCapsule
+    """The capsule at the path that was asked for."""
+    paths: list[str]
+    """The first 100 of its paths that the caller may read."""
+
+
+class QueryCapsuleStatusV1Input(TypedDict):
+    pass
+
+
+class QueryCapsuleStatusV1OutputMemberAnswer(TypedDict):
+    """The answer. Null if there is an error."""
+
+    bytes: int
+    """The sum of their sizes, before compression and dedupe."""
+    cache_bytes: int
+    """Bytes in the cache of results."""
+    damaged: int
+    """Capsules in which this node found a chunk that no node has."""
+    free_bytes: int | None
+    """Free bytes of the disk. Null if the system does not say."""
+    full: bool
+    """Whether the disk is too full for new chunks."""
+    keeps: bool
+    """Whether this node keeps a copy of all chunks."""
+    keys: int
+    """The number of realm keys that this node has."""
+    needs_import: bool
+    """Whether the realm has keys that no member can open. `althing keys import` brings them back."""
+    needs_rotation: bool
+    """Whether a former member has the newest realm key. `althing keys rotate` makes another one."""
+    paths: int
+    """Paths in the realm that hold a capsule."""
+    to_fill: int
+    """Capsules whose chunks this node has yet to look for, and to fetch. At 0, its copy is complete."""
+    to_measure: int
+    """Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes."""
+    uploads: int
+    """Uploads that run, or wait to be resumed."""
+
+
+class QueryCapsuleStatusV1OutputMember(TypedDict):
+    """The answer of one member, or its error."""
+
+    answer: QueryCapsuleStatusV1OutputMemberAnswer | None
+    """The answer. Null if there is an error."""
+    error: str | None
+    """The reason why there is no answer."""
+    member: int
+    """The number of the member."""
+
+
+class QueryCapsuleStatusV1Output(TypedDict):
+    """The answers of all members that know capsules."""
+
+    members: list[QueryCapsuleStatusV1OutputMember]
+    """The answers, in the order of the members' numbers."""
+
+
+class QueryCapsuleUploadV1Input(TypedDict):
+    """An upload of the caller at this node."""
+
+    path: str
+    """The path of the capsule to be."""
+    sign: NotRequired[bool]
+    """Whether the client will sign the put with its own key."""
+    upload: str
+    """The name that the caller gave the upload."""
+
+
+class QueryCapsuleUploadV1Output(TypedDict):
+    """The progress of an upload."""
+
+    offset: int
+    """The number of bytes that the node has. 0 for an upload that the node does not know."""
+
+
 class QueryDeviceListV1Input(TypedDict):
     pass
 
@@ -2420,6 +3301,8 @@ class QueryKvGetV1Input(TypedDict):
 class QueryKvGetV1Output(TypedDict):
     """A key with its value."""
 
+    capsule_bytes: NotRequired[int | None]
+    """Present if the value is the record of a capsule: the size of the capsule, in bytes."""
     create: int
     """Index of the entry that created the key."""
     key: NotRequired[str | None]
@@ -2454,6 +3337,8 @@ class QueryKvListV1Input(TypedDict):
 class QueryKvListV1OutputItem(TypedDict):
     """A key with its value."""
 
+    capsule_bytes: NotRequired[int | None]
+    """Present if the value is the record of a capsule: the size of the capsule, in bytes."""
     create: int
     """Index of the entry that created the key."""
     key: NotRequired[str | None]
@@ -3303,6 +4188,150 @@ class QueryOperationListV1Output(TypedDict):
     """All operations, by name."""
 
 
+class QueryPolicyGetV1Input(TypedDict):
+    """A place in the tree."""
+
+    path: str
+    """The path of a capsule or a folder. It need not exist."""
+
+
+class QueryPolicyGetV1OutputPolicyTransformItemResources(TypedDict):
+    """Its limits."""
+
+    fuel_limit: NotRequired[int | None]
+    """Fuel for each call; none is as much as a call can use in its time."""
+    max_memory_pages: int
+    """Memory, in pages of 64 KiB."""
+
+
+class QueryPolicyGetV1OutputPolicyTransformItemVerification(TypedDict):
+    """The hash and the signature that its image must have."""
+
+    sha256: NotRequired[str | None]
+    """SHA-256 of the image, in hexadecimal."""
+    signature: NotRequired[str | None]
+    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
+
+
+class QueryPolicyGetV1OutputPolicyTransformItem(TypedDict):
+    """One program of a chain."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    image: str
+    """Where its module is, like `file://resize.wasm`."""
+    name: str
+    """Its name in errors."""
+    resources: QueryPolicyGetV1OutputPolicyTransformItemResources
+    """Its limits."""
+    trigger: Literal['on-read', 'on-write']
+    """When it runs."""
+    verification: QueryPolicyGetV1OutputPolicyTransformItemVerification
+    """The hash and the signature that its image must have."""
+
+
+class QueryPolicyGetV1OutputPolicy(TypedDict):
+    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+
+    compression: Literal['zstd', 'lz4', 'none']
+    """How stored chunks are compressed."""
+    dedupe: bool
+    """Whether equal chunks are stored once."""
+    encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
+    """How stored chunks are encrypted."""
+    require_signature: bool
+    """Whether each transform needs the signature of a trusted publisher."""
+    transform: list[QueryPolicyGetV1OutputPolicyTransformItem]
+    """The programs in their order: each gets the output of the one before it."""
+
+
+class QueryPolicyGetV1Output(TypedDict):
+    """A policy at its prefix."""
+
+    policy: QueryPolicyGetV1OutputPolicy
+    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+    prefix: str
+    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
+    publishers: list[str]
+    """Public keys of the publishers that signed its modules."""
+    seekable: bool
+    """Whether a range can be cut out of the original before the `on-read` transforms run."""
+
+
+class QueryPolicyListV1Input(TypedDict):
+    pass
+
+
+class QueryPolicyListV1OutputPolicyPolicyTransformItemResources(TypedDict):
+    """Its limits."""
+
+    fuel_limit: NotRequired[int | None]
+    """Fuel for each call; none is as much as a call can use in its time."""
+    max_memory_pages: int
+    """Memory, in pages of 64 KiB."""
+
+
+class QueryPolicyListV1OutputPolicyPolicyTransformItemVerification(TypedDict):
+    """The hash and the signature that its image must have."""
+
+    sha256: NotRequired[str | None]
+    """SHA-256 of the image, in hexadecimal."""
+    signature: NotRequired[str | None]
+    """A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal."""
+
+
+class QueryPolicyListV1OutputPolicyPolicyTransformItem(TypedDict):
+    """One program of a chain."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written: `007` stays `007`."""
+    image: str
+    """Where its module is, like `file://resize.wasm`."""
+    name: str
+    """Its name in errors."""
+    resources: QueryPolicyListV1OutputPolicyPolicyTransformItemResources
+    """Its limits."""
+    trigger: Literal['on-read', 'on-write']
+    """When it runs."""
+    verification: QueryPolicyListV1OutputPolicyPolicyTransformItemVerification
+    """The hash and the signature that its image must have."""
+
+
+class QueryPolicyListV1OutputPolicyPolicy(TypedDict):
+    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+
+    compression: Literal['zstd', 'lz4', 'none']
+    """How stored chunks are compressed."""
+    dedupe: bool
+    """Whether equal chunks are stored once."""
+    encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
+    """How stored chunks are encrypted."""
+    require_signature: bool
+    """Whether each transform needs the signature of a trusted publisher."""
+    transform: list[QueryPolicyListV1OutputPolicyPolicyTransformItem]
+    """The programs in their order: each gets the output of the one before it."""
+
+
+class QueryPolicyListV1OutputPolicy(TypedDict):
+    """A policy at its prefix."""
+
+    policy: QueryPolicyListV1OutputPolicyPolicy
+    """The policy. Each transform has the SHA-256 that its module had when the policy was set."""
+    prefix: str
+    """The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set."""
+    publishers: list[str]
+    """Public keys of the publishers that signed its modules."""
+    seekable: bool
+    """Whether a range can be cut out of the original before the `on-read` transforms run."""
+
+
+class QueryPolicyListV1Output(TypedDict):
+    """All policies."""
+
+    policies: list[QueryPolicyListV1OutputPolicy]
+    """The policies, in the order of their prefixes."""
+
+
 class QueryProgramDescribeV1Input(TypedDict):
     """Names a program."""
 
@@ -3893,6 +4922,26 @@ class QueryTokenListV1OutputToken(TypedDict):
 class QueryTokenListV1Output(TypedDict):
     tokens: list[QueryTokenListV1OutputToken]
     """All callers, by name."""
+
+
+class QueryTrustListV1Input(TypedDict):
+    pass
+
+
+class QueryTrustListV1OutputPublisher(TypedDict):
+    """A trusted publisher."""
+
+    key: str
+    """The public key, in hexadecimal."""
+    name: str
+    """The name for people. It may be empty."""
+
+
+class QueryTrustListV1Output(TypedDict):
+    """All trusted publishers."""
+
+    publishers: list[QueryTrustListV1OutputPublisher]
+    """The publishers, in the order of their keys."""
 
 
 class Refusal(TypedDict):

@@ -14,7 +14,7 @@ for id, change in node.watch(prefix="/notes/", start=written["modify"]):
     last_id = id
     break
 
-# Whoever keeps the id can stop, and go on later.
+# A program that keeps the id can stop, and go on later.
 node.action.kv_put({"key": "/notes/second", "value": "bye"})
 for _, change in node.watch(prefix="/notes/", last_id=last_id):
     print("then:", change.get("key"))

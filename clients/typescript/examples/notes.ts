@@ -15,7 +15,7 @@ for await (const { id, data } of node.watch({ prefix: "/notes/" }, { from: writt
   break;
 }
 
-// Whoever keeps the id can stop, and go on later.
+// A program that keeps the id can stop, and go on later.
 await node.call("action:kv.put.v1", { key: "/notes/second", value: "bye" });
 for await (const { data } of node.watch({ prefix: "/notes/" }, { lastId })) {
   console.log("then:", data.key);

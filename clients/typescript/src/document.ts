@@ -72,6 +72,41 @@ export interface Operations {
     input: components["schemas"]["ActionBoardFaultV1Input"];
     output: components["schemas"]["ActionBoardFaultV1Output"];
   };
+  /** Ends a change that the client has signed. Success says that the node kept the chunks until now. Needs the grant sys/sessions. */
+  "action:capsule.confirm.v1": {
+    input: components["schemas"]["ActionCapsuleConfirmV1Input"];
+    output: components["schemas"]["ActionCapsuleConfirmV1Output"];
+  };
+  /** Gives a capsule one more path. The caller must be allowed to read the original. Needs the grant sys/put at the path in to. */
+  "action:capsule.copy.v1": {
+    input: components["schemas"]["ActionCapsuleCopyV1Input"];
+    output: components["schemas"]["ActionCapsuleCopyV1Output"];
+  };
+  /** Has every member delete the chunks that no capsule and no saved snapshot needs. Needs the grant sys/gc. */
+  "action:capsule.gc.v1": {
+    input: components["schemas"]["ActionCapsuleGcV1Input"];
+    output: components["schemas"]["ActionCapsuleGcV1Output"];
+  };
+  /** Copies a capsule and removes its old path, in one transaction. Needs the grant sys/put at the path in to. */
+  "action:capsule.move.v1": {
+    input: components["schemas"]["ActionCapsuleMoveV1Input"];
+    output: components["schemas"]["ActionCapsuleMoveV1Output"];
+  };
+  /** Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent. Needs the grant sys/put at the path in path. */
+  "action:capsule.put.v1": {
+    input: components["schemas"]["ActionCapsulePutV1Input"];
+    output: components["schemas"]["ActionCapsulePutV1Output"];
+  };
+  /** Removes one path of a capsule. Needs the grant sys/delete at the path in path. */
+  "action:capsule.remove.v1": {
+    input: components["schemas"]["ActionCapsuleRemoveV1Input"];
+    output: components["schemas"]["ActionCapsuleRemoveV1Output"];
+  };
+  /** Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path in prefix. */
+  "action:capsule.verify.v1": {
+    input: components["schemas"]["ActionCapsuleVerifyV1Input"];
+    output: components["schemas"]["ActionCapsuleVerifyV1Output"];
+  };
   /** Lets a subject use a method of a program, at a path and below it. Needs the grant sys/grant. */
   "action:grant.add.v1": {
     input: components["schemas"]["ActionGrantAddV1Input"];
@@ -91,6 +126,21 @@ export interface Operations {
   "action:instruction.submit.v1": {
     input: components["schemas"]["ActionInstructionSubmitV1Input"];
     output: components["schemas"]["ActionInstructionSubmitV1Output"];
+  };
+  /** Gives the realm keys in the clear. With them, anybody can read the chunks of this realm. Needs the grant sys/put at /.althing. */
+  "action:keys.export.v1": {
+    input: components["schemas"]["ActionKeysExportV1Input"];
+    output: components["schemas"]["ActionKeysExportV1Output"];
+  };
+  /** Gives exported realm keys to the members, and rotates the keys. Needs the grant sys/put at /.althing. */
+  "action:keys.import.v1": {
+    input: components["schemas"]["ActionKeysImportV1Input"];
+    output: components["schemas"]["ActionKeysImportV1Output"];
+  };
+  /** Makes a new realm key that only the members of now get. A realm without keys stays as it is. Needs the grant sys/put at /.althing. */
+  "action:keys.rotate.v1": {
+    input: components["schemas"]["ActionKeysRotateV1Input"];
+    output: components["schemas"]["ActionKeysRotateV1Output"];
   };
   /** Writes a key if it is in the expected state, else fails with a conflict. Needs the grant sys/get and put at the path in key. */
   "action:kv.cas.v1": {
@@ -146,6 +196,21 @@ export interface Operations {
   "action:plugin.page.v1": {
     input: components["schemas"]["ActionPluginPageV1Input"];
     output: components["schemas"]["ActionPluginPageV1Output"];
+  };
+  /** Removes the policy of a prefix. Needs the grant sys/put at /.althing. */
+  "action:policy.remove.v1": {
+    input: components["schemas"]["ActionPolicyRemoveV1Input"];
+    output: components["schemas"]["ActionPolicyRemoveV1Output"];
+  };
+  /** Sets the policy of a prefix, and pins its modules. Needs the grant sys/put at /.althing. */
+  "action:policy.set.v1": {
+    input: components["schemas"]["ActionPolicySetV1Input"];
+    output: components["schemas"]["ActionPolicySetV1Output"];
+  };
+  /** Shows the changes that a policy would make. The policy is not set. Needs the grant sys/put at /.althing. */
+  "action:policy.test.v1": {
+    input: components["schemas"]["ActionPolicyTestV1Input"];
+    output: components["schemas"]["ActionPolicyTestV1Output"];
   };
   /** Switches a program to its staged image, from this entry on. Needs the grant sys/activate at the path in program. */
   "action:program.activate.v1": {
@@ -222,6 +287,21 @@ export interface Operations {
     input: components["schemas"]["ActionTokenRevokeV1Input"];
     output: components["schemas"]["ActionTokenRevokeV1Output"];
   };
+  /** Keeps the secret of a token in the realm, sealed, so that every node takes it as credentials for S3. Needs the grant sys/put at /.althing. */
+  "action:token.seal.v1": {
+    input: components["schemas"]["ActionTokenSealV1Input"];
+    output: components["schemas"]["ActionTokenSealV1Output"];
+  };
+  /** Trusts a publisher of transforms. Needs the grant sys/put at /.althing. */
+  "action:trust.add.v1": {
+    input: components["schemas"]["ActionTrustAddV1Input"];
+    output: components["schemas"]["ActionTrustAddV1Output"];
+  };
+  /** Ends the trust in a publisher. Policies with a signature of this publisher stop running. Needs the grant sys/put at /.althing. */
+  "action:trust.remove.v1": {
+    input: components["schemas"]["ActionTrustRemoveV1Input"];
+    output: components["schemas"]["ActionTrustRemoveV1Output"];
+  };
   /** Describes the messages and states of a program's actors, as the active version defines them. Needs the grant {program}/describe. */
   "query:actor.describe.v1": {
     input: components["schemas"]["QueryActorDescribeV1Input"];
@@ -276,6 +356,26 @@ export interface Operations {
   "query:blob.stat.v1": {
     input: components["schemas"]["QueryBlobStatV1Input"];
     output: components["schemas"]["QueryBlobStatV1Output"];
+  };
+  /** Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix. */
+  "query:capsule.list.v1": {
+    input: components["schemas"]["QueryCapsuleListV1Input"];
+    output: components["schemas"]["QueryCapsuleListV1Output"];
+  };
+  /** Describes a capsule, and names its paths. Needs the grant sys/get at the path in path. */
+  "query:capsule.stat.v1": {
+    input: components["schemas"]["QueryCapsuleStatV1Input"];
+    output: components["schemas"]["QueryCapsuleStatV1Output"];
+  };
+  /** Says which members keep capsules, and how far their copies are. Needs the grant sys/status. */
+  "query:capsule.status.v1": {
+    input: components["schemas"]["QueryCapsuleStatusV1Input"];
+    output: components["schemas"]["QueryCapsuleStatusV1Output"];
+  };
+  /** Says at which offset an upload goes on. Needs the grant sys/put at the path in path. */
+  "query:capsule.upload.v1": {
+    input: components["schemas"]["QueryCapsuleUploadV1Input"];
+    output: components["schemas"]["QueryCapsuleUploadV1Output"];
   };
   /** Shows the board of the machine that answers, its devices and its plugins. Needs the grant sys/status. */
   "query:device.list.v1": {
@@ -342,6 +442,16 @@ export interface Operations {
     input: components["schemas"]["QueryOperationListV1Input"];
     output: components["schemas"]["QueryOperationListV1Output"];
   };
+  /** Gives the policy that holds for a path. Needs the grant sys/get at the path in path. */
+  "query:policy.get.v1": {
+    input: components["schemas"]["QueryPolicyGetV1Input"];
+    output: components["schemas"]["QueryPolicyGetV1Output"];
+  };
+  /** Lists all policies. Needs the grant sys/list at /.althing/policies. */
+  "query:policy.list.v1": {
+    input: components["schemas"]["QueryPolicyListV1Input"];
+    output: components["schemas"]["QueryPolicyListV1Output"];
+  };
   /** Describes what a program takes: calls and queries of a contract, or messages of actors. Needs the grant sys/programs. */
   "query:program.describe.v1": {
     input: components["schemas"]["QueryProgramDescribeV1Input"];
@@ -401,6 +511,11 @@ export interface Operations {
   "query:token.list.v1": {
     input: components["schemas"]["QueryTokenListV1Input"];
     output: components["schemas"]["QueryTokenListV1Output"];
+  };
+  /** Lists the trusted publishers. Needs the grant sys/list at /.althing/publishers. */
+  "query:trust.list.v1": {
+    input: components["schemas"]["QueryTrustListV1Input"];
+    output: components["schemas"]["QueryTrustListV1Output"];
   };
 }
 
@@ -934,6 +1049,273 @@ export interface components {
             fault: string | null;
         };
         /**
+         * ConfirmInput
+         * @description A change whose transaction the client has submitted.
+         */
+        ActionCapsuleConfirmV1Input: {
+            /** @description The ticket that came with the transaction. */
+            ticket: string;
+        };
+        /** Nothing */
+        ActionCapsuleConfirmV1Output: Record<string, never>;
+        /**
+         * CopyInput
+         * @description A capsule, and its new path.
+         */
+        ActionCapsuleCopyV1Input: {
+            /** @description The path of the capsule. */
+            from: string;
+            /**
+             * Format: uint64
+             * @description Write only while the new path has this revision. 0 stands for a free path.
+             */
+            if_revision?: number | null;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+            /** @description The new path. A value that is there is replaced. */
+            to: string;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionCapsuleCopyV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /** Nothing */
+        ActionCapsuleGcV1Input: Record<string, never>;
+        /**
+         * CollectedAnswers
+         * @description The answers of all members that know capsules.
+         */
+        ActionCapsuleGcV1Output: {
+            /** @description The answers, in the order of the members' numbers. */
+            members: {
+                /** @description The answer. Null if there is an error. */
+                answer: {
+                    /**
+                     * Format: uint64
+                     * @description Their stored bytes.
+                     */
+                    freed_bytes: number;
+                    /**
+                     * Format: uint64
+                     * @description Chunks that were deleted.
+                     */
+                    freed_chunks: number;
+                    /**
+                     * Format: uint64
+                     * @description The part of these bytes that only saved snapshots, or running puts and reads, need.
+                     */
+                    held_bytes: number;
+                    /**
+                     * Format: uint64
+                     * @description Their stored bytes.
+                     */
+                    kept_bytes: number;
+                    /**
+                     * Format: uint64
+                     * @description Chunks that stay.
+                     */
+                    kept_chunks: number;
+                } | null;
+                /** @description The reason why there is no answer. */
+                error: string | null;
+                /**
+                 * Format: uint64
+                 * @description The number of the member.
+                 */
+                member: number;
+            }[];
+        };
+        /**
+         * CopyInput
+         * @description A capsule, and its new path.
+         */
+        ActionCapsuleMoveV1Input: {
+            /** @description The path of the capsule. */
+            from: string;
+            /**
+             * Format: uint64
+             * @description Write only while the new path has this revision. 0 stands for a free path.
+             */
+            if_revision?: number | null;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+            /** @description The new path. A value that is there is replaced. */
+            to: string;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionCapsuleMoveV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * PutInput
+         * @description An upload that is complete, and the attributes of its capsule.
+         */
+        ActionCapsulePutV1Input: {
+            /** @description The media type. Default: by the ending of the path. */
+            content_type?: string | null;
+            /**
+             * Format: uint64
+             * @description Write only while the path has this revision. 0 stands for a free path.
+             */
+            if_revision?: number | null;
+            /**
+             * @description Names and values to keep with the capsule.
+             * @default {}
+             */
+            metadata: {
+                [key: string]: string;
+            };
+            /** @description The path for which the bytes were sent. */
+            path: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+            /**
+             * Format: uint64
+             * @description The number of bytes that were sent. If the node has another number, nothing is written.
+             */
+            size: number;
+            /** @description The name of the upload. */
+            upload: string;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionCapsulePutV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * RemoveInput
+         * @description The path to remove.
+         */
+        ActionCapsuleRemoveV1Input: {
+            /** @description The path of a capsule. */
+            path: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionCapsuleRemoveV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * VerifyInput
+         * @description The capsules to check.
+         */
+        ActionCapsuleVerifyV1Input: {
+            /**
+             * @description A capsule or a folder. Default: all capsules.
+             * @default
+             */
+            prefix: string;
+        };
+        /**
+         * CheckedAnswers
+         * @description The answers of all members that know capsules.
+         */
+        ActionCapsuleVerifyV1Output: {
+            /** @description The answers, in the order of the members' numbers. */
+            members: {
+                /** @description The answer. Null if there is an error. */
+                answer: {
+                    /**
+                     * Format: uint64
+                     * @description Their stored bytes.
+                     */
+                    bytes: number;
+                    /**
+                     * Format: uint64
+                     * @description Chunks that were read.
+                     */
+                    chunks: number;
+                    /**
+                     * Format: uint64
+                     * @description Capsules with a chunk that no node has.
+                     */
+                    damaged: number;
+                    /** @description The first 100 of their paths. */
+                    damaged_paths: string[];
+                    /**
+                     * Format: uint64
+                     * @description Missing or damaged chunks that another node replaced.
+                     */
+                    mended: number;
+                } | null;
+                /** @description The reason why there is no answer. */
+                error: string | null;
+                /**
+                 * Format: uint64
+                 * @description The number of the member.
+                 */
+                member: number;
+            }[];
+        };
+        /**
          * AddInput
          * @description A grant: a subject, the method that it may use, and the path at which it may.
          */
@@ -1061,6 +1443,83 @@ export interface components {
                 /** @description The output, in base64. */
                 output_base64: string;
             }[];
+        };
+        /** Nothing */
+        ActionKeysExportV1Input: Record<string, never>;
+        /**
+         * Export
+         * @description The realm keys in the clear.
+         */
+        ActionKeysExportV1Output: {
+            /** @description The keys in hexadecimal, the oldest first. */
+            keys: string[];
+            /** @description The id of the realm. */
+            realm: string;
+        };
+        /**
+         * ImportInput
+         * @description Keys to bring back.
+         */
+        ActionKeysImportV1Input: {
+            /** @description The output of `action:keys.export.v1`. */
+            export: {
+                /** @description The keys in hexadecimal, the oldest first. */
+                keys: string[];
+                /** @description The id of the realm. */
+                realm: string;
+            };
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionKeysImportV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * RotateInput
+         * @description The signer of the rotation.
+         */
+        ActionKeysRotateV1Input: {
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionKeysRotateV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
         };
         /**
          * CasInput
@@ -1466,6 +1925,437 @@ export interface components {
             path: string;
         };
         /**
+         * RemoveInput
+         * @description The policy to remove.
+         */
+        ActionPolicyRemoveV1Input: {
+            /** @description The prefix for which the policy was set. */
+            prefix: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionPolicyRemoveV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * SetInput
+         * @description A policy for a prefix.
+         */
+        ActionPolicySetV1Input: {
+            /** @description The policy. */
+            policy: {
+                /**
+                 * @description How stored chunks are compressed.
+                 * @default zstd
+                 */
+                compression: "zstd" | "lz4" | "none";
+                /**
+                 * @description Whether equal chunks are stored once.
+                 * @default true
+                 */
+                dedupe: boolean;
+                /**
+                 * @description How stored chunks are encrypted.
+                 * @default aes-256-gcm
+                 */
+                encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                /**
+                 * @description Whether each transform needs the signature of a trusted publisher.
+                 * @default false
+                 */
+                require_signature: boolean;
+                /**
+                 * @description The programs in their order: each gets the output of the one before it.
+                 * @default []
+                 */
+                transform: {
+                    /**
+                     * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
+                     * @default {}
+                     */
+                    args: {
+                        [key: string]: string;
+                    };
+                    /** @description Where its module is, like `file://resize.wasm`. */
+                    image: string;
+                    /** @description Its name in errors. */
+                    name: string;
+                    /**
+                     * @description Its limits.
+                     * @default {
+                     *       "max_memory_pages": 4096
+                     *     }
+                     */
+                    resources: {
+                        /**
+                         * Format: uint64
+                         * @description Fuel for each call; none is as much as a call can use in its time.
+                         */
+                        fuel_limit?: number | null;
+                        /**
+                         * Format: uint32
+                         * @description Memory, in pages of 64 KiB.
+                         * @default 4096
+                         */
+                        max_memory_pages: number;
+                    };
+                    /**
+                     * @description When it runs.
+                     * @default on-read
+                     */
+                    trigger: "on-read" | "on-write";
+                    /**
+                     * @description The hash and the signature that its image must have.
+                     * @default {}
+                     */
+                    verification: {
+                        /** @description SHA-256 of the image, in hexadecimal. */
+                        sha256?: string | null;
+                        /** @description A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal. */
+                        signature?: string | null;
+                    };
+                }[];
+            };
+            /** @description The policy holds at this path and below it, unless a longer prefix has a policy. */
+            prefix: string;
+            /**
+             * @description Whether the client signs with its own key.
+             * @default false
+             */
+            sign: boolean;
+            /**
+             * @description For each `file://` image of the policy, the name of an upload for the path `/.althing/images`.
+             * @default {}
+             */
+            uploads: {
+                [key: string]: string;
+            };
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionPolicySetV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * SetInput
+         * @description A policy for a prefix.
+         */
+        ActionPolicyTestV1Input: {
+            /** @description The policy. */
+            policy: {
+                /**
+                 * @description How stored chunks are compressed.
+                 * @default zstd
+                 */
+                compression: "zstd" | "lz4" | "none";
+                /**
+                 * @description Whether equal chunks are stored once.
+                 * @default true
+                 */
+                dedupe: boolean;
+                /**
+                 * @description How stored chunks are encrypted.
+                 * @default aes-256-gcm
+                 */
+                encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                /**
+                 * @description Whether each transform needs the signature of a trusted publisher.
+                 * @default false
+                 */
+                require_signature: boolean;
+                /**
+                 * @description The programs in their order: each gets the output of the one before it.
+                 * @default []
+                 */
+                transform: {
+                    /**
+                     * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
+                     * @default {}
+                     */
+                    args: {
+                        [key: string]: string;
+                    };
+                    /** @description Where its module is, like `file://resize.wasm`. */
+                    image: string;
+                    /** @description Its name in errors. */
+                    name: string;
+                    /**
+                     * @description Its limits.
+                     * @default {
+                     *       "max_memory_pages": 4096
+                     *     }
+                     */
+                    resources: {
+                        /**
+                         * Format: uint64
+                         * @description Fuel for each call; none is as much as a call can use in its time.
+                         */
+                        fuel_limit?: number | null;
+                        /**
+                         * Format: uint32
+                         * @description Memory, in pages of 64 KiB.
+                         * @default 4096
+                         */
+                        max_memory_pages: number;
+                    };
+                    /**
+                     * @description When it runs.
+                     * @default on-read
+                     */
+                    trigger: "on-read" | "on-write";
+                    /**
+                     * @description The hash and the signature that its image must have.
+                     * @default {}
+                     */
+                    verification: {
+                        /** @description SHA-256 of the image, in hexadecimal. */
+                        sha256?: string | null;
+                        /** @description A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal. */
+                        signature?: string | null;
+                    };
+                }[];
+            };
+            /** @description The policy holds at this path and below it, unless a longer prefix has a policy. */
+            prefix: string;
+            /**
+             * @description Whether the client signs with its own key.
+             * @default false
+             */
+            sign: boolean;
+            /**
+             * @description For each `file://` image of the policy, the name of an upload for the path `/.althing/images`.
+             * @default {}
+             */
+            uploads: {
+                [key: string]: string;
+            };
+        };
+        /**
+         * Trial
+         * @description The changes that a policy would make.
+         */
+        ActionPolicyTestV1Output: {
+            /** @description The policy as it would be set. */
+            after: {
+                /** @description The policy. Each transform has the SHA-256 that its module had when the policy was set. */
+                policy: {
+                    /**
+                     * @description How stored chunks are compressed.
+                     * @default zstd
+                     */
+                    compression: "zstd" | "lz4" | "none";
+                    /**
+                     * @description Whether equal chunks are stored once.
+                     * @default true
+                     */
+                    dedupe: boolean;
+                    /**
+                     * @description How stored chunks are encrypted.
+                     * @default aes-256-gcm
+                     */
+                    encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                    /**
+                     * @description Whether each transform needs the signature of a trusted publisher.
+                     * @default false
+                     */
+                    require_signature: boolean;
+                    /**
+                     * @description The programs in their order: each gets the output of the one before it.
+                     * @default []
+                     */
+                    transform: {
+                        /**
+                         * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
+                         * @default {}
+                         */
+                        args: {
+                            [key: string]: string;
+                        };
+                        /** @description Where its module is, like `file://resize.wasm`. */
+                        image: string;
+                        /** @description Its name in errors. */
+                        name: string;
+                        /**
+                         * @description Its limits.
+                         * @default {
+                         *       "max_memory_pages": 4096
+                         *     }
+                         */
+                        resources: {
+                            /**
+                             * Format: uint64
+                             * @description Fuel for each call; none is as much as a call can use in its time.
+                             */
+                            fuel_limit?: number | null;
+                            /**
+                             * Format: uint32
+                             * @description Memory, in pages of 64 KiB.
+                             * @default 4096
+                             */
+                            max_memory_pages: number;
+                        };
+                        /**
+                         * @description When it runs.
+                         * @default on-read
+                         */
+                        trigger: "on-read" | "on-write";
+                        /**
+                         * @description The hash and the signature that its image must have.
+                         * @default {}
+                         */
+                        verification: {
+                            /** @description SHA-256 of the image, in hexadecimal. */
+                            sha256?: string | null;
+                            /** @description A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal. */
+                            signature?: string | null;
+                        };
+                    }[];
+                };
+                /** @description The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set. */
+                prefix: string;
+                /** @description Public keys of the publishers that signed its modules. */
+                publishers: string[];
+                /** @description Whether a range can be cut out of the original before the `on-read` transforms run. */
+                seekable: boolean;
+            };
+            /** @description The policy that holds at the prefix now. */
+            before: {
+                /** @description The policy. Each transform has the SHA-256 that its module had when the policy was set. */
+                policy: {
+                    /**
+                     * @description How stored chunks are compressed.
+                     * @default zstd
+                     */
+                    compression: "zstd" | "lz4" | "none";
+                    /**
+                     * @description Whether equal chunks are stored once.
+                     * @default true
+                     */
+                    dedupe: boolean;
+                    /**
+                     * @description How stored chunks are encrypted.
+                     * @default aes-256-gcm
+                     */
+                    encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                    /**
+                     * @description Whether each transform needs the signature of a trusted publisher.
+                     * @default false
+                     */
+                    require_signature: boolean;
+                    /**
+                     * @description The programs in their order: each gets the output of the one before it.
+                     * @default []
+                     */
+                    transform: {
+                        /**
+                         * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
+                         * @default {}
+                         */
+                        args: {
+                            [key: string]: string;
+                        };
+                        /** @description Where its module is, like `file://resize.wasm`. */
+                        image: string;
+                        /** @description Its name in errors. */
+                        name: string;
+                        /**
+                         * @description Its limits.
+                         * @default {
+                         *       "max_memory_pages": 4096
+                         *     }
+                         */
+                        resources: {
+                            /**
+                             * Format: uint64
+                             * @description Fuel for each call; none is as much as a call can use in its time.
+                             */
+                            fuel_limit?: number | null;
+                            /**
+                             * Format: uint32
+                             * @description Memory, in pages of 64 KiB.
+                             * @default 4096
+                             */
+                            max_memory_pages: number;
+                        };
+                        /**
+                         * @description When it runs.
+                         * @default on-read
+                         */
+                        trigger: "on-read" | "on-write";
+                        /**
+                         * @description The hash and the signature that its image must have.
+                         * @default {}
+                         */
+                        verification: {
+                            /** @description SHA-256 of the image, in hexadecimal. */
+                            sha256?: string | null;
+                            /** @description A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal. */
+                            signature?: string | null;
+                        };
+                    }[];
+                };
+                /** @description The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set. */
+                prefix: string;
+                /** @description Public keys of the publishers that signed its modules. */
+                publishers: string[];
+                /** @description Whether a range can be cut out of the original before the `on-read` transforms run. */
+                seekable: boolean;
+            };
+            /**
+             * Format: uint64
+             * @description The number of capsules for which it would hold.
+             */
+            capsules: number;
+            /** @description Reads of the first ten of them. */
+            samples: {
+                /**
+                 * Format: uint64
+                 * @description Bytes that a read would give. Null if the read would fail.
+                 */
+                after_bytes: number | null;
+                /**
+                 * Format: uint64
+                 * @description Bytes that a read gives now. Null if the read fails.
+                 */
+                before_bytes: number | null;
+                /** @description The reason why the read would fail. */
+                failure: string | null;
+                /** @description The path. */
+                path: string;
+            }[];
+        };
+        /**
          * ActivateInput
          * @description The staged image of a program.
          */
@@ -1855,6 +2745,104 @@ export interface components {
         ActionTokenRevokeV1Output: {
             /** @description The caller's name. */
             name: string;
+        };
+        /**
+         * SealInput
+         * @description A token that is to work over S3 too.
+         */
+        ActionTokenSealV1Input: {
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+            /** @description A token that every node takes. */
+            token: string;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionTokenSealV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * AddInput
+         * @description A publisher to trust.
+         */
+        ActionTrustAddV1Input: {
+            /** @description The publisher's public key, in hexadecimal. */
+            key: string;
+            /**
+             * @description A name for people.
+             * @default
+             */
+            name: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionTrustAddV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * RemoveInput
+         * @description A publisher that the realm trusts.
+         */
+        ActionTrustRemoveV1Input: {
+            /** @description The publisher's public key, in hexadecimal. */
+            key: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionTrustRemoveV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
         };
         /**
          * ShownEntry
@@ -2853,6 +3841,251 @@ export interface components {
              */
             received: number;
         };
+        /**
+         * ListInput
+         * @description A page of capsules.
+         */
+        QueryCapsuleListV1Input: {
+            /** @description The `next` of the page before. */
+            after?: string | null;
+            /**
+             * Format: uint
+             * @description Most capsules and folders to return, up to 1,000. Default: 100.
+             */
+            limit?: number | null;
+            /**
+             * @description Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
+             * @default
+             */
+            prefix: string;
+            /**
+             * @description List the capsules of deeper folders too, and no folders.
+             * @default false
+             */
+            recursive: boolean;
+        };
+        /**
+         * CapsulePage
+         * @description Capsules and folders, each in the order of their paths.
+         */
+        QueryCapsuleListV1Output: {
+            /** @description The capsules. An empty capsule whose path ends with a slash marks a folder, for clients of S3. */
+            capsules: {
+                /** @description The media type, like `image/jpeg`. */
+                content_type: string;
+                /** @description Whether the chunks are encrypted. */
+                encrypted: boolean;
+                /** @description The error of the transforms, if they failed on this capsule. */
+                failure?: string | null;
+                /** @description BLAKE3 of the original. Absent if the caller may not read the original. */
+                hash?: string | null;
+                /** @description The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew. */
+                id: string;
+                /** @description Names and values that the writer gave. */
+                metadata: {
+                    [key: string]: string;
+                };
+                /**
+                 * Format: uint64
+                 * @description The time of the put, in microseconds since the Unix epoch.
+                 */
+                modified_us: number;
+                /** @description The path. */
+                path: string;
+                /** @description The prefix of the policy that holds. Absent where no policy is set. */
+                policy?: string | null;
+                /** @description Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail. */
+                result?: {
+                    /** @description The ETag for S3, without quotes. */
+                    etag: string;
+                    /**
+                     * Format: uint64
+                     * @description The number of bytes.
+                     */
+                    size: number;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description Index of the entry that wrote the record.
+                 */
+                revision: number;
+                /**
+                 * Format: uint64
+                 * @description Bytes of the original.
+                 */
+                size: number;
+                /** @description Names of the transforms that a read runs. */
+                transforms: string[];
+            }[];
+            /** @description The folders, each with a slash at its end. */
+            folders: string[];
+            /** @description If there is another page, its `after`. */
+            next?: string | null;
+        };
+        /**
+         * StatInput
+         * @description A capsule.
+         */
+        QueryCapsuleStatV1Input: {
+            /** @description Its path, or its UUID. */
+            path: string;
+        };
+        /**
+         * Stat
+         * @description A capsule with all its paths.
+         */
+        QueryCapsuleStatV1Output: {
+            /** @description The capsule at the path that was asked for. */
+            capsule: {
+                /** @description The media type, like `image/jpeg`. */
+                content_type: string;
+                /** @description Whether the chunks are encrypted. */
+                encrypted: boolean;
+                /** @description The error of the transforms, if they failed on this capsule. */
+                failure?: string | null;
+                /** @description BLAKE3 of the original. Absent if the caller may not read the original. */
+                hash?: string | null;
+                /** @description The UUID. A copy or move keeps it, unless the policy of the new path stores the bytes anew. */
+                id: string;
+                /** @description Names and values that the writer gave. */
+                metadata: {
+                    [key: string]: string;
+                };
+                /**
+                 * Format: uint64
+                 * @description The time of the put, in microseconds since the Unix epoch.
+                 */
+                modified_us: number;
+                /** @description The path. */
+                path: string;
+                /** @description The prefix of the policy that holds. Absent where no policy is set. */
+                policy?: string | null;
+                /** @description Size and ETag of the bytes that a read gives. Absent until the transforms have run, and if they fail. */
+                result?: {
+                    /** @description The ETag for S3, without quotes. */
+                    etag: string;
+                    /**
+                     * Format: uint64
+                     * @description The number of bytes.
+                     */
+                    size: number;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description Index of the entry that wrote the record.
+                 */
+                revision: number;
+                /**
+                 * Format: uint64
+                 * @description Bytes of the original.
+                 */
+                size: number;
+                /** @description Names of the transforms that a read runs. */
+                transforms: string[];
+            };
+            /** @description The first 100 of its paths that the caller may read. */
+            paths: string[];
+        };
+        /** Nothing */
+        QueryCapsuleStatusV1Input: Record<string, never>;
+        /**
+         * ReportAnswers
+         * @description The answers of all members that know capsules.
+         */
+        QueryCapsuleStatusV1Output: {
+            /** @description The answers, in the order of the members' numbers. */
+            members: {
+                /** @description The answer. Null if there is an error. */
+                answer: {
+                    /**
+                     * Format: uint64
+                     * @description The sum of their sizes, before compression and dedupe.
+                     */
+                    bytes: number;
+                    /**
+                     * Format: uint64
+                     * @description Bytes in the cache of results.
+                     */
+                    cache_bytes: number;
+                    /**
+                     * Format: uint64
+                     * @description Capsules in which this node found a chunk that no node has.
+                     */
+                    damaged: number;
+                    /**
+                     * Format: uint64
+                     * @description Free bytes of the disk. Null if the system does not say.
+                     */
+                    free_bytes: number | null;
+                    /** @description Whether the disk is too full for new chunks. */
+                    full: boolean;
+                    /** @description Whether this node keeps a copy of all chunks. */
+                    keeps: boolean;
+                    /**
+                     * Format: uint64
+                     * @description The number of realm keys that this node has.
+                     */
+                    keys: number;
+                    /** @description Whether the realm has keys that no member can open. `althing keys import` brings them back. */
+                    needs_import: boolean;
+                    /** @description Whether a former member has the newest realm key. `althing keys rotate` makes another one. */
+                    needs_rotation: boolean;
+                    /**
+                     * Format: uint64
+                     * @description Paths in the realm that hold a capsule.
+                     */
+                    paths: number;
+                    /**
+                     * Format: uint64
+                     * @description Capsules whose chunks this node has yet to look for, and to fetch. At 0, its copy is complete.
+                     */
+                    to_fill: number;
+                    /**
+                     * Format: uint64
+                     * @description Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes.
+                     */
+                    to_measure: number;
+                    /**
+                     * Format: uint64
+                     * @description Uploads that run, or wait to be resumed.
+                     */
+                    uploads: number;
+                } | null;
+                /** @description The reason why there is no answer. */
+                error: string | null;
+                /**
+                 * Format: uint64
+                 * @description The number of the member.
+                 */
+                member: number;
+            }[];
+        };
+        /**
+         * UploadInput
+         * @description An upload of the caller at this node.
+         */
+        QueryCapsuleUploadV1Input: {
+            /** @description The path of the capsule to be. */
+            path: string;
+            /**
+             * @description Whether the client will sign the put with its own key.
+             * @default false
+             */
+            sign: boolean;
+            /** @description The name that the caller gave the upload. */
+            upload: string;
+        };
+        /**
+         * Uploaded
+         * @description The progress of an upload.
+         */
+        QueryCapsuleUploadV1Output: {
+            /**
+             * Format: uint64
+             * @description The number of bytes that the node has. 0 for an upload that the node does not know.
+             */
+            offset: number;
+        };
         /** Nothing */
         QueryDeviceListV1Input: Record<string, never>;
         /**
@@ -3073,7 +4306,7 @@ export interface components {
                 read_to: number;
                 /**
                  * Format: uint64
-                 * @description More than half of the voters have signed what it has up to this entry.
+                 * @description More than half of the voters have signed its chains up to this entry.
                  */
                 vouched_to: number;
             } | null;
@@ -3139,6 +4372,11 @@ export interface components {
         QueryKvGetV1Output: {
             /**
              * Format: uint64
+             * @description Present if the value is the record of a capsule: the size of the capsule, in bytes.
+             */
+            capsule_bytes?: number | null;
+            /**
+             * Format: uint64
              * @description Index of the entry that created the key.
              */
             create: number;
@@ -3188,6 +4426,11 @@ export interface components {
              */
             index: number;
             items: {
+                /**
+                 * Format: uint64
+                 * @description Present if the value is the record of a capsule: the size of the capsule, in bytes.
+                 */
+                capsule_bytes?: number | null;
                 /**
                  * Format: uint64
                  * @description Index of the entry that created the key.
@@ -4012,6 +5255,191 @@ export interface components {
             }[];
         };
         /**
+         * GetInput
+         * @description A place in the tree.
+         */
+        QueryPolicyGetV1Input: {
+            /** @description The path of a capsule or a folder. It need not exist. */
+            path: string;
+        };
+        /**
+         * Rule
+         * @description A policy at its prefix.
+         */
+        QueryPolicyGetV1Output: {
+            /** @description The policy. Each transform has the SHA-256 that its module had when the policy was set. */
+            policy: {
+                /**
+                 * @description How stored chunks are compressed.
+                 * @default zstd
+                 */
+                compression: "zstd" | "lz4" | "none";
+                /**
+                 * @description Whether equal chunks are stored once.
+                 * @default true
+                 */
+                dedupe: boolean;
+                /**
+                 * @description How stored chunks are encrypted.
+                 * @default aes-256-gcm
+                 */
+                encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                /**
+                 * @description Whether each transform needs the signature of a trusted publisher.
+                 * @default false
+                 */
+                require_signature: boolean;
+                /**
+                 * @description The programs in their order: each gets the output of the one before it.
+                 * @default []
+                 */
+                transform: {
+                    /**
+                     * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
+                     * @default {}
+                     */
+                    args: {
+                        [key: string]: string;
+                    };
+                    /** @description Where its module is, like `file://resize.wasm`. */
+                    image: string;
+                    /** @description Its name in errors. */
+                    name: string;
+                    /**
+                     * @description Its limits.
+                     * @default {
+                     *       "max_memory_pages": 4096
+                     *     }
+                     */
+                    resources: {
+                        /**
+                         * Format: uint64
+                         * @description Fuel for each call; none is as much as a call can use in its time.
+                         */
+                        fuel_limit?: number | null;
+                        /**
+                         * Format: uint32
+                         * @description Memory, in pages of 64 KiB.
+                         * @default 4096
+                         */
+                        max_memory_pages: number;
+                    };
+                    /**
+                     * @description When it runs.
+                     * @default on-read
+                     */
+                    trigger: "on-read" | "on-write";
+                    /**
+                     * @description The hash and the signature that its image must have.
+                     * @default {}
+                     */
+                    verification: {
+                        /** @description SHA-256 of the image, in hexadecimal. */
+                        sha256?: string | null;
+                        /** @description A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal. */
+                        signature?: string | null;
+                    };
+                }[];
+            };
+            /** @description The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set. */
+            prefix: string;
+            /** @description Public keys of the publishers that signed its modules. */
+            publishers: string[];
+            /** @description Whether a range can be cut out of the original before the `on-read` transforms run. */
+            seekable: boolean;
+        };
+        /** Nothing */
+        QueryPolicyListV1Input: Record<string, never>;
+        /**
+         * Policies
+         * @description All policies.
+         */
+        QueryPolicyListV1Output: {
+            /** @description The policies, in the order of their prefixes. */
+            policies: {
+                /** @description The policy. Each transform has the SHA-256 that its module had when the policy was set. */
+                policy: {
+                    /**
+                     * @description How stored chunks are compressed.
+                     * @default zstd
+                     */
+                    compression: "zstd" | "lz4" | "none";
+                    /**
+                     * @description Whether equal chunks are stored once.
+                     * @default true
+                     */
+                    dedupe: boolean;
+                    /**
+                     * @description How stored chunks are encrypted.
+                     * @default aes-256-gcm
+                     */
+                    encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                    /**
+                     * @description Whether each transform needs the signature of a trusted publisher.
+                     * @default false
+                     */
+                    require_signature: boolean;
+                    /**
+                     * @description The programs in their order: each gets the output of the one before it.
+                     * @default []
+                     */
+                    transform: {
+                        /**
+                         * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
+                         * @default {}
+                         */
+                        args: {
+                            [key: string]: string;
+                        };
+                        /** @description Where its module is, like `file://resize.wasm`. */
+                        image: string;
+                        /** @description Its name in errors. */
+                        name: string;
+                        /**
+                         * @description Its limits.
+                         * @default {
+                         *       "max_memory_pages": 4096
+                         *     }
+                         */
+                        resources: {
+                            /**
+                             * Format: uint64
+                             * @description Fuel for each call; none is as much as a call can use in its time.
+                             */
+                            fuel_limit?: number | null;
+                            /**
+                             * Format: uint32
+                             * @description Memory, in pages of 64 KiB.
+                             * @default 4096
+                             */
+                            max_memory_pages: number;
+                        };
+                        /**
+                         * @description When it runs.
+                         * @default on-read
+                         */
+                        trigger: "on-read" | "on-write";
+                        /**
+                         * @description The hash and the signature that its image must have.
+                         * @default {}
+                         */
+                        verification: {
+                            /** @description SHA-256 of the image, in hexadecimal. */
+                            sha256?: string | null;
+                            /** @description A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal. */
+                            signature?: string | null;
+                        };
+                    }[];
+                };
+                /** @description The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set. */
+                prefix: string;
+                /** @description Public keys of the publishers that signed its modules. */
+                publishers: string[];
+                /** @description Whether a range can be cut out of the original before the `on-read` transforms run. */
+                seekable: boolean;
+            }[];
+        };
+        /**
          * DescribeInput
          * @description Names a program.
          */
@@ -4799,6 +6227,21 @@ export interface components {
                 /** @description Its public key, in hexadecimal. */
                 key: string;
                 /** @description The caller's name. */
+                name: string;
+            }[];
+        };
+        /** Nothing */
+        QueryTrustListV1Input: Record<string, never>;
+        /**
+         * Trusted
+         * @description All trusted publishers.
+         */
+        QueryTrustListV1Output: {
+            /** @description The publishers, in the order of their keys. */
+            publishers: {
+                /** @description The public key, in hexadecimal. */
+                key: string;
+                /** @description The name for people. It may be empty. */
                 name: string;
             }[];
         };

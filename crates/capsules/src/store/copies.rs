@@ -1,12 +1,11 @@
 //! Copies of chunks: a put sends them to the keepers, and a read fetches them from any member.
 
-use super::{BATCH_BYTES, BATCHES_MAX, Chunk, Store};
+use super::{BATCH_BYTES, BATCHES_MAX, Chunk, Store, workers::compute};
 use crate::{
     tasks::{lock, turn},
     wire::{Line, Request, of_member},
 };
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::blocking;
 use futures::{StreamExt, stream::FuturesUnordered};
 use std::sync::{Arc, atomic::Ordering};
 use tokio::sync::Semaphore;
@@ -162,5 +161,5 @@ fn names(chunks: &[Chunk]) -> Vec<Hash> {
 /// The next frame, if it is the chunk of this name.
 async fn receive(line: &mut Line, name: Hash) -> Result<Option<Chunk>> {
     let bytes = line.frame().await?;
-    blocking(move || Ok(Some(Chunk::of(bytes)).filter(|chunk| chunk.name == name))).await
+    compute(move || Ok(Some(Chunk::of(bytes)).filter(|chunk| chunk.name == name))).await
 }

@@ -5,6 +5,7 @@
 //!   copies     sends chunks to the keepers, and fetches them
 //!   placement  the keepers                         ledger     prints for dedupe, and holds
 //!   shelf      the chunks of this node: disk, or bucket
+//!   workers    the threads that compute for puts
 //! ```
 
 mod bucket;
@@ -14,6 +15,7 @@ mod ledger;
 mod placement;
 mod read;
 mod shelf;
+mod workers;
 mod write;
 
 pub use bucket::BucketOptions;

@@ -1,6 +1,6 @@
 //! From a stream of bytes to flushed chunks. One batch is received and cut while earlier batches are packed and sent.
 
-use super::{BATCH_BYTES, BATCHES_MAX, Chunk, Hold, LABEL, Store};
+use super::{BATCH_BYTES, BATCHES_MAX, Chunk, Hold, LABEL, Store, workers::compute};
 use crate::{
     Body,
     chunk::{self, Link, Packing},
@@ -9,7 +9,6 @@ use crate::{
     tasks::turn,
 };
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::blocking;
 use bytes::Bytes;
 use fastcdc::v2020::FastCDC;
 use futures::TryStreamExt;
@@ -58,7 +57,7 @@ impl Store {
                 false => None,
             };
             let pieces;
-            (pieces, cutter) = blocking(move || Ok((cutter.cut(), cutter))).await?;
+            (pieces, cutter) = compute(move || Ok((cutter.cut(), cutter))).await?;
             let writer = writer.clone();
             batches.push_back(self.tasks.spawn(async move {
                 let _place = place;
@@ -158,7 +157,7 @@ impl Writer {
         let (keys, packing, size) = (Arc::clone(&self.keys), self.packing, piece.len() as u64);
         self.store.counters.put_bytes.add(size);
         let (print, keys, piece) =
-            blocking(move || Ok((packing.print(&keys, &piece), keys, piece))).await?;
+            compute(move || Ok((packing.print(&keys, &piece), keys, piece))).await?;
         // The known chunk is read: a new capsule must not inherit damage.
         if let Some(link) = print.and_then(|print| self.hold.find(print, size))
             && let Ok(Some(bytes)) = self.store.get(link.name).await
@@ -166,7 +165,7 @@ impl Writer {
             self.store.counters.shared_bytes.add(size);
             return Ok((link, Chunk { name: link.name, bytes: bytes.into() }));
         }
-        let chunk = blocking(move || packing.pack(&keys, &piece).map(Chunk::of)).await?;
+        let chunk = compute(move || packing.pack(&keys, &piece).map(Chunk::of)).await?;
         let link = Link { name: chunk.name, print, size, is_list: false };
         self.hold.add(link);
         Ok((link, chunk))

@@ -85,8 +85,8 @@ async fn every_path_of_the_document_is_served() {
     let test = TestNode::start().await;
     let document = test.get("/v1/openapi.json").await.json();
     for path in document["paths"].as_object().unwrap().keys() {
-        // No path takes DELETE, so nothing runs. A path that is not there is not found.
-        let reply = test.request("DELETE", path).send().await;
+        // No path takes PATCH, so nothing runs. A path that is not there is not found.
+        let reply = test.request("PATCH", path).send().await;
         assert_eq!(reply.status, 405, "{path}: {reply:?}");
     }
 }

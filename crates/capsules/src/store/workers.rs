@@ -1,0 +1,31 @@
+//! The threads that cut, hash, compress and encrypt the bytes of puts.
+//!
+//! They yield to the log. And they are few, because the allocator keeps freed chunks for each thread.
+
+use althing_protocol::{Error, Result};
+use rayon::{ThreadPool, ThreadPoolBuildError, ThreadPoolBuilder};
+use std::sync::LazyLock;
+use tokio::sync::oneshot;
+
+const NICENESS: i32 = 10;
+
+/// One thread for each core, from the first put on.
+static POOL: LazyLock<Result<ThreadPool, ThreadPoolBuildError>> = LazyLock::new(|| {
+    ThreadPoolBuilder::new()
+        .thread_name(|number| format!("althing-chunk-{number}"))
+        // On Linux, this call changes only the thread.
+        .start_handler(|_| _ = rustix::process::setpriority_process(None, NICENESS))
+        .panic_handler(drop)
+        .build()
+});
+
+/// Runs work that waits for nothing.
+pub(super) async fn compute<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Result<T> {
+    let failed =
+        |error: &dyn std::fmt::Display| Error::internal(format!("threads for chunks: {error}"));
+    let (sender, result) = oneshot::channel();
+    POOL.as_ref().map_err(|error| failed(error))?.spawn(move || drop(sender.send(work())));
+    result.await.map_err(|error| failed(&error))?
+}

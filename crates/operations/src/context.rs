@@ -1,7 +1,7 @@
 //! Who asks, how fresh the answer must be, and what decides whether they may.
 
 pub use althing_protocol::Need;
-use althing_protocol::{Error, Kind, PublicKey, Result, v1};
+use althing_protocol::{Error, Kind, PublicKey, Result, SYS, is_prefix, v1};
 use futures::future::BoxFuture;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -66,6 +66,12 @@ pub trait Authority: Send + Sync {
     /// # Errors
     /// `denied`, naming the grant that is missing and the command that gives it.
     fn allow(&self, caller: &Caller, need: &Need) -> Result<()>;
+
+    /// Whether `caller`, who may list `prefix`, may see `key` there. The prefix `/a` matches `/ab` too, and a grant
+    /// for `/a` does not.
+    fn shows(&self, caller: &Caller, prefix: &[u8], key: &[u8]) -> bool {
+        is_prefix(prefix, key) || self.allow(caller, &Need::new(SYS, "list").at(key)).is_ok()
+    }
 
     /// Waits until what `allow` judges by is as fresh as `read`. Where it always is of now, there is
     /// nothing to wait for.

@@ -106,10 +106,22 @@ impl Watcher {
             if let Some(after) = self.after {
                 told = told.behind(after);
             }
+            let told = self.shown(told);
             if !told.news.is_empty() {
                 return Ok(Some(told));
             }
         }
+    }
+
+    /// The part of `told` that the caller may see.
+    fn shown(&self, told: Arc<Told>) -> Arc<Told> {
+        let Watched::Prefix(prefix) = &*self.watched else { return told };
+        let is_shown = |news: &Arc<News>| matches!(&news.what, What::Change(change) if self.host.shows(&self.caller, prefix, &change.key));
+        // Watchers of one prefix share `told`, and so encode it once.
+        if prefix.ends_with(b"/") || told.news.iter().all(is_shown) {
+            return told;
+        }
+        Told::new(told.news.iter().filter(|news| is_shown(news)).cloned().collect(), told.next)
     }
 
     /// News that are no longer in memory.

@@ -78,6 +78,28 @@ async fn a_watch_that_makes_no_sense_is_refused() {
     assert_eq!((denied.status, denied.kind().as_str()), (403, "denied"), "{}", denied.body);
 }
 
+#[tokio::test]
+async fn a_grant_for_a_folder_shows_no_key_whose_name_merely_begins_alike() {
+    let test = TestNode::start().await;
+    let made = test.output("action:token.create.v1", json!({"name": "phone"})).await;
+    let (token, key) = (made["token"].as_str().unwrap(), made["key"].as_str().unwrap());
+    let grant = json!({"subject": format!("key:{key}"), "program": "sys", "method": "list", "prefix": "/phone"});
+    test.output("action:grant.add.v1", grant).await;
+    let first = put(&test, "/phone-bills", "secret").await;
+    put(&test, "/phone/a", "1").await;
+
+    let input = json!({"prefix": "/phone", "limit": 1});
+    assert_eq!(
+        test.output("query:kv.list.v1", input.clone()).await["items"][0]["key"],
+        "/phone-bills"
+    );
+    let listed = test.call_as(token, "query:kv.list.v1", input).await.json();
+    assert_eq!(listed["output"]["items"][0]["key"], "/phone/a");
+    let asked = WatchRequest { key: b"/phone".to_vec(), is_prefix: true, from: first, after: None };
+    let mut changes = test.grpc_as(token).await.watch(asked).await.unwrap().into_inner();
+    assert_eq!(changes.message().await.unwrap().unwrap().key, b"/phone/a");
+}
+
 /// Submits instructions as one entry, and gives its index.
 async fn submit(test: &TestNode, instructions: Vec<v1::Instruction>) -> u64 {
     let shown = instructions.iter().map(|each| {

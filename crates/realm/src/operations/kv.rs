@@ -136,10 +136,19 @@ async fn list(realm: Arc<Realm>, context: Context, input: ListInput) -> Result<P
     let view = realm.view(context.read).await?;
     let prefix = input.prefix_bytes()?;
     let limit = page_limit(input.limit, limits::SCAN_PAIRS_MAX)?;
-    let after = text::optional_bytes("after", input.after, input.after_base64)?;
+    let mut after = text::optional_bytes("after", input.after, input.after_base64)?;
     blocking(move || {
         let machine = &realm.core.machine;
-        let page = machine.kv_list(&view, &prefix, after.as_deref(), limit).map_err(internal)?;
+        // A client goes on behind the last key that it got, so only the last page may be empty.
+        let page = loop {
+            let mut page =
+                machine.kv_list(&view, &prefix, after.as_deref(), limit).map_err(internal)?;
+            after = page.pairs.last().map(|(key, _)| key.clone());
+            page.pairs.retain(|(key, _)| context.authority.shows(&context.caller, &prefix, key));
+            if !page.pairs.is_empty() || !page.more {
+                break page;
+            }
+        };
         let items = page
             .pairs
             .into_iter()

@@ -2,7 +2,7 @@
 
 use crate::{
     Capsules,
-    record::Record,
+    record::{Record, claimed_size},
     wire::{Line, Request},
 };
 use althing_peers::Pipe;
@@ -23,9 +23,10 @@ impl Bulk for Capsules {
 
     fn size(&self, view: &View, key: &[u8], value: &[u8]) -> Option<u64> {
         // Most values are no records, and need no look at the keys.
-        Record::claimed_links(value)?;
-        let keys = self.keyring.get(view).ok()??;
-        Some(Record::open(&keys, key, value).ok()??.size())
+        let size = claimed_size(value)?;
+        // A node without the keys cannot check the seal. It must not pass a record off as the file.
+        let Ok(keys) = self.keyring.get(view) else { return Some(size) };
+        (Record::open(keys.as_deref()?, key, value) != Ok(None)).then_some(size)
     }
 }
 

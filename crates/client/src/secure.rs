@@ -149,7 +149,7 @@ impl Trust {
         if !self.nodes.contains(&node) {
             return Err(Error::denied(format!(
                 "has the key {node}, which the token does not name; if the machine joined the realm later, \
-                 make a new token with `althing token new`"
+                 make a new token with `althing token new`; if it is an observer, use a browser or curl"
             )));
         }
         let signature = BASE64.decode(identity.signature.as_bytes()).unwrap_or_default();

@@ -29,6 +29,7 @@ impl Keyring {
     /// # Errors
     /// When the realm has keys, and this node lacks them.
     pub(crate) fn get(&self, view: &View) -> Result<Option<Arc<Keys>>> {
+        self.check_is_member()?;
         let Some(stored) = kv::get(view, KEYS)? else { return Ok(self.spared().map(Arc::new)) };
         let mut opened = lock(&self.opened);
         if let Some((_, keys)) = opened.as_ref().filter(|(modify, _)| *modify >= stored.modify) {
@@ -43,17 +44,22 @@ impl Keyring {
         Ok(Some(Arc::clone(&opened.insert((stored.modify, Arc::new(keys))).1)))
     }
 
+    /// A light observer does not even see the wrapped keys, and must not take the realm for one without capsules.
+    pub(crate) fn check_is_member(&self) -> Result<()> {
+        match self.realm.observes() {
+            true => {
+                Err(Error::conflict("capsules: an observer has none; ask a member of the realm"))
+            }
+            false => Ok(()),
+        }
+    }
+
     fn spared(&self) -> Option<Keys> {
         let wrapped: Wrapped = json::decode(KEYS, &fs::read(&self.spare).ok()?).ok()?;
         wrapped.open(&self.realm.id(), &self.node)
     }
 
     fn lacking(&self, wrapped: &Wrapped) -> Error {
-        if self.realm.observes() {
-            return Error::conflict(
-                "realm keys: an observer has none; ask a member of the realm for capsules",
-            );
-        }
         if self.members().is_ok_and(|members| members.iter().any(|key| wrapped.is_for(key))) {
             let waits = "realm keys: this node waits for them; start a member that has them, or `althing remove` \
                          the members that are gone for good";
@@ -110,7 +116,7 @@ impl Keyring {
     /// All nodes may try the same change. The first one wins.
     async fn offer(&self, change: Change) -> Result<()> {
         match change.submit_as(&self.realm, &self.node).await {
-            Err(error) if error.kind == Kind::Conflict && !self.realm.observes() => Ok(()),
+            Err(error) if error.kind == Kind::Conflict => Ok(()),
             done => done,
         }
     }

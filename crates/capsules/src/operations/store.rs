@@ -66,9 +66,7 @@ async fn ask_all<T: DeserializeOwned>(
     wait: Duration,
     here: impl Future<Output = Result<T>>,
 ) -> Result<Answers<T>> {
-    if capsules.realm.observes() {
-        return Err(Error::conflict("capsules: an observer has none; ask a member of the realm"));
-    }
+    capsules.keyring.check_is_member()?;
     let (me, mut others) = (capsules.realm.me(), capsules.store.placement()?.members);
     others.retain(|member| *member != me);
     let ask = |member| async move {

@@ -10,6 +10,8 @@ export function series({ node, open }: MadeUpWorld): void {
     test("it shows an hour, a day, a week, a month, a year", async () => {
       const page = await open(HASH, "phone");
       const chart = page.getByRole("slider");
+      const asked = () =>
+        node.called.findLast(({ operation }) => operation.includes("history"))?.input.points;
       for (const [name, points] of [
         ["Hour", 360],
         ["Week", 336],
@@ -18,13 +20,14 @@ export function series({ node, open }: MadeUpWorld): void {
         ["Day", 288],
       ] as const) {
         await page.getByRole("button", { name, exact: true }).click();
+        // The chart of the range before may have a fitting number of points, too.
+        while (asked() !== points + 1) await page.waitForEvent("response");
         await page.getByRole("button", { name, exact: true, pressed: true }).waitFor();
         await page.waitForFunction((most) => {
           const last = document.querySelector("[role=slider]")?.getAttribute("aria-valuemax");
           return last !== null && Number(last) < most && Number(last) > most / 5;
         }, points);
-        const asked = node.called.findLast(({ operation }) => operation.includes("history"));
-        assert.equal(asked?.input.points, points + 1);
+        assert.equal(asked(), points + 1);
         await chart.locator("canvas").waitFor();
       }
       await page.context().close();

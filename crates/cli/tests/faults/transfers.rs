@@ -16,7 +16,7 @@ use std::{
         atomic::{AtomicUsize, Ordering},
     },
 };
-use tokio::task::JoinSet;
+use tokio::{sync::Semaphore, task::JoinSet};
 
 const TRANSFERS: usize = 10_000;
 /// Transfers under one signature.
@@ -72,13 +72,19 @@ fn found_banks(machine: &Machine) {
     }
 }
 
-/// Takes every so-manieth batch until none is left.
-async fn work(client: Client, next: Arc<AtomicUsize>, done: Arc<AtomicUsize>) {
+/// Takes one batch after the other, each when it is released, until none is left.
+async fn work(
+    client: Client,
+    released: Arc<Semaphore>,
+    next: Arc<AtomicUsize>,
+    done: Arc<AtomicUsize>,
+) {
     loop {
         let batch = next.fetch_add(1, Ordering::SeqCst);
         if batch >= BATCHES {
             return;
         }
+        released.acquire().await.unwrap().forget();
         let outcomes = client.submit(transfers(batch)).await.unwrap();
         for outcome in &outcomes {
             let is_taken = matches!(outcome.result, Some(v1::outcome::Result::Output(_)));
@@ -122,19 +128,21 @@ async fn money_is_conserved_when_the_leader_dies() {
     let mut cluster = Cluster::of(3).await;
     found_banks(cluster.running());
     let (next, done) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
-    let mut workers = JoinSet::new();
+    let (released, mut workers) = (Arc::new(Semaphore::new(0)), JoinSet::new());
     for client in cluster.clients(Options::default()).await {
-        workers.spawn(work(client, Arc::clone(&next), Arc::clone(&done)));
+        workers.spawn(work(client, Arc::clone(&released), Arc::clone(&next), Arc::clone(&done)));
     }
-    for kill in 1..=KILLS {
-        let goal = BATCHES * kill / (KILLS + 1);
-        until("money moves", async || done.load(Ordering::SeqCst) >= goal).await;
+    for _ in 0..KILLS {
         let leader = cluster.leader().await;
-        assert!(done.load(Ordering::SeqCst) < BATCHES, "it dies while money moves");
+        // Each kill has its own share. Else a fast machine moves all money while the last leader starts again.
+        let before = done.load(Ordering::SeqCst);
+        released.add_permits(BATCHES / (KILLS + 1));
+        until("money moves", async || done.load(Ordering::SeqCst) > before).await;
         cluster.machines[leader].kill();
         cluster.leader().await;
         cluster.machines[leader].start().await;
     }
+    released.add_permits(BATCHES);
     workers.join_all().await;
     let clients = cluster.clients(Options::default()).await;
     until("all is delivered", async || is_quiet(&clients[0]).await).await;

@@ -37,7 +37,7 @@ pub struct Options {
     pub scrub_every: Option<Duration>,
 }
 
-/// The capsules of a realm, on one node. Every public method that takes a context checks the caller's grants.
+/// The capsules of a realm, on one node. Only the methods that take a context check the caller's grants.
 pub struct Capsules {
     pub(crate) realm: Arc<Realm>,
     pub(crate) node: SecretKey,
@@ -92,13 +92,18 @@ impl Capsules {
         self.tasks.stop()
     }
 
+    /// The realm that has the records.
+    pub fn realm(&self) -> &Arc<Realm> {
+        &self.realm
+    }
+
     /// Name, help text and value of each counter of this node.
     pub fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
         self.store.counters.all()
     }
 
     /// Reads a state that is as fresh as `read`, off the reactor.
-    pub(crate) async fn look<T: Send + 'static>(
+    pub async fn look<T: Send + 'static>(
         self: &Arc<Self>,
         read: Freshness,
         look: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,

@@ -36,13 +36,23 @@ impl Change {
         self
     }
 
-    pub(crate) fn put(mut self, path: &str, value: Vec<u8>) -> Self {
+    /// Adds a write of `value` at `path`.
+    pub fn put(mut self, path: &str, value: Vec<u8>) -> Self {
         self.writes.insert(path.to_owned(), Some(value));
         self
     }
 
-    pub(crate) fn delete(mut self, path: &str) -> Self {
+    /// Adds the deletion of `path`.
+    pub fn delete(mut self, path: &str) -> Self {
         self.writes.insert(path.to_owned(), None);
+        self
+    }
+
+    /// Adds all of `later`. If both write one path, `later` wins.
+    pub fn and(mut self, later: Self) -> Self {
+        self.expected.extend(later.expected);
+        self.writes.extend(later.writes);
+        self.holds.extend(later.holds);
         self
     }
 
@@ -169,6 +179,14 @@ impl Capsules {
             }
         };
         self.tasks.spawn(commit).await
+    }
+
+    /// Makes a change in the name of this node, which may write below [`NODES`](crate::path::NODES).
+    ///
+    /// # Errors
+    /// As [`commit`](Self::commit).
+    pub async fn commit_as_node(&self, change: Change) -> Result<()> {
+        change.submit_as(&self.realm, &self.node).await
     }
 
     /// Commits a change, or hands it to a client that signs with its own key.

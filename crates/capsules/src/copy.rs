@@ -1,6 +1,6 @@
 //! Copying, moving and removing capsules.
 
-use crate::{Attributes, Capsules, Change, Found, Rule, WHOLE, access, path};
+use crate::{Attributes, Capsules, Change, Found, Rule, WHOLE, access, attached, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, now_us};
@@ -59,8 +59,11 @@ impl Capsules {
         Ok(rule.policy.transform == found.rule.policy.transform)
     }
 
-    /// The change that copies a capsule and removes its old path.
-    pub(crate) async fn rename(
+    /// The change that copies a capsule and removes its old path. The attached keys go along.
+    ///
+    /// # Errors
+    /// As [`copy`](Self::copy).
+    pub async fn rename(
         self: &Arc<Self>,
         context: &Context,
         from: &str,
@@ -73,10 +76,14 @@ impl Capsules {
                 "capsule {from}: is at this path already; name another path"
             )));
         }
-        Ok(self.copy(context, &from, to, None).await?.delete(&from))
+        let (moved, to) =
+            (self.copy(context, &from, to, None).await?.delete(&from), path::rooted(to));
+        let attached =
+            self.look(Freshness::Local, move |this, view| this.reattach(view, &from, &to));
+        Ok(moved.and(attached.await?))
     }
 
-    /// The change that removes one path of a capsule. The chunks go with the next collection.
+    /// The change that removes one path of a capsule, with its attached keys. The chunks go with the next collection.
     ///
     /// # Errors
     /// `denied`; `not-found` when the path holds no capsule.
@@ -84,8 +91,10 @@ impl Capsules {
         let path = path::parse(path)?;
         path::check_is_free(&path)?;
         access::allow_preparing(context, "delete", &path).await?;
-        let found =
-            self.look(Freshness::Linearizable, move |this, view| this.require(view, &path)).await?;
-        Ok(Change::default().delete(&found.path))
+        let removal = self.look(Freshness::Linearizable, move |this, view| {
+            this.require(view, &path)?;
+            Ok(attached::removal(view, &path)?.delete(&path))
+        });
+        removal.await
     }
 }

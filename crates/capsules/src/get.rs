@@ -157,7 +157,7 @@ impl Capsules {
     }
 
     /// The capsule at `path`, if there is one. Blocks.
-    pub(crate) fn find(&self, view: &View, path: &str) -> Result<Option<Found>> {
+    pub fn find(&self, view: &View, path: &str) -> Result<Option<Found>> {
         let Some(stored) = kv::get(view, path)? else { return Ok(None) };
         let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
         let Some(record) = Record::open(&keys, path.as_bytes(), &stored.value)? else {

@@ -10,11 +10,13 @@
 //!   rule, pin                     policies        keys, secrets         the realm keys
 //!   record, chunk                 stored bytes    wire, serve           messages between nodes
 //!   store/                        chunks          care/                 fill, scrub, gc
+//!   attached                      sidecars        kept                  capsules of other features
 //! ```
 //!
 //! Does not know: HTTP, S3 as a server, tokens, WebAssembly.
 
 mod access;
+pub mod attached;
 mod capsules;
 mod care;
 mod catalog;
@@ -25,6 +27,7 @@ mod counters;
 mod derive;
 mod get;
 mod json;
+mod kept;
 mod keys;
 pub mod limits;
 mod list;
@@ -48,6 +51,7 @@ pub use care::{Checked, Collected, Report, incomplete};
 pub use change::{Change, Concluded, Unsigned};
 pub use derive::Measure;
 pub use get::{Capsule, Found, WHOLE};
+pub use kept::{Upload, body_of, collect};
 pub use list::{Listing, Selection};
 pub use put::{Attributes, Received};
 pub use record::claimed_size;

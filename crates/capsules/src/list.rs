@@ -3,6 +3,7 @@
 use crate::{
     Capsules, Found,
     access::{self, need},
+    attached,
     limits::PAGE_ITEMS_MAX,
     path::{self, RESERVED},
 };
@@ -107,6 +108,11 @@ impl Capsules {
             let Some(path) = next.filter(|path| path.starts_with(&selection.prefix)) else {
                 return Ok(listing);
             };
+            // Before the folder is left behind: a sidecar must not hide the capsules that follow it there.
+            if attached::split(&path).is_some() {
+                start = Bound::Excluded(path.to_string());
+                continue;
+            }
             let folder = selection.folder(&path);
             // One step leaves the whole folder behind.
             let behind = folder.map(|folder| format!("{folder}{}", char::MAX)).unwrap_or_default();

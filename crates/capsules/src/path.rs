@@ -1,6 +1,6 @@
 //! Paths of capsules, and the reserved part of the tree.
 
-use crate::limits::PATH_BYTES_MAX;
+use crate::{attached, limits::PATH_BYTES_MAX};
 use althing_protocol::{Error, Result, is_prefix};
 
 /// Only the realm's owner writes below this path.
@@ -11,8 +11,12 @@ pub(crate) const POLICIES: &str = "/.althing/policies";
 pub(crate) const PUBLISHERS: &str = "/.althing/publishers/";
 /// Each sealed secret lies at this path and its name.
 pub const SECRETS: &str = "/.althing/secrets/";
+/// The files of each model lie below this path.
+pub const MODELS: &str = "/.althing/models";
+/// Bytes that one operation reads, and that never get a record, are uploaded for this path.
+pub const SCRATCH: &str = "/.althing/scratch";
 /// Nodes write below this path, too.
-pub(crate) const NODES: &str = "/.althing/nodes";
+pub const NODES: &str = "/.althing/nodes";
 pub(crate) const KEYS: &str = "/.althing/nodes/keys";
 pub(crate) const RESULTS: &str = "/.althing/nodes/results/";
 
@@ -59,18 +63,22 @@ pub(crate) fn prefixes(path: &str) -> impl Iterator<Item = &str> {
     std::iter::once(path).chain(above)
 }
 
-pub(crate) fn is_reserved(path: &str) -> bool {
-    is_prefix(RESERVED.as_bytes(), path.as_bytes())
+/// Whether `path` belongs to the realm itself, or is attached to another path.
+pub fn is_reserved(path: &str) -> bool {
+    is_prefix(RESERVED.as_bytes(), path.as_bytes()) || attached::split(path).is_some()
 }
 
 /// Refuses a reserved path. Even the owner must not replace the realm keys by a photo.
-pub(crate) fn check_is_free(path: &str) -> Result<()> {
-    match is_reserved(path) {
-        true => Err(Error::invalid(format!(
-            "path {path}: {RESERVED} holds the policies and keys of the realm; choose another path"
-        ))),
-        false => Ok(()),
-    }
+///
+/// # Errors
+/// `invalid`, with the reason.
+pub fn check_is_free(path: &str) -> Result<()> {
+    let reason = match attached::split(path) {
+        Some(_) => format!("a part {} holds sidecars", attached::PART),
+        None if is_reserved(path) => format!("{RESERVED} holds the policies and keys of the realm"),
+        None => return Ok(()),
+    };
+    Err(Error::invalid(format!("path {path}: {reason}; choose another path")))
 }
 
 #[cfg(test)]

@@ -100,6 +100,12 @@ pub struct Received {
 }
 
 impl Received {
+    /// The same bytes for another path. [`Capsules::seal`] refuses them if that path has another policy.
+    pub fn at(mut self, path: &str) -> Self {
+        path.clone_into(&mut self.target.path);
+        self
+    }
+
     pub(crate) fn record(&self, attributes: Attributes) -> Record {
         let hash = self.content.hash.to_string();
         let content_type = attributes.content_type(&self.target.path);

@@ -1,8 +1,8 @@
-//! Small secrets that every node can read, such as credentials for S3.
+//! Small secrets that every node can read or derive, such as credentials for S3 and the keys of extensions.
 
 use crate::{Capsules, Change, path::SECRETS};
-use althing_protocol::Result;
-use althing_realm::{Freshness, kv};
+use althing_protocol::{Result, SecretKey};
+use althing_realm::{Freshness, View, kv};
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
@@ -12,8 +12,7 @@ impl Capsules {
     /// # Errors
     /// When this node lacks the realm keys.
     pub async fn seal_secret(&self, name: &str, secret: &[u8]) -> Result<Change> {
-        let ((_, keys), key) = (self.keyring.provide().await?, format!("{SECRETS}{name}"));
-        Ok(Change::default().put(&key, keys.seal(key.as_bytes(), secret)?))
+        self.seal_value(&format!("{SECRETS}{name}"), secret).await
     }
 
     /// The secret of this name. No grant is checked: the secret is for the node, and must not reach a client.
@@ -26,12 +25,42 @@ impl Capsules {
         read: Freshness,
     ) -> Result<Option<Zeroizing<Vec<u8>>>> {
         let key = format!("{SECRETS}{name}");
-        let secret = self.look(read, move |this, view| {
-            match (kv::get(view, &key)?, this.keyring.get(view)?) {
-                (Some(stored), Some(keys)) => keys.unseal(key.as_bytes(), &stored.value),
-                _ => Ok(None),
-            }
+        let secret = self.look(read, move |this, view| match kv::get(view, &key)? {
+            Some(stored) => this.unseal_value(view, &key, &stored.value),
+            None => Ok(None),
         });
         secret.await
+    }
+
+    /// The change that writes `plain` at `key`, encrypted and bound to the key.
+    ///
+    /// # Errors
+    /// When this node lacks the realm keys.
+    pub async fn seal_value(&self, key: &str, plain: &[u8]) -> Result<Change> {
+        let (_, keys) = self.keyring.provide().await?;
+        Ok(Change::default().put(key, keys.seal(key.as_bytes(), plain)?))
+    }
+
+    /// The bytes that [`seal_value`](Self::seal_value) got. None if no node sealed `value` for `key`. Blocks.
+    ///
+    /// # Errors
+    /// When this node lacks the realm keys.
+    pub fn unseal_value(
+        &self,
+        view: &View,
+        key: &str,
+        value: &[u8],
+    ) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        self.keyring.get(view)?.map_or(Ok(None), |keys| keys.unseal(key.as_bytes(), value))
+    }
+
+    /// The keys with which `signer` acts on any node: one for each realm key, the newest first. Blocks.
+    ///
+    /// # Errors
+    /// When this node lacks the realm keys.
+    pub fn signing_keys(&self, view: &View, signer: &str) -> Result<Vec<SecretKey>> {
+        let Some(keys) = self.keyring.get(view)? else { return Ok(Vec::new()) };
+        let seeds = keys.all().iter().rev().map(|key| key.hash("signer", signer.as_bytes()));
+        Ok(seeds.map(|seed| SecretKey::from_seed(&seed.0)).collect())
     }
 }

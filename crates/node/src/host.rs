@@ -9,6 +9,7 @@ use crate::membership;
 use crate::metrics::Metrics;
 use crate::names;
 use crate::observer::Observer;
+use crate::ping;
 use crate::reach::Reach;
 use crate::server::board::{self, Tickets};
 use crate::tokens;
@@ -16,14 +17,18 @@ use crate::visitors::{Visitors, by_name};
 use crate::watch;
 use althing_capsules::Capsules;
 use althing_drivers::Drivers;
+use althing_extensions::Extensions;
 use althing_operations::{Authority, Caller, Context, Freshness, Need, Registry};
 use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
 use althing_realm::Realm;
-use futures::future::BoxFuture;
+use futures::{FutureExt, future::BoxFuture};
 use prost::Message;
 use serde_json::Value;
 use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
+
+/// After these operations, each extension has a new key.
+const ROTATIONS: [&str; 2] = ["action:keys.rotate.v1", "action:keys.import.v1"];
 
 /// Shared by all requests.
 pub(crate) struct Host {
@@ -41,6 +46,7 @@ pub(crate) struct Host {
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
     pub(crate) capsules: Arc<Capsules>,
+    pub(crate) extensions: Arc<Extensions>,
     pub(crate) tickets: Arc<Tickets>,
     pub(crate) settings: Settings,
     /// Cancelled when the node stops: what lasts ends then.
@@ -67,7 +73,7 @@ impl Host {
         callers: Arc<Callers>,
         settings: Settings,
         drivers: Option<Arc<Drivers>>,
-        capsules: Arc<Capsules>,
+        (capsules, extensions): (Arc<Capsules>, Arc<Extensions>),
         (node, reach): (PublicKey, Reach),
         observer: Option<Arc<Observer>>,
     ) -> Result<Arc<Self>> {
@@ -75,12 +81,21 @@ impl Host {
         operations.extend(tokens::operations(&callers, &realm));
         operations.extend(membership::operations(&realm));
         operations.extend(names::operations(&realm, &callers));
-        let house = house::Reader::new(Arc::clone(&realm), Arc::clone(&capsules), observer);
+        let house = house::Reader::new(
+            Arc::clone(&realm),
+            Arc::clone(&capsules),
+            Arc::clone(&extensions),
+            observer,
+        );
         operations.extend(house::operations(&house));
         operations.extend(althing_readings::operations(&realm));
         operations.extend(althing_drivers::operations(drivers.as_ref()));
         operations.extend(althing_capsules::operations::all(&capsules));
         operations.extend(althing_s3::operations(&capsules));
+        operations.extend(althing_vdfs::operations(&capsules));
+        operations.extend(althing_extensions::operations(&extensions));
+        operations.extend(althing_ocr::operations(&capsules));
+        operations.push(ping::operation());
         let tickets = Arc::default();
         operations.extend(board::operations(&tickets, drivers.as_ref()));
         let registry = catalog::registry(operations)?;
@@ -90,6 +105,7 @@ impl Host {
             house,
             drivers,
             capsules,
+            extensions,
             tickets,
             admission: Admission::new(&settings.limits),
             stopping: CancellationToken::new(),
@@ -123,15 +139,27 @@ impl Host {
         input: Value,
         read: Freshness,
     ) -> Result<Value> {
+        let authority = Arc::clone(self) as Arc<dyn Authority>;
+        self.run(Context { caller, read, authority }, operation, input).await
+    }
+
+    /// Each call of a client or of an extension ends here.
+    async fn run(&self, context: Context, operation: &str, input: Value) -> Result<Value> {
+        let caller = &context.caller;
         let resolved = self.registry.resolve(operation);
         let name = resolved.as_ref().map_or("unknown", |found| found.descriptor().name.as_str());
         let run = async {
             let operation = resolved.clone()?;
             let _permit = self.admission.request()?;
-            self.rate(&caller, &caller.key, 1)?;
-            let authority = Arc::clone(self) as Arc<dyn Authority>;
-            let context = Context { caller: caller.clone(), read, authority };
-            operation.run(context, input).await.map_err(|error| by_name(&caller, error))
+            self.rate(caller, &caller.key, 1)?;
+            let output = operation
+                .run(context.clone(), input)
+                .await
+                .map_err(|error| by_name(caller, error))?;
+            if ROTATIONS.contains(&name) && output["index"].is_u64() {
+                self.extensions.rekey(&context).boxed().await?;
+            }
+            Ok(output)
         };
         self.metrics.observe(name, run).await
     }
@@ -245,6 +273,21 @@ pub(crate) fn head(envelope: &v1::Envelope) -> Option<Head> {
 /// nobody has one.
 fn is_of_node(need: &Need) -> bool {
     need.program == tokens::PROGRAM || (need.program == SYS && need.method == "status")
+}
+
+impl althing_extensions::Node for Host {
+    fn registry(&self) -> &Registry {
+        &self.registry
+    }
+
+    fn call(
+        self: Arc<Self>,
+        context: Context,
+        operation: String,
+        input: Value,
+    ) -> BoxFuture<'static, Result<Value>> {
+        Box::pin(async move { self.run(context, &operation, input).await })
+    }
 }
 
 impl Authority for Host {

@@ -29,6 +29,7 @@ mod metrics;
 mod names;
 mod node;
 mod observer;
+mod ping;
 mod plugins;
 mod reach;
 mod records;

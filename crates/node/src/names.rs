@@ -1,4 +1,4 @@
-//! Names for the keys that this node knows: those of tokens, machines and the founder.
+//! Names for the keys that this node knows: those of tokens, machines, extensions and the founder.
 //!
 //! A machine says itself what it is called, so a name proves nothing. Two machines of one name are told
 //! apart by their numbers.
@@ -8,7 +8,7 @@ use crate::labels::{self, HOST, LOCAL};
 use crate::visitors;
 use althing_operations::text::on_one_line;
 use althing_operations::{GrantNeeded, Need, Operation};
-use althing_protocol::{Error, PublicKey, Result, SYS};
+use althing_protocol::{EXTENSION_ROLE, Error, PublicKey, Result, SYS};
 use althing_realm::{MemberShown, Realm};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -38,7 +38,7 @@ struct Named {
     key: String,
     /// Its name.
     name: String,
-    /// Whose key it is: that of a `token`, a `member` or the `founder`.
+    /// Whose key it is: that of a `token`, a `member`, an `extension` or the `founder`.
     is: &'static str,
 }
 
@@ -71,7 +71,13 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
     let founder = Named { key, name: "founder".into(), is: "founder" };
     let own: Vec<_> = callers.list().into_iter().map(|own| own.key.to_string()).collect();
     let locals = callers_of_others(&members, &called, &own);
-    let tokens = tokens.chain(everywhere);
+    let extensions = grants.with_role(EXTENSION_ROLE).into_iter();
+    let extensions = extensions.map(|(role, key)| Named {
+        key: key.to_string(),
+        name: role.into(),
+        is: "extension",
+    });
+    let tokens = tokens.chain(everywhere).chain(extensions);
     Ok(Names { names: tokens.chain(machines).chain([founder]).chain(locals).collect() })
 }
 

@@ -14,6 +14,7 @@ use crate::server::{
 };
 use althing_capsules::Capsules;
 use althing_client::Keystore;
+use althing_extensions::Extensions;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
 use futures::future::OptionFuture;
@@ -94,8 +95,18 @@ impl Node {
             }
         };
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
-        let host = Host::new(realm, callers, settings, drivers, capsules, (key, reach), observer)?;
+        let extensions = Extensions::new(&capsules, dir.join("extensions"));
+        let host = Host::new(
+            realm,
+            callers,
+            settings,
+            drivers,
+            (capsules, extensions),
+            (key, reach),
+            observer,
+        )?;
         write_address(&dir, address)?;
+        host.extensions.start(Arc::<Host>::downgrade(&host));
         tracing::info!(%address, realm = %host.realm.id(), "listening");
         let server = tokio::spawn(server::run(listener, s3, Arc::clone(&host)));
         let running = Mutex::new(Some(Running { server, observing, _lock: lock }));
@@ -185,6 +196,7 @@ impl Node {
             let stopped = tokio::task::spawn_blocking(move || drivers.stop()).await;
             stopped.map_err(|error| Error::internal(format!("stopping the plugins: {error}")))?;
         }
+        self.host.extensions.stop().await;
         self.host.capsules.stop().await;
         data_dir::remove(&data_dir::address(&self.dir))?;
         self.host.realm.shutdown().await?;
@@ -196,6 +208,7 @@ impl Drop for Node {
     /// What was not shut down stops serving at least; the log has all that was acknowledged.
     fn drop(&mut self) {
         self.host.stopping.cancel();
+        drop(self.host.extensions.stop());
         drop(self.host.capsules.stop());
     }
 }

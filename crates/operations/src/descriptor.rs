@@ -38,6 +38,17 @@ impl GrantNeeded {
         Self::new("", "")
     }
 
+    /// The single methods in a `method` like `get, put and delete`, or `put at /.althing`.
+    pub fn methods(&self) -> impl Iterator<Item = &str> {
+        let words = self.method.split([' ', ',']).take_while(|word| *word != "at");
+        words.filter(|word| !matches!(*word, "" | "and"))
+    }
+
+    /// The path in a `method` like `put at /.althing`.
+    pub fn fixed_path(&self) -> Option<&str> {
+        self.method.split_once(" at ").map(|(_, path)| path)
+    }
+
     /// The same grant, with a path taken from `field` of the input.
     pub fn at(mut self, field: impl Into<String>) -> Self {
         self.path = Some(field.into());

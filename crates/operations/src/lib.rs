@@ -23,7 +23,7 @@ pub mod text;
 
 pub use context::{Authority, Caller, Context, Freshness, Need};
 pub use descriptor::{Descriptor, Descriptors, GrantNeeded, OperationKind};
-pub use operation::Operation;
+pub use operation::{Operation, with};
 pub use rate::RateLimit;
 pub use registry::{Registry, RegistryError};
 

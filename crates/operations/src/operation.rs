@@ -27,17 +27,19 @@ pub struct Operation {
 }
 
 impl Operation {
-    /// A query. `need` says which grant this input needs; it is asked for before `run`.
-    pub fn query<I, O, F>(
+    /// A query. `need` says which grant this input needs; it is asked for before `run`. If only the state tells
+    /// the grant, `need` gives none, and `run` must ask.
+    pub fn query<I, N, O, F>(
         name: &str,
         summary: &str,
         grant: GrantNeeded,
-        need: impl Fn(&I) -> Result<Need> + Send + Sync + 'static,
+        need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
         run: impl Fn(Context, I) -> F + Send + Sync + 'static,
     ) -> Self
     where
         I: DeserializeOwned + JsonSchema + Send + 'static,
         O: Serialize + JsonSchema + 'static,
+        N: Into<Option<Need>>,
         F: Future<Output = Result<O>> + Send + 'static,
     {
         let descriptor = describe::<I, O>(name, OperationKind::Query, false, summary, grant);
@@ -45,16 +47,17 @@ impl Operation {
     }
 
     /// An action on this node only, never on the realm. `need` as for a query.
-    pub fn local_action<I, O, F>(
+    pub fn local_action<I, N, O, F>(
         name: &str,
         summary: &str,
         grant: GrantNeeded,
-        need: impl Fn(&I) -> Result<Need> + Send + Sync + 'static,
+        need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
         run: impl Fn(Context, I) -> F + Send + Sync + 'static,
     ) -> Self
     where
         I: DeserializeOwned + JsonSchema + Send + 'static,
         O: Serialize + JsonSchema + 'static,
+        N: Into<Option<Need>>,
         F: Future<Output = Result<O>> + Send + 'static,
     {
         let descriptor = describe::<I, O>(name, OperationKind::Action, false, summary, grant);
@@ -151,6 +154,19 @@ impl Operation {
     }
 }
 
+/// Gives `run` the handle of its feature as the first argument.
+pub fn with<T, I, O, F, R>(
+    feature: &Arc<T>,
+    run: R,
+) -> impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + use<T, I, O, F, R>
+where
+    R: Fn(Arc<T>, Context, I) -> F,
+    F: Future<Output = Result<O>> + Send + 'static,
+{
+    let feature = Arc::clone(feature);
+    move |context, input| Box::pin(run(Arc::clone(&feature), context, input))
+}
+
 impl fmt::Debug for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Operation {}", self.descriptor.name)
@@ -177,23 +193,26 @@ fn describe<I: JsonSchema, O: JsonSchema>(
 }
 
 /// The grant is asked for before `run` is called, whatever `run` does.
-fn direct<I, O, F>(
+fn direct<I, N, O, F>(
     name: &str,
-    need: impl Fn(&I) -> Result<Need> + Send + Sync + 'static,
+    need: impl Fn(&I) -> Result<N> + Send + Sync + 'static,
     run: impl Fn(Context, I) -> F + Send + Sync + 'static,
 ) -> Body
 where
     I: DeserializeOwned + Send + 'static,
     O: Serialize + 'static,
+    N: Into<Option<Need>>,
     F: Future<Output = Result<O>> + Send + 'static,
 {
     let (name, run) = (name.to_owned(), Arc::new(run));
     Body::Direct(Box::new(move |context, input| {
-        let asked = decode::<I>(&name, input).and_then(|input| Ok((need(&input)?, input)));
+        let asked = decode::<I>(&name, input).and_then(|input| Ok((need(&input)?.into(), input)));
         let run = Arc::clone(&run);
         Box::pin(async move {
             let (need, input) = asked?;
-            context.allow(&need).await?;
+            if let Some(need) = &need {
+                context.allow(need).await?;
+            }
             encode(&run(context, input).await?)
         })
     }))

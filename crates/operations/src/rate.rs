@@ -33,6 +33,13 @@ impl RateLimit {
     pub fn new(per_second: NonZeroU32, burst: NonZeroU32) -> Self {
         Self::with_clock(per_second, burst, DefaultClock::default())
     }
+
+    /// A limit of `count` a minute, all of which may come at once.
+    pub fn per_minute(count: NonZeroU32) -> Self {
+        let clock = DefaultClock::default();
+        let limiter = RateLimiter::new(Quota::per_minute(count), Authors::default(), clock.clone());
+        Self { limiter, clock, burst: count }
+    }
 }
 
 impl<C: Clock + Clone> RateLimit<C> {

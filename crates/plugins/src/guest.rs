@@ -1,6 +1,6 @@
 //! A guest on its thread.
 
-use crate::{Lines, Program, State, Stop, limits};
+use crate::{Bounds, Lines, Program, State, Stop, limits};
 use althing_protocol::Error;
 use althing_sandbox::limits::STACK_BYTES_MAX;
 use std::{
@@ -15,7 +15,7 @@ use std::{
 use wasmtime::{Store, UpdateDeadline, component::Instance};
 
 /// A guest's own stack, and what host functions use above it. The system gives pages as they are used.
-const THREAD_STACK_BYTES: usize = STACK_BYTES_MAX + (1 << 20);
+const THREAD_STACK_BYTES: usize = STACK_BYTES_MAX + (2 << 20);
 
 /// A call gets the instance, or the reason why there is none. It says whether the guest lives on.
 type Call<T> = Box<dyn FnOnce(Made<'_, T>) -> bool + Send>;
@@ -62,15 +62,29 @@ impl<T: Send + 'static> Guest<T> {
         lines: &Arc<Lines>,
         data: T,
     ) -> Result<Self, Error> {
+        Self::start_within(Bounds::default(), name, program, lines, data)
+    }
+
+    /// As [`start`](Self::start), with other bounds than the usual ones.
+    ///
+    /// # Errors
+    /// `unavailable` when the system gives no thread.
+    pub fn start_within(
+        bounds: Bounds,
+        name: &str,
+        program: &Program<T>,
+        lines: &Arc<Lines>,
+        data: T,
+    ) -> Result<Self, Error> {
         let (calls, taken) = mpsc::channel();
         let stop = Arc::<Stop>::default();
         let engine = program.pre.engine().clone();
         let (program, state) =
-            (program.clone(), State::new(data, Arc::clone(lines), Arc::clone(&stop)));
+            (program.clone(), State::new(data, Arc::clone(lines), Arc::clone(&stop), bounds));
         thread::Builder::new()
             .name(name.into())
             .stack_size(THREAD_STACK_BYTES)
-            .spawn(move || serve(&program, state, &taken))
+            .spawn(move || serve(&program, state, bounds, &taken))
             .map_err(|error| Error::unavailable(format!("thread for {name}: {error}")))?;
         Ok(Self { calls, stop, engine })
     }
@@ -82,20 +96,29 @@ impl<T: Send + 'static> Guest<T> {
         run: impl FnOnce(&mut Store<State<T>>, &Instance) -> wasmtime::Result<R> + Send + 'static,
     ) -> Pending<'_, T, R> {
         let (done, answer) = mpsc::channel();
+        // Nobody may be waiting any more.
+        self.send(run, move |result| drop(done.send(result)));
+        Pending { guest: self, answer, begun: Instant::now(), within }
+    }
+
+    /// Begins a call whose caller keeps the deadline, and drops the guest then. `done` gets the answer.
+    pub fn send<R>(
+        &self,
+        run: impl FnOnce(&mut Store<State<T>>, &Instance) -> wasmtime::Result<R> + Send + 'static,
+        done: impl FnOnce(Result<R, Ended>) + Send + 'static,
+    ) {
         let call: Call<T> = Box::new(move |made| {
             let result = made.and_then(|(store, instance)| {
                 let result = run(store, instance);
                 store.data_mut().flush();
-                result.map_err(|error| reason(&error))
+                result.map_err(|error| reason(store, &error))
             });
             let is_well = result.is_ok();
-            // Nobody may be waiting any more.
-            let _ = done.send(result.map_err(Ended::Failed));
+            done(result.map_err(Ended::Failed));
             is_well
         });
         // A thread that has ended takes no call: then `done` is dropped, and the answer is `Gone`.
         let _ = self.calls.send(call);
-        Pending { guest: self, answer, begun: Instant::now(), within }
     }
 
     /// Calls the guest and waits for the answer.
@@ -151,15 +174,20 @@ impl<T: Send + 'static, R> Pending<'_, T, R> {
 }
 
 /// Makes the instance and runs its calls, until one fails or nobody can call any more.
-fn serve<T: 'static>(program: &Program<T>, state: State<T>, calls: &Receiver<Call<T>>) {
+fn serve<T: 'static>(
+    program: &Program<T>,
+    state: State<T>,
+    bounds: Bounds,
+    calls: &Receiver<Call<T>>,
+) {
     let mut store = Store::new(program.pre.engine(), state);
     store.limiter(|state| &mut state.memory);
-    store.set_hostcall_fuel(limits::TRANSFER_BYTES_MAX);
+    store.set_hostcall_fuel(bounds.transfer_bytes_max);
     store.set_max_component_handles(limits::HANDLES_MAX);
     store.set_epoch_deadline(1);
-    store.epoch_deadline_callback(|store| match store.data().stop.is_told() {
+    store.epoch_deadline_callback(|mut store| match store.data().stop.is_told() {
         true => Err(wasmtime::Error::msg("was ended")),
-        false => Ok(UpdateDeadline::Continue(1)),
+        false => store.data_mut().cpu.check().map(|()| UpdateDeadline::Continue(1)),
     });
     let instance = refuel(&mut store).and_then(|()| program.pre.instantiate(&mut store));
     let instance = match instance {
@@ -167,7 +195,7 @@ fn serve<T: 'static>(program: &Program<T>, state: State<T>, calls: &Receiver<Cal
         Err(error) => {
             store.data_mut().flush();
             if let Ok(call) = calls.recv() {
-                call(Err(format!("does not start: {}", reason(&error))));
+                call(Err(format!("does not start: {}", reason(&store, &error))));
             }
             return;
         }
@@ -181,10 +209,17 @@ fn serve<T: 'static>(program: &Program<T>, state: State<T>, calls: &Receiver<Cal
 
 /// Fuel is counted by the shared configuration, and bounds nothing here: the deadline does.
 fn refuel<T>(store: &mut Store<State<T>>) -> wasmtime::Result<()> {
+    store.data_mut().cpu.begin();
     store.set_fuel(u64::MAX)
 }
 
 /// The cause alone. What the engine says around it is about its insides.
-fn reason(error: &wasmtime::Error) -> String {
-    error.root_cause().to_string()
+fn reason<T>(store: &Store<State<T>>, error: &wasmtime::Error) -> String {
+    let cause = error.root_cause();
+    match store.data().memory.refused_at() {
+        Some(bytes) => {
+            format!("{cause}, after it asked for more memory than its limit of {bytes} bytes")
+        }
+        None => cause.to_string(),
+    }
 }

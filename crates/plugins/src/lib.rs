@@ -11,6 +11,7 @@
 //! clocks and chance of the system, no files and no network, a bound for memory, and a deadline that ends
 //! a guest even while it sleeps.
 
+mod bounds;
 mod engine;
 mod guest;
 mod lines;
@@ -18,13 +19,14 @@ mod state;
 mod stop;
 mod wasi;
 
+pub use bounds::Bounds;
 pub use engine::{Engine, Program};
 pub use guest::{Ended, Guest, Pending};
 pub use lines::{Level, Line, Lines};
 pub use state::State;
 pub use stop::Stop;
 
-/// Limits of every guest.
+/// Limits of every guest, unless its [`Bounds`] say otherwise.
 pub mod limits {
     pub use althing_sandbox::limits::STACK_BYTES_MAX;
 

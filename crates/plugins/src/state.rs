@@ -1,6 +1,6 @@
 //! What the host keeps for an instance.
 
-use crate::{Level, Lines, Stop, limits};
+use crate::{Bounds, Level, Lines, Stop, bounds::Cpu, limits};
 use std::{sync::Arc, time::Instant};
 use wasmtime::{ResourceLimiter, component::ResourceTable};
 
@@ -13,6 +13,7 @@ pub struct State<T> {
     /// Says when the guest has to end. A host function that waits asks it.
     pub stop: Arc<Stop>,
     pub(crate) memory: Memory,
+    pub(crate) cpu: Cpu,
     pub(crate) handles: ResourceTable,
     pub(crate) started: Instant,
     /// What was written to stdout and stderr without an end of line.
@@ -20,7 +21,7 @@ pub struct State<T> {
 }
 
 impl<T> State<T> {
-    pub(crate) fn new(data: T, lines: Arc<Lines>, stop: Arc<Stop>) -> Self {
+    pub(crate) fn new(data: T, lines: Arc<Lines>, stop: Arc<Stop>, bounds: Bounds) -> Self {
         let mut handles = ResourceTable::new();
         handles.set_max_capacity(limits::HANDLES_MAX);
         let started = Instant::now();
@@ -28,7 +29,8 @@ impl<T> State<T> {
             data,
             lines,
             stop,
-            memory: Memory::default(),
+            memory: Memory { bytes: 0, bytes_max: bounds.memory_bytes_max, was_refused: false },
+            cpu: Cpu::new(bounds.cpu_max),
             handles,
             started,
             open_lines: Default::default(),
@@ -38,6 +40,12 @@ impl<T> State<T> {
     /// Linear memory that the guest has, in bytes.
     pub fn memory_bytes(&self) -> usize {
         self.memory.bytes
+    }
+
+    /// Whether the guest's thread has a low priority by now. Such a thread must not hold locks that others wait
+    /// for, and must not start threads, which would inherit the priority.
+    pub fn yields(&self) -> bool {
+        self.cpu.yields
     }
 
     /// Takes what a guest writes to a stream, and logs the lines that are complete.
@@ -72,9 +80,18 @@ impl<T> State<T> {
 }
 
 /// Counts a guest's memory, and bounds it.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Memory {
     bytes: usize,
+    bytes_max: usize,
+    was_refused: bool,
+}
+
+impl Memory {
+    /// The bound, if the guest's last request went beyond it.
+    pub(crate) fn refused_at(&self) -> Option<usize> {
+        self.was_refused.then_some(self.bytes_max)
+    }
 }
 
 impl ResourceLimiter for Memory {
@@ -85,7 +102,8 @@ impl ResourceLimiter for Memory {
         _: Option<usize>,
     ) -> wasmtime::Result<bool> {
         let bytes = self.bytes - current.min(self.bytes) + desired;
-        let fits = bytes <= limits::MEMORY_BYTES_MAX;
+        let fits = bytes <= self.bytes_max;
+        self.was_refused = !fits;
         if fits {
             self.bytes = bytes;
         }

@@ -41,7 +41,7 @@ pub use identity::{Hash, PublicKey, RealmId, SecretKey};
 pub use instruction::{ProgramId, SYS, sys};
 pub use join_token::{Contact, JoinToken};
 pub use member::{NODE_ROLE, check_address, check_labels};
-pub use need::{Need, is_prefix};
+pub use need::{EXTENSION_ROLE, Need, is_prefix};
 pub use publish::ImageClaim;
 pub use strict::decode;
 pub use text::text_of;

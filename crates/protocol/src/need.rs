@@ -2,6 +2,9 @@
 
 use std::fmt;
 
+/// The key of the extension NAME has the role `extension-NAME`, so every node knows its name.
+pub const EXTENSION_ROLE: &str = "extension-";
+
 /// A method of a program, at a path.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Need {

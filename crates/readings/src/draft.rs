@@ -61,7 +61,7 @@ impl<R: Read> Draft<R> {
         let (modify, older) = match self.changed.remove(key) {
             Some(changed) => changed,
             None => match self.from.read(key)? {
-                Some(Stored { value, modify }) => (modify, value),
+                Some(Stored { value, modify, .. }) => (modify, value),
                 None => (0, run::encode::<T>(&[])),
             },
         };
@@ -128,7 +128,7 @@ mod tests {
     impl Read for Keys {
         fn read(&self, key: &str) -> Result<Option<Stored>> {
             let value = self.0.borrow().get(key).cloned();
-            Ok(value.map(|value| Stored { value, modify: 7 }))
+            Ok(value.map(|value| Stored { value, modify: 7, create: 7 }))
         }
     }
 

@@ -16,17 +16,25 @@ pub struct Stored {
     pub value: Vec<u8>,
     /// Index of the entry.
     pub modify: u64,
+    /// Index of the entry that made the key.
+    pub create: u64,
 }
 
 fn stored(value: &[u8]) -> Result<Stored> {
     let pair = decode_pair(value).map_err(internal)?;
-    Ok(Stored { value: pair.value.to_vec(), modify: pair.modify })
+    Ok(Stored { value: pair.value.to_vec(), modify: pair.modify, create: pair.create })
 }
 
 /// The value of `key`.
 pub fn get(view: &View, key: &str) -> Result<Option<Stored>> {
     let found = view.get(&Key::new(SYS, key.as_bytes())).map_err(internal)?;
     found.map(|value| stored(&value)).transpose()
+}
+
+/// The first key from `start` on that begins with `prefix`. For a reader that leaps, this is cheaper than [`each`].
+pub fn first(view: &View, prefix: &str, start: &[u8]) -> Result<Option<Vec<u8>>> {
+    let page = view.scan(SYS, Bound::Included(start), prefix.as_bytes(), 1, usize::MAX);
+    Ok(page.map_err(internal)?.pairs.pop().map(|(key, _)| key))
 }
 
 /// Hands the keys that begin with `prefix` to `take`, in order, from `start` on, until it breaks.

@@ -55,7 +55,7 @@ pub use althing_machine::GrantTable;
 pub use althing_protocol::Need;
 pub use althing_sandbox::{Backend, Reservation};
 pub use althing_state::View;
-pub use cluster::{Bulk, CatchUp, Identity};
+pub use cluster::{Bulk, CatchUp, Desk, Identity};
 pub use divergence::{Beginning, ChainsShown, Divergence, ValuesShown};
 pub use door::now_us;
 pub use logs::LoggedLine;

@@ -2,7 +2,7 @@
 
 use crate::{Realm, halt::internal, realm::Core};
 use althing_machine::GrantTable;
-use althing_protocol::{Error, Need, PublicKey, Result};
+use althing_protocol::{Error, Need, PublicKey, Result, v1};
 use althing_state::View;
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
@@ -62,6 +62,14 @@ impl Realm {
         let view = self.core.store.view();
         let now_us = self.core.clock.now_us().max(view.applied().timestamp_us);
         Ok((self.core.machine.grants(&view).map_err(internal)?, now_us))
+    }
+
+    /// All grants in `view`, with their ids. Reads the disk.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn grant_list(&self, view: &View) -> Result<Vec<(u64, v1::Grant)>> {
+        self.core.machine.grant_list(view).map_err(internal)
     }
 
     /// Index of the last entry applied here, and how to wait for the next.

@@ -45,7 +45,7 @@ impl Secret {
         &self.bytes
     }
 
-    fn hash(&self, purpose: &str, bytes: &[u8]) -> Hash {
+    pub(crate) fn hash(&self, purpose: &str, bytes: &[u8]) -> Hash {
         // Two steps: a prefix in front of long input would take the input off BLAKE3's fast path.
         let key = blake3::keyed_hash(&self.bytes, purpose.as_bytes());
         Hash(blake3::keyed_hash(key.as_bytes(), bytes).into())

@@ -1,4 +1,4 @@
-//! Operations on capsules. The bytes travel by HTTP, because operations carry JSON only.
+//! Operations on capsules. The bytes travel by HTTP, or by the operations of [`bytes`](super::bytes).
 
 use super::{Nothing, on_sys, with};
 use crate::{
@@ -261,6 +261,8 @@ async fn rename(capsules: Arc<Capsules>, context: Context, input: CopyInput) -> 
 struct RemoveInput {
     /// The path of a capsule.
     path: String,
+    /// Remove only while the path has this revision.
+    if_revision: Option<u64>,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
     sign: bool,
@@ -272,6 +274,7 @@ async fn remove(
     input: RemoveInput,
 ) -> Result<Concluded> {
     let change = capsules.remove(&context, &input.path).await?;
+    let change = change.expect(&rooted(&input.path), input.if_revision);
     capsules.conclude(&context, change, input.sign).await
 }
 

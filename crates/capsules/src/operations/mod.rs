@@ -3,6 +3,7 @@
 //! An action here needs the realm keys, so a node prepares it. With `sign`, the action changes nothing, and gives
 //! the transaction for the client's own key.
 
+pub mod bytes;
 pub mod capsule;
 pub mod keys;
 pub mod policy;
@@ -10,9 +11,8 @@ pub mod store;
 pub mod trust;
 
 use crate::Capsules;
-use althing_operations::{Context, GrantNeeded, Operation};
-use althing_protocol::{Result, SYS};
-use futures::{FutureExt, future::BoxFuture};
+use althing_operations::{GrantNeeded, Operation, with};
+use althing_protocol::SYS;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -20,6 +20,7 @@ use std::sync::Arc;
 /// All operations of this crate.
 pub fn all(capsules: &Arc<Capsules>) -> Vec<Operation> {
     let lists = [
+        bytes::operations,
         capsule::queries,
         capsule::actions,
         policy::operations,
@@ -41,17 +42,4 @@ fn on_sys(method: &str) -> GrantNeeded {
 /// The grant of the realm's owner.
 fn of_owner() -> GrantNeeded {
     on_sys("put at /.althing")
-}
-
-/// Gives `run` the capsules as its first argument.
-fn with<I, O, F, R>(
-    capsules: &Arc<Capsules>,
-    run: R,
-) -> impl Fn(Context, I) -> BoxFuture<'static, Result<O>> + use<I, O, F, R>
-where
-    R: Fn(Arc<Capsules>, Context, I) -> F,
-    F: Future<Output = Result<O>> + Send + 'static,
-{
-    let capsules = Arc::clone(capsules);
-    move |context, input| run(Arc::clone(&capsules), context, input).boxed()
 }

@@ -5,6 +5,7 @@
 
 mod along;
 mod capsules;
+mod extensions;
 mod machines;
 mod needs;
 mod read;
@@ -145,6 +146,7 @@ pub(crate) struct Facts {
     /// Plugins that give no readings any more.
     pub(crate) silences: Vec<Silence>,
     pub(crate) capsules: althing_capsules::Report,
+    pub(crate) extensions: Vec<althing_extensions::Extension>,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,

@@ -1,6 +1,6 @@
 //! Things that need a person. A fault that ends by itself is not on this list.
 
-use super::{Facts, MemberFacts, Need, Quorum, capsules, words};
+use super::{Facts, MemberFacts, Need, Quorum, capsules, extensions, words};
 use althing_readings::Silence;
 
 /// An election takes a second or two, and nobody has to do anything about it.
@@ -21,6 +21,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
     needs.extend(facts.members.iter().filter_map(|member| away(facts, quorum, member)));
     needs.extend(facts.members.iter().filter_map(|member| unfit(facts, member)));
     needs.extend(capsules::needs(&facts.capsules));
+    needs.extend(facts.extensions.iter().filter_map(extensions::need));
     needs.extend(letters(facts.letters));
     let by_node = facts.silences.chunk_by(|a, b| a.node == b.node);
     needs.extend(by_node.filter_map(|silences| silent(facts, silences)));

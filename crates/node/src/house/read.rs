@@ -4,7 +4,8 @@ use super::{Facts, House, MemberFacts};
 use crate::names;
 use crate::observer::Observer;
 use althing_capsules::Capsules;
-use althing_operations::{GrantNeeded, Need, Operation};
+use althing_extensions::Extensions;
+use althing_operations::{Freshness, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Silence;
 use althing_realm::{MemberList, Realm, Status};
@@ -49,6 +50,7 @@ pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
 pub(crate) struct Reader {
     realm: Arc<Realm>,
     capsules: Arc<Capsules>,
+    extensions: Arc<Extensions>,
     /// If this node only reads along, it knows the machines by the word of others.
     observer: Option<Arc<Observer>>,
     last: Mutex<Last>,
@@ -76,9 +78,10 @@ impl Reader {
     pub(crate) fn new(
         realm: Arc<Realm>,
         capsules: Arc<Capsules>,
+        extensions: Arc<Extensions>,
         observer: Option<Arc<Observer>>,
     ) -> Arc<Self> {
-        Arc::new(Self { realm, capsules, observer, last: Mutex::default() })
+        Arc::new(Self { realm, capsules, extensions, observer, last: Mutex::default() })
     }
 
     /// The house as it is.
@@ -124,7 +127,8 @@ impl Reader {
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
         let capsules = self.capsules.report().await.unwrap_or_default();
-        Ok(Facts { silences, capsules, ..last.facts(status, members, has_diverged) })
+        let extensions = self.extensions.list(Freshness::Local, None).await.unwrap_or_default();
+        Ok(Facts { silences, capsules, extensions, ..last.facts(status, members, has_diverged) })
     }
 }
 
@@ -176,6 +180,7 @@ impl Last {
             letters: status.actors.map_or(0, |actors| actors.letters),
             silences: Vec::new(),
             capsules: Default::default(),
+            extensions: Vec::new(),
         }
     }
 }

@@ -40,6 +40,7 @@ fn well(voters: u64) -> Facts {
         letters: 0,
         silences: Vec::new(),
         capsules: Default::default(),
+        extensions: Vec::new(),
         leader: Some(1),
         leaderless_since_us: None,
         members: shown.into_iter().map(facts).collect(),

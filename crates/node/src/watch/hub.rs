@@ -228,8 +228,11 @@ mod tests {
     use althing_realm::ChangedKey;
 
     fn changes(index: u64, values: &[usize]) -> Vec<Arc<News>> {
-        let change =
-            |bytes: &usize| ChangedKey { key: b"/a".to_vec(), value: Some(vec![0; *bytes]) };
+        let change = |bytes: &usize| ChangedKey {
+            key: b"/a".to_vec(),
+            value: Some(vec![0; *bytes]),
+            author: Default::default(),
+        };
         let changes = (0..).zip(values.iter().map(change));
         changes.map(|(position, change)| News::new(index, position, What::Change(change))).collect()
     }

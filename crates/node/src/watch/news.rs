@@ -43,7 +43,7 @@ impl News {
     fn text(&self) -> &Bytes {
         self.text.get_or_init(|| {
             let data = match &self.what {
-                What::Change(ChangedKey { key, value }) => {
+                What::Change(ChangedKey { key, value, .. }) => {
                     text::changed_key(key.clone(), value.clone(), self.index).to_string()
                 }
                 What::Event(event) => {

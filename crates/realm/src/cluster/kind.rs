@@ -42,6 +42,9 @@ pub(crate) const MEMBERS: Kind = Kind(16);
 /// A pipe: data that is too large for the log. The realm does not read it.
 pub(crate) const BULK: Kind = Kind(17);
 
+/// A question about work that only the leader does. The realm does not read it.
+pub(crate) const DESK: Kind = Kind(18);
+
 /// What the logs of members say to each other.
 pub(crate) const OF_THE_LOG: [Kind; 3] = [RAFT, APPENDS, SNAPSHOT];
 

@@ -10,6 +10,7 @@
 //!   reseed     the state for a node that lost its own
 //!   ticks      what is due without an instruction
 //!   bulk       pipes for data that is too large for the log
+//!   desk       questions about work that only the leader does
 //!   office     what a leader sees to first        clock      whether this node's is that of the others
 //! ```
 
@@ -19,6 +20,7 @@ mod bulk;
 mod catch_up;
 mod clock;
 mod depart;
+mod desk;
 pub(crate) mod divergence;
 mod forward;
 mod health;
@@ -44,6 +46,7 @@ pub(crate) use ballot::run as hold_ballots;
 pub use bulk::Bulk;
 pub use catch_up::CatchUp;
 pub(crate) use depart::check as check_is_member;
+pub use desk::Desk;
 pub(crate) use divergence::run as compare;
 pub(crate) use health::run as watch_health;
 pub(crate) use join::begin;
@@ -130,6 +133,7 @@ pub(crate) struct Cluster {
     pub(crate) guide: OnceLock<Guide>,
     /// The keeper of bulk data. Weak, because the keeper holds the realm.
     bulk: OnceLock<Weak<dyn Bulk>>,
+    desk: OnceLock<Weak<dyn Desk>>,
     /// While the realm runs: the log's own state refers to all this.
     log: ArcSwapOption<RealmLog>,
 }
@@ -161,6 +165,7 @@ impl Cluster {
             ended: watch::Sender::new(None),
             guide: OnceLock::new(),
             bulk: OnceLock::new(),
+            desk: OnceLock::new(),
             log: ArcSwapOption::empty(),
         })
     }

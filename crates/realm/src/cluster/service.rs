@@ -1,7 +1,7 @@
 //! What other nodes ask of this one.
 
 use super::{
-    ballot, bulk, divergence, images, join,
+    ballot, bulk, desk, divergence, images, join,
     kind::{self, FOR_STRANGERS, OF_THE_LOG},
     links::exchange_here,
     reseed, roster, snapshots,
@@ -108,6 +108,7 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
         kind::LIVE => Ok(core.live_told()?.encode_to_vec().into()),
         kind::TRANSFER => core.hand_over_for(&body).await,
         kind::MEMBERS => roster::tell(core, &body),
+        kind::DESK => desk::answer(core, body).await,
         kind::JOIN => join::admit(core, &from, &body).await,
         _ => Err(Error::invalid(format!(
             "message of kind {}: unknown to this node; run the same version on all nodes",

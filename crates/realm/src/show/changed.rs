@@ -3,7 +3,7 @@
 //! Writes of keys emit no event. So this is where whoever watches keys learns of them.
 
 use crate::{LogEntry, halt::internal};
-use althing_protocol::{Batch, Error, Result, SYS, decode, v1};
+use althing_protocol::{Batch, Error, PublicKey, Result, SYS, decode, v1};
 use prost::Message;
 use std::collections::BTreeMap;
 
@@ -14,6 +14,8 @@ pub struct ChangedKey {
     pub key: Vec<u8>,
     /// Its new value. None if the entry deleted it.
     pub value: Option<Vec<u8>>,
+    /// The key that signed the entry.
+    pub author: PublicKey,
 }
 
 /// The keys of `sys` that an entry changed, in order, each with what was done to it last. Instructions that
@@ -43,7 +45,10 @@ pub fn changed_keys(item: &LogEntry) -> Result<Vec<ChangedKey>> {
             note(instruction, &output, &mut changed).map_err(internal)?;
         }
     }
-    Ok(changed.into_iter().map(|(key, value)| ChangedKey { key, value }).collect())
+    Ok(changed
+        .into_iter()
+        .map(|(key, value)| ChangedKey { key, value, author: batch.author })
+        .collect())
 }
 
 /// Notes what one instruction did that succeeded.

@@ -5,8 +5,13 @@ use althing_protocol::{Batch, SYS, v1};
 use prost::Message;
 
 /// Machines write what they measure below these, every few seconds. Readings have lists and charts of their
-/// own, and the sizes of transformed capsules stand in lists of capsules.
-const MEASURED: [&[u8]; 3] = [b"/readings/", b"/readings-history/", b"/.althing/nodes/results/"];
+/// own. The sizes of transformed capsules and the progress of extensions stand in their lists.
+const MEASURED: [&[u8]; 4] = [
+    b"/readings/",
+    b"/readings-history/",
+    b"/.althing/nodes/results/",
+    b"/.althing/nodes/extensions/",
+];
 
 /// Whether an entry only keeps the realm going: ticks, checkpoints, sessions, reports of members, and
 /// readings. What cannot be read is for a person to see.

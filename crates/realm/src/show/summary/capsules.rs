@@ -1,4 +1,4 @@
-//! Words for the transactions that write capsules, policies, publishers and realm keys.
+//! Words for the transactions that write capsules, sidecars, and the things below the reserved path.
 
 use super::{Deed, named};
 use althing_operations::text::decode_base64;
@@ -11,6 +11,9 @@ const IMAGES: &str = "/.althing/images/";
 const PUBLISHERS: &str = "/.althing/publishers/";
 const SECRETS: &str = "/.althing/secrets/";
 const KEYS: &str = "/.althing/nodes/keys";
+const EXTENSIONS: &str = "/.althing/extensions/records/";
+const ATTACHED: &str = "/.vdfs/";
+const SIDECARS: &str = "sidecars/";
 
 #[derive(Clone, Copy)]
 enum Write {
@@ -22,10 +25,8 @@ enum Write {
 /// The deed that all of `ops` make up together. None if the words would leave a write out.
 pub(super) fn deed(ops: &[Value]) -> Option<Deed> {
     let mut writes = ops.iter().map(write).collect::<Option<Vec<_>>>()?;
-    // The modules of a policy come and go with the policy.
-    if writes.iter().any(|(_, key)| key.starts_with(POLICIES)) {
-        writes.retain(|(_, key)| !key.starts_with(IMAGES));
-    }
+    let keys: Vec<_> = writes.iter().map(|(_, key)| *key).collect();
+    writes.retain(|(_, part)| !keys.iter().any(|whole| goes_with(part, whole)));
     match writes[..] {
         [(write, key)] => of_one(write, key),
         [(Write::Capsule, to), (Write::Delete, from)]
@@ -33,6 +34,22 @@ pub(super) fn deed(ops: &[Value]) -> Option<Deed> {
             Some(Deed::new("moved", "move", format!("{} to {}", named(from), named(to))))
         }
         _ => None,
+    }
+}
+
+/// Whether the words for the key `whole` also cover a write of `part` in the same transaction.
+fn goes_with(part: &str, whole: &str) -> bool {
+    if let Some(name) = whole.strip_prefix(EXTENSIONS) {
+        return part.starts_with(&format!("/.althing/extensions/components/{name}/"))
+            || part == format!("/.althing/nodes/extensions/{name}");
+    }
+    match (part.split_once(ATTACHED), whole.split_once(ATTACHED)) {
+        (Some((path, _)), None) => path == whole,
+        (Some((path, name)), Some((same, other))) if path == same => {
+            (name.starts_with("id/") && other == "entry")
+                || (name == "entry" && other.starts_with(SIDECARS))
+        }
+        _ => whole.starts_with(POLICIES) && part.starts_with(IMAGES),
     }
 }
 
@@ -63,6 +80,15 @@ fn reserved(key: &str) -> Option<String> {
     if let Some(prefix) = key.strip_prefix(POLICIES) {
         return Some(format!("the policy of {}", named(prefix)));
     }
+    if let Some(name) = key.strip_prefix(EXTENSIONS) {
+        return Some(format!("the extension {}", named(name)));
+    }
+    if let Some((path, name)) = key.split_once(ATTACHED) {
+        return Some(match name.strip_prefix(SIDECARS).and_then(|name| name.split_once('/')) {
+            Some((_, name)) => format!("the sidecar {} of {}", named(name), named(path)),
+            None => format!("the metadata of {}", named(path)),
+        });
+    }
     let things = [
         (PUBLISHERS, "a trusted publisher"),
         (SECRETS, "a sealed secret"),
@@ -91,6 +117,13 @@ mod tests {
             (vec![capsule(image), put(policy)], Some("set the policy of /photos")),
             (vec![delete(image), delete(policy)], Some("removed the policy of /photos")),
             (vec![put(KEYS)], Some("set the realm keys")),
+            (vec![put("/a/.vdfs/entry"), put("/a/.vdfs/id/1")], Some("set the metadata of /a")),
+            (
+                vec![put("/a/.vdfs/entry"), capsule("/a/.vdfs/sidecars/w/s")],
+                Some("set the sidecar s of /a"),
+            ),
+            (vec![delete("/a"), delete("/a/.vdfs/entry")], Some("deleted /a")),
+            (vec![delete("/a"), delete("/b/.vdfs/entry")], None),
             (vec![put(policy), delete("/a")], None),
             (vec![capsule(image), capsule("/a")], None),
             (vec![put("/a")], None),

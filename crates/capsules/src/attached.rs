@@ -1,0 +1,78 @@
+//! Keys that are attached to a path: its metadata and its sidecars.
+//!
+//! They lie below `PATH/.vdfs/`, so a grant for the path covers them. Lists of capsules leave them out. They move
+//! with the path, and go with it. Only `kv del` leaves them behind, so an attached key counts only if it is no older
+//! than the key at its path.
+
+use crate::{Capsules, Change, record::Record};
+use althing_protocol::{Result, limits::TXN_OPS_MAX};
+use althing_realm::{View, kv};
+use std::ops::ControlFlow;
+
+/// The part of a key between the path and the name of the attached key.
+pub const PART: &str = ".vdfs";
+/// Each writer of attached keys also writes the key of this name. So one condition guards them all.
+pub const HEAD: &str = "entry";
+/// Attached keys of one path. One transaction deletes them at two paths, and writes them at one.
+pub const KEYS_MAX: usize = (TXN_OPS_MAX - 2) / 3;
+
+/// The key that is attached to `path` under `name`.
+pub fn key(path: &str, name: &str) -> String {
+    format!("{path}/{PART}/{name}")
+}
+
+/// If `key` is attached, its path and its name.
+pub fn split(key: &str) -> Option<(&str, &str)> {
+    key.split_once("/.vdfs/").or_else(|| Some((key.strip_suffix("/.vdfs")?, "")))
+}
+
+/// The names of the keys that were attached to `path` in the log entry `since`, or later. Blocks.
+///
+/// # Errors
+/// When this node's disk fails.
+pub fn names(view: &View, path: &str, since: u64) -> Result<Vec<String>> {
+    let (prefix, mut names) = (key(path, ""), Vec::new());
+    kv::each(view, &prefix, None, |key, stored| {
+        if stored.modify >= since {
+            names.extend(str::from_utf8(&key[prefix.len()..]).map(str::to_owned));
+        }
+        Ok(if names.len() < KEYS_MAX { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+    })?;
+    Ok(names)
+}
+
+/// The change that deletes the attached keys of `path`. Blocks.
+///
+/// # Errors
+/// When this node's disk fails.
+pub fn removal(view: &View, path: &str) -> Result<Change> {
+    let names = names(view, path, 0)?;
+    Ok(names.iter().fold(Change::default(), |change, name| change.delete(&key(path, name))))
+}
+
+impl Capsules {
+    /// The change that replaces the attached keys of `to` by those of `from`. Blocks.
+    ///
+    /// # Errors
+    /// When this node lacks the realm keys.
+    pub fn reattach(&self, view: &View, from: &str, to: &str) -> Result<Change> {
+        let head = key(from, HEAD);
+        let revision = kv::get(view, &head)?.map_or(0, |head| head.modify);
+        let mut change = removal(view, from)?.and(removal(view, to)?).expect(&head, Some(revision));
+        let (Some(keys), Some(owner)) = (self.keyring.get(view)?, kv::get(view, from)?) else {
+            return Ok(change);
+        };
+        for name in names(view, from, owner.create)? {
+            let (old, new) = (key(from, &name), key(to, &name));
+            let Some(stored) = kv::get(view, &old)? else { continue };
+            change = change.expect(&old, Some(stored.modify));
+            if let Some(record) = Record::open(&keys, old.as_bytes(), &stored.value)? {
+                let hold = self.store.ledger.hold(&record.links);
+                change = change.put(&new, record.seal(&keys, &new)?).holding(hold);
+            } else if let Some(plain) = keys.unseal(old.as_bytes(), &stored.value)? {
+                change = change.put(&new, keys.seal(new.as_bytes(), &plain)?);
+            }
+        }
+        Ok(change)
+    }
+}

@@ -1,0 +1,83 @@
+//! Capsules that other features keep at reserved paths: sidecars, components, models. No policy applies there.
+
+use crate::{Attributes, Body, Capsules, Change, Found, Received, UploadId, WHOLE};
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+use althing_realm::Freshness;
+use futures::{StreamExt, TryStreamExt, stream};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// Bytes that the caller has sent to this node, by HTTP or by `action:capsule.append.v1`.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Upload {
+    /// The name that the caller gave the upload.
+    pub name: String,
+    /// The number of bytes that were sent.
+    pub size: u64,
+}
+
+/// A body of one piece.
+pub fn body_of(bytes: Vec<u8>) -> Body {
+    stream::iter((!bytes.is_empty()).then(|| Ok(bytes.into()))).boxed()
+}
+
+/// All bytes of `body`, which people know as `name`.
+///
+/// # Errors
+/// Those of `body`; `invalid` as soon as there are more than `bytes_max`.
+pub async fn collect(name: &str, mut body: Body, bytes_max: usize) -> Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    while let Some(piece) = body.try_next().await? {
+        if bytes.len() + piece.len() > bytes_max {
+            return Err(Error::invalid(format!(
+                "{name}: has more than {bytes_max} bytes; use a smaller file"
+            )));
+        }
+        bytes.extend_from_slice(&piece);
+    }
+    Ok(bytes)
+}
+
+impl Capsules {
+    /// Ends the caller's upload for `path`, and takes its bytes.
+    ///
+    /// # Errors
+    /// `conflict` when this node does not have that many bytes of it.
+    pub async fn uploaded(
+        &self,
+        context: &Context,
+        path: &str,
+        upload: &Upload,
+    ) -> Result<Received> {
+        let id = UploadId::new(context, path, &upload.name)?;
+        self.uploads.finish(&id, upload.size).await.inspect(|_| self.uploads.forget(&id))
+    }
+
+    /// The bytes that were received. Their chunks stay for as long as `received` lives.
+    pub fn received_bytes(&self, received: &Received) -> Body {
+        self.read_part(&received.content)
+    }
+
+    /// The change that makes a capsule at the reserved `path`, of bytes that were received for a reserved path.
+    ///
+    /// # Errors
+    /// When the cipher fails.
+    pub fn keep(&self, received: &Received, path: &str) -> Result<Change> {
+        let record = received.clone().at(path).record(Attributes::default());
+        let change = Change::default().put(path, record.seal(&received.target.keys, path)?);
+        Ok(change.holding(Arc::clone(&received.content.hold)))
+    }
+
+    /// The bytes at a reserved path, for the node itself. Chunks come from other members if need be.
+    ///
+    /// # Errors
+    /// When this node lacks the realm keys.
+    pub async fn kept(self: &Arc<Self>, path: &str, read: Freshness) -> Result<Option<Body>> {
+        let path = path.to_owned();
+        let found = self.look(read, move |this, view| this.find(view, &path)).await?;
+        Ok(found.map(|found: Found| self.original(&found, WHOLE)))
+    }
+}

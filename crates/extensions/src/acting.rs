@@ -1,0 +1,104 @@
+//! The realm as the operations of an extension see it: first the fence, then the grant table.
+
+use crate::{fence, record::Version};
+use althing_capsules::attached;
+use althing_client::shell_word;
+use althing_operations::{Authority, Caller, Freshness};
+use althing_protocol::{Error, Kind, Need, Result, SecretKey, v1};
+use althing_realm::Realm;
+use futures::future::BoxFuture;
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
+};
+
+pub(crate) struct Acting {
+    pub(crate) realm: Arc<Realm>,
+    pub(crate) version: Arc<Version>,
+    pub(crate) key: SecretKey,
+    /// The last entry of the log that the instance wrote.
+    pub(crate) written: Arc<AtomicU64>,
+}
+
+/// Names the grant as the manifest asked for it, so that one command helps for the whole folder.
+pub(crate) fn denial(version: &Version, need: &Need) -> Error {
+    let (name, path) = (&version.manifest.name, String::from_utf8_lossy(&need.path));
+    let path = attached::split(&path).map_or(&*path, |(entry, _)| entry);
+    let asked = version.permits().find(|permit| permit.covers(need));
+    let at = if path.is_empty() { String::new() } else { format!(" at {path:?}") };
+    // The guest chooses these texts, and a person pastes the command.
+    let method = shell_word(&format!("{}/{}", need.program, need.method));
+    let prefix = match asked.map_or(path, |permit| &permit.prefix) {
+        "" => String::new(),
+        prefix => format!(" --prefix {}", shell_word(prefix)),
+    };
+    let unasked = if asked.is_some() { "" } else { ", and its manifest does not ask for one" };
+    Error::denied(format!(
+        "extension {name} lacks a grant for {method}{at}{unasked}; to allow it, run: althing extension grant {name} {method}{prefix}"
+    ))
+}
+
+impl Authority for Acting {
+    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
+        fence::check(need)?;
+        let (grants, now_us) = self.realm.grants()?;
+        grants.allow(&caller.key, need, now_us).map_err(|_| match grants.is_reserved(need, now_us) {
+            true => Error::denied(format!("{need}: an exclusive grant reserves it for others; `althing grants` shows that grant")),
+            false => denial(&self.version, need),
+        })
+    }
+
+    fn reach(&self, read: Freshness) -> BoxFuture<'_, Result<()>> {
+        Box::pin(async move { self.realm.view(read).await.map(drop) })
+    }
+
+    fn submit<'a>(
+        &'a self,
+        caller: &'a Caller,
+        instructions: Vec<v1::Instruction>,
+    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
+        Box::pin(async move {
+            self.check(caller, &instructions)?;
+            let outcomes = self
+                .realm
+                .submit_as(&self.key, instructions)
+                .await
+                .map_err(|error| self.by_name(error))?;
+            self.written
+                .fetch_max(outcomes.last().map_or(0, |outcome| outcome.index), Ordering::Relaxed);
+            Ok(outcomes)
+        })
+    }
+}
+
+impl Acting {
+    /// The door and apply ask the table again. Only the fence is checked here alone.
+    fn check(&self, caller: &Caller, instructions: &[v1::Instruction]) -> Result<()> {
+        let (grants, now_us) = self.realm.grants()?;
+        for instruction in instructions {
+            fence::needs(instruction)?.iter().try_for_each(|need| self.allow(caller, need))?;
+            // The door would refuse the session of such a key, and not name the grant.
+            if !grants.knows(&caller.key, now_us) {
+                return Err(denial(
+                    &self.version,
+                    &Need::new(&instruction.program_id, &instruction.method),
+                ));
+            }
+        }
+        // The node would forward the write, though the next leader may run its own instance by now.
+        if !self.realm.leads() {
+            return Err(Error::unavailable("node: no longer leads; the next leader goes on"));
+        }
+        Ok(())
+    }
+
+    fn by_name(&self, mut error: Error) -> Error {
+        let (name, key) = (&self.version.manifest.name, self.key.public());
+        if error.kind == Kind::Denied {
+            let named = error.message.replace(&format!("key {key}"), &format!("extension {name}"));
+            error.message =
+                named.replace(&format!("grant key:{key}"), &format!("extension grant {name}"));
+        }
+        error
+    }
+}

@@ -1,0 +1,144 @@
+//! A version of an extension, compiled. It outlives the instances that are made of it.
+
+use crate::{
+    Extensions, Limits, Manifest,
+    gate::{self, Gate},
+    record::{Record, Version},
+};
+use althing_capsules::collect;
+use althing_operations::{Freshness, RateLimit};
+use althing_plugins::{Engine, Program};
+use althing_protocol::{Error, PublicKey, Result, limits::IMAGE_BYTES_MAX};
+use althing_realm::blocking;
+use serde_json::json;
+use std::{num::NonZeroU32, sync::Arc};
+use tokio::sync::OwnedSemaphorePermit;
+use wasmtime::component::ComponentExportIndex;
+
+const REMEDY: &str = "build it with althing-sdk: `althing extension new NAME` makes a project";
+
+pub(crate) struct Compiled {
+    pub(crate) program: Program<Gate>,
+    pub(crate) init: ComponentExportIndex,
+    pub(crate) cleanup: Option<ComponentExportIndex>,
+    pub(crate) on_event: Option<ComponentExportIndex>,
+}
+
+pub(crate) struct Code {
+    pub(crate) compiled: Compiled,
+    pub(crate) version: Arc<Version>,
+    /// The argument of `init`.
+    pub(crate) config: String,
+    /// Here, so that a trap does not fill the rate again.
+    rate: RateLimit,
+}
+
+impl Code {
+    /// Loads `version` from the realm, with the settings of `record`.
+    pub(crate) async fn load(
+        extensions: &Extensions,
+        record: &Record,
+        version: &Version,
+    ) -> Result<Arc<Self>> {
+        let (path, turn) = (version.component_path(), extensions.turn_to_compile().await?);
+        let body = extensions.capsules.kept(&path, Freshness::Local).await?;
+        let body = body.ok_or_else(|| {
+            Error::not_found(format!("component {path}: is gone; install the extension again"))
+        })?;
+        let bytes = collect("component", body, IMAGE_BYTES_MAX).await?;
+        let Manifest { name, limits, .. } = &version.manifest;
+        let realm = extensions.realm().id().to_string();
+        Ok(Arc::new(Self {
+            compiled: extensions.compile(turn, &version.manifest, bytes).await?,
+            version: Arc::new(version.clone()),
+            config: json!({"name": name, "realm": realm, "settings": record.settings(), "limits": limits}).to_string(),
+            rate: RateLimit::per_minute(NonZeroU32::new(limits.calls_per_minute).unwrap_or(NonZeroU32::MIN)),
+        }))
+    }
+
+    pub(crate) fn limits(&self) -> &Limits {
+        &self.version.manifest.limits
+    }
+
+    pub(crate) fn take_call(&self) -> Result<()> {
+        self.rate.check(&PublicKey::default(), 1).map_err(|refused| Error {
+            message: format!("calls: limits.calls_per_minute is {}, and they are used up; wait, or raise the limit", self.limits().calls_per_minute),
+            ..refused
+        })
+    }
+}
+
+impl Extensions {
+    /// A new leader starts all extensions at once. Only a few components may lie in its memory meanwhile.
+    pub(crate) async fn turn_to_compile(&self) -> Result<OwnedSemaphorePermit> {
+        Arc::clone(&self.compiling)
+            .acquire_owned()
+            .await
+            .map_err(|closed| Error::internal(closed.to_string()))
+    }
+
+    /// Compiles a component, or takes it from the cache.
+    pub(crate) async fn compile(
+        &self,
+        turn: OwnedSemaphorePermit,
+        manifest: &Manifest,
+        bytes: Vec<u8>,
+    ) -> Result<Compiled> {
+        check_is_component(&bytes)?;
+        let dir = self.cache_dir.clone();
+        let engine =
+            self.engine.get_or_try_init(|| blocking(move || Engine::new(&dir).map(Arc::new)));
+        let engine = Arc::clone(engine.await?);
+        let compiled = blocking(move || {
+            let _turn = turn;
+            link(&engine, &bytes).map_err(|error| {
+                Error::new(error.kind, format!("component: {}; {REMEDY}", error.message))
+            })
+        });
+        let compiled = compiled.await?;
+        if compiled.on_event.is_none() && !manifest.events.is_empty() {
+            return Err(Error::invalid(
+                "component: does not export on-event; add it, or take events out of the manifest",
+            ));
+        }
+        Ok(compiled)
+    }
+}
+
+fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
+    let mut linker = engine.linker();
+    gate::define(&mut linker).map_err(|error| Error::internal(error.to_string()))?;
+    let program = engine.load(bytes, &linker)?;
+    let component = program.linked().component();
+    // The engine finds an interface of any version 1.x under this name.
+    let export = |interface: &str, function: &str| {
+        let interface = component
+            .get_export_index(None, format!("althing:extension/{interface}@1.0.0").as_str())?;
+        component.get_export_index(Some(&interface), function)
+    };
+    let init = export("start", "init")
+        .ok_or_else(|| Error::invalid("does not export althing:extension/start"))?;
+    Ok(Compiled {
+        init,
+        cleanup: export("stop", "cleanup"),
+        on_event: export("events", "on-event"),
+        program,
+    })
+}
+
+/// Tells a component from other files, before any work is spent on it.
+///
+/// # Errors
+/// `invalid`, pointing to the SDK.
+pub fn check_is_component(bytes: &[u8]) -> Result<()> {
+    const RAW_ABI: &[u8] = b"spacedrive";
+    let fault = match bytes.strip_prefix(b"\0asm") {
+        Some([_, _, 1, 0, ..]) => return Ok(()),
+        Some(module) if module.windows(RAW_ABI.len()).any(|name| name == RAW_ABI) => {
+            "is a module for the raw ABI `spacedrive`, which Althing does not run"
+        }
+        Some(_) => "is a core module, and no component",
+        None => "is no WebAssembly",
+    };
+    Err(Error::invalid(format!("extension: {fault}; {REMEDY}")))
+}

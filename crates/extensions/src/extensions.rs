@@ -1,0 +1,100 @@
+//! The handle of the extensions on one node.
+
+use crate::{desk::Trials, seat::Seat, supervisor};
+use althing_capsules::Capsules;
+use althing_operations::{Context, Registry};
+use althing_plugins::Engine;
+use althing_protocol::{Error, Result};
+use althing_realm::Realm;
+use futures::future::BoxFuture;
+use serde_json::Value;
+use std::{
+    collections::HashMap,
+    path::PathBuf,
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak},
+};
+use tokio::sync::{OnceCell, Semaphore, watch};
+use tokio_util::{sync::CancellationToken, task::TaskTracker};
+
+/// Components that are read and compiled at once.
+const COMPILING_MAX: usize = 2;
+
+/// The node, as extensions reach it.
+pub trait Node: Send + Sync {
+    /// All its operations.
+    fn registry(&self) -> &Registry;
+
+    /// Admits, counts and runs an operation, exactly as for a client of HTTP.
+    fn call(
+        self: Arc<Self>,
+        context: Context,
+        operation: String,
+        input: Value,
+    ) -> BoxFuture<'static, Result<Value>>;
+}
+
+/// The extensions of a realm, on one node. They run while the node leads.
+pub struct Extensions {
+    pub(crate) capsules: Arc<Capsules>,
+    /// Weak, because the node holds the extensions.
+    node: OnceLock<Weak<dyn Node>>,
+    pub(crate) cache_dir: PathBuf,
+    pub(crate) engine: OnceCell<Arc<Engine>>,
+    pub(crate) compiling: Arc<Semaphore>,
+    pub(crate) seats: Mutex<HashMap<String, Arc<Seat>>>,
+    pub(crate) trials: Trials,
+    /// Ends the pause of each failing extension.
+    pub(crate) mended: watch::Sender<()>,
+    pub(crate) tasks: TaskTracker,
+    pub(crate) stopping: CancellationToken,
+}
+
+impl Extensions {
+    /// `cache_dir` is for compiled components. It is made with the first extension.
+    pub fn new(capsules: &Arc<Capsules>, cache_dir: PathBuf) -> Arc<Self> {
+        Arc::new(Self {
+            capsules: Arc::clone(capsules),
+            node: OnceLock::new(),
+            cache_dir,
+            engine: OnceCell::new(),
+            compiling: Arc::new(Semaphore::new(COMPILING_MAX)),
+            seats: Mutex::default(),
+            trials: Trials::default(),
+            mended: watch::Sender::default(),
+            tasks: TaskTracker::new(),
+            stopping: CancellationToken::new(),
+        })
+    }
+
+    /// From now on, runs the extensions whenever `node` leads.
+    pub fn start(self: &Arc<Self>, node: Weak<dyn Node>) {
+        self.node.get_or_init(|| node);
+        self.realm().open_desk(Arc::<Self>::downgrade(self));
+        if !self.realm().observes() {
+            self.tasks.spawn(supervisor::run(Arc::clone(self)));
+        }
+    }
+
+    /// Tells all instances to end. The future waits for their `cleanup`. An event under way comes again later.
+    pub fn stop(&self) -> impl Future<Output = ()> {
+        self.stopping.cancel();
+        self.tasks.close();
+        self.tasks.wait()
+    }
+
+    pub(crate) fn realm(&self) -> &Arc<Realm> {
+        self.capsules.realm()
+    }
+
+    pub(crate) fn node(&self) -> Result<Arc<dyn Node>> {
+        self.node
+            .get()
+            .and_then(Weak::upgrade)
+            .ok_or_else(|| Error::unavailable("node: starts or stops; try again"))
+    }
+}
+
+/// No code panics under these locks, so poison says nothing about the value.
+pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,218 @@
+//! The imports of an extension: `call` and `log`.
+
+use crate::{
+    Called, Extensions,
+    acting::Acting,
+    code::Code,
+    seat::Seat,
+    signer::{self, Signer},
+};
+use althing_operations::{Caller, Context, Freshness, text::on_one_line};
+use althing_plugins::State;
+use althing_protocol::{Error, Result, json};
+use althing_realm::now_us;
+use serde_json::{Value, json};
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
+};
+use tokio::runtime::Handle;
+use tokio_util::{
+    sync::CancellationToken,
+    task::{AbortOnDropHandle, task_tracker::TaskTrackerToken},
+};
+use wasmtime::{
+    StoreContextMut,
+    component::{ComponentType, Lift, Linker, WasmStr},
+};
+
+/// Characters of a guest's text in the journal.
+const SHOWN_CHARS_MAX: usize = 300;
+/// Fields of an input that tell a person the object of a call.
+const TARGETS: [&str; 6] = ["entry", "path", "key", "prefix", "actor", "program"];
+
+/// The host's side of one instance. It lives on the guest's thread.
+pub(crate) struct Gate {
+    extensions: Arc<Extensions>,
+    seat: Arc<Seat>,
+    code: Arc<Code>,
+    acting: std::cell::RefCell<Option<Arc<Acting>>>,
+    role: String,
+    written: Arc<AtomicU64>,
+    runtime: Handle,
+    ended: CancellationToken,
+    /// Dropped last: the node's shutdown waits until no guest holds the realm.
+    _tracked: TaskTrackerToken,
+}
+
+#[derive(Clone, Copy, ComponentType, Lift)]
+#[component(enum)]
+#[repr(u8)]
+#[allow(dead_code, reason = "only guests make a level")]
+enum Level {
+    #[component(name = "debug")]
+    Debug,
+    #[component(name = "info")]
+    Info,
+    #[component(name = "warn")]
+    Warn,
+    #[component(name = "error")]
+    Error,
+}
+
+type Store<'a> = StoreContextMut<'a, State<Gate>>;
+
+/// The texts stay in the guest's memory until their size is checked.
+pub(crate) fn define(linker: &mut Linker<State<Gate>>) -> wasmtime::Result<()> {
+    let mut host = linker.instance("althing:extension/host@1.0.0")?;
+    host.func_wrap("call", |store: Store<'_>, (method, realm, payload): (WasmStr, Option<WasmStr>, WasmStr)| {
+        let text = |text: &WasmStr| text.to_str(&store).map_err(|_| Error::invalid("call: has a text that is no Unicode; send bytes in base64"));
+        let state = store.data();
+        let reply = text(&method).and_then(|method| {
+            let realm = realm.as_ref().map(text).transpose()?;
+            state.data.call(&method, realm.as_deref(), &text(&payload)?, state.yields())
+        });
+        Ok((reply.map_err(|Error { kind, message, retry_after_ms }| {
+            json!({"error": {"kind": kind, "message": message, "retry_after_ms": retry_after_ms}}).to_string()
+        }),))
+    })?;
+    host.func_wrap("log", |store: Store<'_>, (level, text): (Level, WasmStr)| {
+        use althing_plugins::Level::{Debug, Error, Info, Warn};
+        store.data().lines.add([Debug, Info, Warn, Error][level as usize], &text.to_str(&store)?);
+        Ok(())
+    })
+}
+
+impl Gate {
+    /// Once `ended` is cancelled, no call begins and no call waits.
+    pub(crate) fn new(
+        extensions: &Arc<Extensions>,
+        seat: &Arc<Seat>,
+        code: &Arc<Code>,
+        ended: CancellationToken,
+    ) -> Self {
+        Self {
+            extensions: Arc::clone(extensions),
+            seat: Arc::clone(seat),
+            code: Arc::clone(code),
+            acting: None.into(),
+            role: signer::role(&seat.name),
+            written: Arc::default(),
+            runtime: Handle::current(),
+            ended,
+            _tracked: extensions.tasks.token(),
+        }
+    }
+
+    fn call(
+        &self,
+        method: &str,
+        realm: Option<&str>,
+        payload: &str,
+        yields: bool,
+    ) -> Result<String> {
+        let shown = |text: &str| {
+            on_one_line(&text[..text.floor_char_boundary(4 * SHOWN_CHARS_MAX)], SHOWN_CHARS_MAX)
+        };
+        let (operation, before) = (shown(method), self.written.load(Ordering::Relaxed));
+        let input = self.admit(realm, payload);
+        let target = input
+            .as_ref()
+            .ok()
+            .and_then(|input| TARGETS.iter().find_map(|field| input[field].as_str()))
+            .map(shown);
+        let reply =
+            input.and_then(|input| self.reply(&self.run(operation.clone(), input, yields)?));
+        let index = Some(self.written.load(Ordering::Relaxed)).filter(|index| *index > before);
+        let error = reply.as_ref().err().map(Error::to_string);
+        self.seat.journal.add(Called {
+            time_us: now_us(),
+            operation,
+            target,
+            index,
+            error,
+            count: 1,
+        });
+        reply
+    }
+
+    fn admit(&self, realm: Option<&str>, payload: &str) -> Result<Value> {
+        self.code.take_call()?;
+        let own = self.extensions.realm().id();
+        if realm.is_some_and(|realm| !realm.eq_ignore_ascii_case(&own.to_string())) {
+            return Err(Error::not_found(format!(
+                "realm: is not on this node; name no realm, or {own}"
+            )));
+        }
+        let (bytes, most) = (payload.len(), self.code.limits().payload_bytes_max);
+        if bytes > most as usize {
+            return Err(Error::invalid(format!(
+                "payload: has {bytes} bytes, and limits.payload_bytes_max is {most}; send large data with action:capsule.append.v1"
+            )));
+        }
+        json::read("payload", payload.as_bytes())
+    }
+
+    fn reply(&self, output: &Value) -> Result<String> {
+        let reply = serde_json::to_string(output)
+            .map_err(|error| Error::internal(format!("reply: {error}")))?;
+        let (bytes, most) = (reply.len(), self.code.limits().reply_bytes_max);
+        if bytes > most as usize {
+            return Err(Error::invalid(format!(
+                "reply: has {bytes} bytes, and limits.reply_bytes_max is {most}; the operation has run; ask for less, or raise the limit"
+            )));
+        }
+        Ok(reply)
+    }
+
+    fn run(&self, operation: String, input: Value, yields: bool) -> Result<Value> {
+        let acting = self.acting(yields)?;
+        let context = Context {
+            caller: Caller { key: acting.key.public(), name: self.role.clone() },
+            // This node has applied the event already. A write may have gone to another node in an election.
+            read: Freshness::AtLeast(self.written.load(Ordering::Relaxed)),
+            authority: acting,
+        };
+        self.wait(self.extensions.node()?.call(context, operation, input), yields)
+    }
+
+    /// After a rotation, the role tells that the grants have moved to another key.
+    fn acting(&self, yields: bool) -> Result<Arc<Acting>> {
+        let realm = self.extensions.realm();
+        let (grants, _) = realm.grants()?;
+        let is_current =
+            |acting: &Arc<Acting>| grants.roles(&acting.key.public()).any(|role| role == self.role);
+        if let Some(acting) = self.acting.borrow().clone().filter(is_current) {
+            return Ok(acting);
+        }
+        let (capsules, name) = (Arc::clone(&self.extensions.capsules), self.seat.name.clone());
+        let signer = async move {
+            capsules
+                .look(Freshness::Local, move |capsules, view| Signer::of(capsules, view, &name))
+                .await
+        };
+        let acting = Acting {
+            realm: Arc::clone(realm),
+            version: Arc::clone(&self.code.version),
+            key: self.wait(signer, yields)?.key().clone(),
+            written: Arc::clone(&self.written),
+        };
+        Ok(Arc::clone(self.acting.borrow_mut().insert(Arc::new(acting))))
+    }
+
+    /// The guest's thread does the work itself, which saves two changes of thread. A thread that yields hands it on.
+    fn wait<T: Send + 'static>(
+        &self,
+        work: impl Future<Output = Result<T>> + Send + 'static,
+        yields: bool,
+    ) -> Result<T> {
+        let work = async {
+            match yields {
+                true => AbortOnDropHandle::new(self.extensions.tasks.spawn(work)).await.ok(),
+                false => Some(work.await),
+            }
+        };
+        let done = self.runtime.block_on(self.ended.run_until_cancelled(work)).flatten();
+        done.ok_or_else(|| Error::unavailable("instance: was ended; the next instance goes on"))?
+    }
+}

@@ -1,0 +1,129 @@
+//! One instance of an extension on its thread, and the calls of its exports.
+
+use crate::{
+    Extensions,
+    code::Code,
+    gate::Gate,
+    limits::{DRAIN_MAX, INIT_MAX},
+    seat::Seat,
+};
+use althing_plugins::{Bounds, Ended, Guest, Level, State};
+use althing_protocol::{Error, Result};
+use std::{sync::Arc, time::Duration};
+use tokio::{sync::oneshot, time::timeout};
+use tokio_util::sync::{CancellationToken, DropGuard};
+use wasmtime::{
+    Store,
+    component::{self, ComponentExportIndex, ComponentNamedList, ComponentType, Lift, Lower},
+};
+
+/// How often a guest that computes looks at its limits.
+const TICK: Duration = Duration::from_millis(20);
+
+/// The `progress` of the world.
+#[derive(Clone, Copy, PartialEq, ComponentType, Lift)]
+#[component(enum)]
+#[repr(u8)]
+pub(crate) enum Handled {
+    #[component(name = "done")]
+    Done,
+    #[component(name = "more")]
+    More,
+}
+
+/// The guest ends when this is dropped, even in the middle of a call.
+pub(crate) struct Instance {
+    pub(crate) code: Arc<Code>,
+    guest: Guest<Gate>,
+    _ends_calls: DropGuard,
+}
+
+impl Instance {
+    /// Makes an instance, and runs its `init`.
+    pub(crate) async fn start(
+        extensions: &Arc<Extensions>,
+        seat: &Arc<Seat>,
+        code: Arc<Code>,
+    ) -> Result<Self> {
+        let memory_bytes_max = code.limits().memory_bytes_max as usize;
+        let bounds = Bounds {
+            memory_bytes_max,
+            // Each text of `call` may be as large as the memory. A payload beyond its limit must be an error, no trap.
+            transfer_bytes_max: memory_bytes_max.saturating_mul(4),
+            cpu_max: Some(Duration::from_millis(code.limits().cpu_ms_max.into())),
+        };
+        let ended = CancellationToken::new();
+        let gate = Gate::new(extensions, seat, &code, ended.clone());
+        let guest =
+            Guest::start_within(bounds, "althing-ext", &code.compiled.program, &seat.lines, gate)?;
+        let (init, config) = (code.compiled.init, code.config.clone());
+        let instance = Self { code, guest, _ends_calls: ended.drop_guard() };
+        let (started,): (Result<(), String>,) =
+            instance.call("init", init, INIT_MAX, (config,)).await?;
+        started.map_err(|reason| Error::guest_failed(format!("init: {reason}")))?;
+        Ok(instance)
+    }
+
+    /// The inner error is the guest's answer. After the outer error, the instance is poisoned.
+    pub(crate) async fn on_event(
+        &self,
+        topic: &str,
+        payload: &str,
+    ) -> Result<Result<Handled, String>> {
+        let Some(export) = self.code.compiled.on_event else { return Ok(Ok(Handled::Done)) };
+        let (answer,) = self
+            .call("on-event", export, Duration::MAX, (topic.to_owned(), payload.to_owned()))
+            .await?;
+        Ok(answer)
+    }
+
+    /// No code of the guest runs after its `cleanup`.
+    pub(crate) async fn clean_up(self, seat: &Seat) {
+        if let Some(export) = self.code.compiled.cleanup
+            && let Err(error) = self.call::<(), ()>("cleanup", export, DRAIN_MAX, ()).await
+        {
+            seat.note(Level::Warn, &error.message);
+        }
+    }
+
+    async fn call<A, R>(
+        &self,
+        name: &str,
+        export: ComponentExportIndex,
+        most: Duration,
+        args: A,
+    ) -> Result<R>
+    where
+        A: ComponentNamedList + Lower + Send + 'static,
+        R: ComponentNamedList + Lift + Send + 'static,
+    {
+        let limits = *self.code.limits();
+        let run = move |store: &mut Store<State<Gate>>, instance: &component::Instance| {
+            instance.get_typed_func::<A, R>(&mut *store, export)?.call(store, args)
+        };
+        let ((done, answer), ticking) = (oneshot::channel(), self.tick());
+        self.guest.send(run, move |result| drop((ticking, done.send(result))));
+        let wall = Duration::from_millis(limits.wall_ms_max.into());
+        let reason = match timeout(wall.min(most), answer).await {
+            Ok(Ok(Ok(result))) => return Ok(result),
+            Ok(Ok(Err(ended))) => ended.to_string(),
+            Ok(Err(_)) => Ended::Gone.to_string(),
+            Err(_) if most < wall => Ended::Late(most).to_string(),
+            Err(_) => format!("{} (limits.wall_ms_max)", Ended::Late(wall)),
+        };
+        Err(Error::guest_failed(format!("{name}: {reason}")))
+    }
+
+    /// Ticks until the guest's thread drops the guard. So a guest that misses one tick still learns of its end.
+    fn tick(&self) -> DropGuard {
+        let (engine, returned) =
+            (self.code.compiled.program.linked().engine().clone(), CancellationToken::new());
+        let guard = returned.clone().drop_guard();
+        tokio::spawn(async move {
+            while timeout(TICK, returned.cancelled()).await.is_err() {
+                engine.increment_epoch();
+            }
+        });
+        guard
+    }
+}

@@ -1,0 +1,78 @@
+//! The last calls and lines of an extension, in the memory of the leader.
+
+use crate::{extensions::lock, limits::JOURNAL_CALLS_MAX};
+use althing_plugins::Line;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{collections::VecDeque, sync::Mutex};
+
+/// The last calls of an extension since its node began to lead.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Audit {
+    /// The calls, the oldest first.
+    pub calls: Vec<Called>,
+}
+
+/// A call of an operation. The journal keeps no payload.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Called {
+    /// The end of the call, in microseconds since the Unix epoch.
+    pub time_us: u64,
+    /// The operation, as the guest named it.
+    pub operation: String,
+    /// The path, entry, actor or program that the input named.
+    pub target: Option<String>,
+    /// If the call wrote an entry of the log, its index.
+    pub index: Option<u64>,
+    /// If the call failed, the kind and the message, like `denied: ...`.
+    pub error: Option<String>,
+    /// The number of such calls in a row.
+    pub count: u64,
+}
+
+#[derive(Default)]
+pub(crate) struct Journal(Mutex<VecDeque<Called>>);
+
+impl Journal {
+    /// A loop of equal calls takes one place, so the loop does not push its cause out.
+    pub(crate) fn add(&self, mut call: Called) {
+        let mut calls = lock(&self.0);
+        let same = calls.pop_back_if(|last| {
+            (&last.operation, &last.target, last.index, &last.error)
+                == (&call.operation, &call.target, call.index, &call.error)
+        });
+        call.count += same.map_or(0, |same| same.count);
+        if calls.len() == JOURNAL_CALLS_MAX {
+            calls.pop_front();
+        }
+        calls.push_back(call);
+    }
+
+    pub(crate) fn audit(&self) -> Audit {
+        Audit { calls: lock(&self.0).iter().cloned().collect() }
+    }
+}
+
+/// The last lines of an extension since its node began to lead.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Logs {
+    /// The lines, the oldest first.
+    pub lines: Vec<LogLine>,
+}
+
+/// A line that the extension logged, or that the host logged about it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct LogLine {
+    /// The time, in microseconds since the Unix epoch.
+    pub time_us: u64,
+    /// `debug`, `info`, `warn` or `error`.
+    pub level: String,
+    /// The text.
+    pub text: String,
+}
+
+impl From<Line> for LogLine {
+    fn from(Line { time_us, level, text }: Line) -> Self {
+        Self { time_us, level: level.to_string(), text }
+    }
+}

@@ -1,0 +1,62 @@
+//! Extensions: guests that act on the realm through its operations, with a key and grants of their own.
+//!
+//! ```text
+//!   any node     operations/ ─> record: versions and settings      signer: key and grants
+//!                     │ desk: trials, journals, logs
+//!   the leader   supervisor ─> seat ─> runner ─> instance ─> gate ─> the node's operations ─> acting
+//!                follows the log         │ mailbox           `call`, limits, journal          fence, grants
+//!
+//!   manifest, permit    the wishes of a package, and the grants that they come to
+//! ```
+//!
+//! Does not know: any other operation, HTTP, tokens.
+
+mod acting;
+mod code;
+mod desk;
+mod extensions;
+mod fence;
+mod gate;
+mod instance;
+mod journal;
+mod mailbox;
+mod manifest;
+mod operations;
+mod permit;
+mod record;
+mod runner;
+mod seat;
+mod shown;
+mod signer;
+mod supervisor;
+
+pub use code::check_is_component;
+pub use extensions::{Extensions, Node};
+pub use journal::{Audit, Called, LogLine, Logs};
+pub use manifest::{Limits, Manifest, Request};
+pub use operations::{ExtensionList, operations};
+pub use permit::Permit;
+pub use record::FOLDER;
+pub use shown::{Extension, Granted, RequestShown, State, VersionShown};
+
+/// Limits of all extensions. A manifest sets the [`Limits`] of one. Units come last.
+pub mod limits {
+    use std::time::Duration;
+
+    /// Extensions of a realm.
+    pub const EXTENSIONS_MAX: usize = 1_024;
+    /// A manifest as JSON, and the owner's settings, in bytes.
+    pub const MANIFEST_BYTES_MAX: usize = 16 << 10;
+    /// Single grants that one manifest asks for.
+    pub const PERMITS_MAX: usize = 100;
+    /// Calls that the journal of one extension keeps.
+    pub const JOURNAL_CALLS_MAX: usize = 500;
+    /// The time for `init`, if the manifest does not set less.
+    pub const INIT_MAX: Duration = Duration::from_secs(10);
+    /// The time for the event under way when the owner changes the extension, and the time for `cleanup`.
+    pub const DRAIN_MAX: Duration = Duration::from_secs(5);
+    /// The longest pause after a failure.
+    pub const PAUSE_MAX: Duration = Duration::from_secs(60);
+    /// Instances that one event may end before the event is skipped.
+    pub const CRASHES_MAX: u32 = 3;
+}

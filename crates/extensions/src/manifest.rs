@@ -1,0 +1,156 @@
+//! `althing.toml` of an extension.
+
+use crate::{limits::MANIFEST_BYTES_MAX, record::encode};
+use althing_protocol::{
+    EXTENSION_ROLE, Error, ProgramId, Result,
+    limits::{GUEST_MEMORY_BYTES_MAX, PROGRAM_ID_BYTES_MAX},
+};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The name of an extension, and its wishes.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Manifest {
+    /// Small letters, digits, `-` and `_`, a letter first.
+    pub name: String,
+    /// For people.
+    #[serde(default)]
+    pub version: String,
+    /// For people.
+    #[serde(default)]
+    pub description: String,
+    /// The extension hears of changes at these paths and below them. It needs `sys/list` there.
+    #[serde(default)]
+    pub events: Vec<String>,
+    /// The grants that it asks for.
+    #[serde(default)]
+    pub grants: Vec<Request>,
+    /// Its limits.
+    #[serde(default)]
+    pub limits: Limits,
+    /// The settings that the owner may change, with their defaults.
+    #[serde(default)]
+    pub settings: BTreeMap<String, String>,
+}
+
+/// One question to the owner.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Request {
+    /// Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`.
+    pub operations: Vec<String>,
+    /// The folder, or the id of an actor. Operations on the tree need a path.
+    pub path: Option<String>,
+    /// The program, for operations that call one.
+    pub program: Option<String>,
+    /// The method of that program. Default: all.
+    pub method: Option<String>,
+    /// The purpose, in the author's words.
+    pub reason: String,
+}
+
+/// The limits of an extension.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+pub struct Limits {
+    /// Calls of operations in a minute. They may all come at once.
+    pub calls_per_minute: u32,
+    /// Linear memory.
+    pub memory_bytes_max: u32,
+    /// Time on the processor for one call of an export.
+    pub cpu_ms_max: u32,
+    /// Time on the clock for one call of an export, with all waiting.
+    pub wall_ms_max: u32,
+    /// The input of an operation.
+    pub payload_bytes_max: u32,
+    /// The output of an operation.
+    pub reply_bytes_max: u32,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self {
+            calls_per_minute: 6_000,
+            memory_bytes_max: 64 << 20,
+            cpu_ms_max: 5_000,
+            wall_ms_max: 300_000,
+            payload_bytes_max: 1 << 20,
+            reply_bytes_max: 4 << 20,
+        }
+    }
+}
+
+impl Limits {
+    const MOST: Self = Self {
+        calls_per_minute: u32::MAX,
+        memory_bytes_max: GUEST_MEMORY_BYTES_MAX as u32,
+        cpu_ms_max: 60_000,
+        wall_ms_max: 3_600_000,
+        payload_bytes_max: 4 << 20,
+        reply_bytes_max: 16 << 20,
+    };
+
+    fn named(self) -> [(&'static str, u32); 6] {
+        [
+            ("calls_per_minute", self.calls_per_minute),
+            ("memory_bytes_max", self.memory_bytes_max),
+            ("cpu_ms_max", self.cpu_ms_max),
+            ("wall_ms_max", self.wall_ms_max),
+            ("payload_bytes_max", self.payload_bytes_max),
+            ("reply_bytes_max", self.reply_bytes_max),
+        ]
+    }
+
+    /// The name of each limit, with its value here and in `other`.
+    pub(crate) fn beside(self, other: Self) -> impl Iterator<Item = (&'static str, u32, u32)> {
+        self.named()
+            .into_iter()
+            .zip(other.named())
+            .map(|((name, own), (_, other))| (name, own, other))
+    }
+}
+
+impl Manifest {
+    /// Checks all but the names of operations, which only a node knows.
+    ///
+    /// # Errors
+    /// `invalid`, naming the key.
+    pub fn check(&self) -> Result<()> {
+        let refuse = |reason: String| Err(Error::invalid(format!("manifest: {reason}")));
+        if encode(self).len() > MANIFEST_BYTES_MAX {
+            return refuse(format!("has more than {MANIFEST_BYTES_MAX} bytes; shorten it"));
+        }
+        check_name(&self.name)?;
+        for (name, value, most) in self.limits.beside(Limits::MOST) {
+            if !(1..=most).contains(&value) {
+                return refuse(format!("limits.{name} is {value}; use 1 to {most}"));
+            }
+        }
+        if let Some(path) = self.events.iter().find(|path| !path.starts_with('/')) {
+            return refuse(format!("events has {path:?}; use a path like \"/notes\""));
+        }
+        if self
+            .grants
+            .iter()
+            .any(|asked| asked.operations.is_empty() || asked.reason.trim().is_empty())
+        {
+            return refuse(
+                "an item of grants is incomplete; give it operations and a reason".into(),
+            );
+        }
+        Ok(())
+    }
+}
+
+/// The name is a part of a role and of keys.
+pub(crate) fn check_name(name: &str) -> Result<()> {
+    const BYTES_MAX: usize = PROGRAM_ID_BYTES_MAX - EXTENSION_ROLE.len();
+    if name.len() <= BYTES_MAX && ProgramId::new(name).is_ok() {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "extension {name:?}: is no name; use 1 to {BYTES_MAX} of a-z 0-9 - _, a letter first"
+    )))
+}

@@ -1,0 +1,162 @@
+//! The grants of an extension, by its name. The caller's key signs each change of the grant table.
+
+use super::Nothing;
+use crate::{
+    Extension, Extensions, Permit,
+    limits::PERMITS_MAX,
+    record::Record,
+    signer::{Signer, grants_of},
+};
+use althing_operations::{Context, Freshness, Operation};
+use althing_protocol::{Error, Result, limits::BATCH_PAYLOADS_MAX, sys, v1};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::json;
+use std::{collections::BTreeSet, sync::Arc};
+
+pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
+    let example = || json!({"name": "notes", "grants": [{"program": "sys", "method": "put", "prefix": "/notes"}]});
+    vec![
+        extensions.action("action:extension.grant.v1", "Gives grants to an extension. The caller also needs sys/grant.", example(), grant),
+        extensions.action("action:extension.revoke.v1", "Takes away each grant of an extension that lies within the named ones. `*` names all.", example(), revoke),
+        extensions.action(
+            "action:extension.rekey.v1",
+            "Moves the grants of all extensions to their newest keys, if a rotation could not do that.",
+            json!({}),
+            |extensions, context, _: Nothing| async move { extensions.rekey(&context).await.map(|()| Nothing {}) },
+        ),
+    ]
+}
+
+/// An extension, and some grants.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct GrantsInput {
+    /// The name of the extension.
+    name: String,
+    /// The grants.
+    grants: Vec<Permit>,
+}
+
+async fn grant(
+    extensions: Arc<Extensions>,
+    context: Context,
+    input: GrantsInput,
+) -> Result<Extension> {
+    extensions.grant(&context, &input.name, &input.grants).await?;
+    extensions.show(&input.name).await
+}
+
+async fn revoke(
+    extensions: Arc<Extensions>,
+    context: Context,
+    input: GrantsInput,
+) -> Result<Extension> {
+    let (name, named) = (&input.name, singles(&input.grants)?);
+    let is_named = |held: &Permit| {
+        held.singles().iter().all(|held| named.iter().any(|named| named.covers(&held.need())))
+    };
+    if extensions.revoke(&context, name, is_named).await? == 0 {
+        return Err(Error::not_found(format!(
+            "extension {name}: has no such grant; `althing extension list {name}` shows its grants"
+        )));
+    }
+    extensions.show(name).await
+}
+
+fn singles(permits: &[Permit]) -> Result<BTreeSet<Permit>> {
+    if permits.iter().flat_map(|permit| permit.method.split('|')).count() > PERMITS_MAX {
+        return Err(Error::invalid(format!(
+            "grants: are more than {PERMITS_MAX}; name fewer at once"
+        )));
+    }
+    Ok(permits.iter().flat_map(Permit::singles).collect())
+}
+
+impl Extensions {
+    async fn signer(&self, name: &str) -> Result<(Signer, Vec<(u64, v1::Grant)>)> {
+        let name = name.to_owned();
+        let both = self.capsules.look(Freshness::Linearizable, move |capsules, view| {
+            Record::require(view, &name)?;
+            Ok((Signer::of(capsules, view, &name)?, capsules.realm().grant_list(view)?))
+        });
+        both.await
+    }
+
+    /// Gives the extension the `permits` that it lacks, and returns these.
+    pub(super) async fn grant(
+        &self,
+        context: &Context,
+        name: &str,
+        permits: &[Permit],
+    ) -> Result<Vec<Permit>> {
+        let (mut permits, (signer, grants)) = (singles(permits)?, self.signer(name).await?);
+        permits.iter().try_for_each(Permit::check)?;
+        for (_, held) in
+            grants_of(&grants, &signer.key().public()).filter(|(_, held)| held.expires_us == 0)
+        {
+            permits.remove(&Permit::of(held));
+        }
+        let lacking = Vec::from_iter(permits);
+        submit(context, &signer.giving(&lacking)).await.map(|()| lacking)
+    }
+
+    /// Revokes the grants that `is_meant` picks, and counts them.
+    pub(super) async fn revoke(
+        &self,
+        context: &Context,
+        name: &str,
+        is_meant: impl Fn(&Permit) -> bool,
+    ) -> Result<usize> {
+        let (signer, grants) = self.signer(name).await?;
+        // A grant that an old key kept would come back with the next move.
+        let keys: BTreeSet<_> =
+            signer.holders().into_iter().chain([signer.key().public()]).collect();
+        let revocations: Vec<_> = keys
+            .iter()
+            .flat_map(|key| grants_of(&grants, key))
+            .filter(|(_, held)| is_meant(&Permit::of(held)))
+            .map(|(id, _)| sys::revoke(*id))
+            .collect();
+        submit(context, &revocations).await.map(|()| revocations.len())
+    }
+
+    /// Takes all grants and roles from the extension.
+    pub(super) async fn retire(&self, context: &Context, name: &str) -> Result<()> {
+        self.revoke(context, name, |_| true).await?;
+        let (signer, grants) = self.signer(name).await?;
+        for key in signer.holders() {
+            submit(context, &signer.retiring(&grants, &key)).await?;
+        }
+        Ok(())
+    }
+
+    /// Gives the newest key of each extension the grants of its older keys, and revokes these. A rotation ends so.
+    ///
+    /// # Errors
+    /// `denied` when there is something to move, and the caller may not change grants and roles.
+    pub async fn rekey(&self, context: &Context) -> Result<()> {
+        let steps = self.capsules.look(Freshness::Linearizable, |capsules, view| {
+            let grants = capsules.realm().grant_list(view)?;
+            let steps = |name: &String| Ok(Signer::of(capsules, view, name)?.rekeying(&grants));
+            Record::names(view)?.iter().map(steps).collect::<Result<Vec<_>>>()
+        });
+        for step in steps.await?.as_flattened() {
+            submit(context, step).await.map_err(|error| {
+                Error::new(error.kind, format!("extensions: still have grants on keys from before the rotation; run `althing extension rekey` after this is mended: {}", error.message))
+            })?;
+        }
+        Ok(())
+    }
+}
+
+async fn submit(context: &Context, instructions: &[v1::Instruction]) -> Result<()> {
+    for batch in instructions.chunks(BATCH_PAYLOADS_MAX) {
+        for outcome in context.authority.submit(&context.caller, batch.to_vec()).await? {
+            if let Some(v1::outcome::Result::Failure(failure)) = &outcome.result {
+                return Err(failure.into());
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,132 @@
+//! The first step of an install: the realm takes a package, and runs none of it.
+
+use super::{Named, Nothing};
+use crate::{
+    Extension, Extensions, Manifest,
+    limits::EXTENSIONS_MAX,
+    permit,
+    record::{FOLDER, Record, Version},
+    signer::{self, Signer},
+};
+use althing_capsules::{Capsules, Upload, collect};
+use althing_operations::{Context, Freshness, Operation, text};
+use althing_protocol::{Error, Hash, ImageClaim, Result, limits::IMAGE_BYTES_MAX, v1};
+use althing_realm::{View, blocking};
+use data_encoding::HEXLOWER_PERMISSIVE;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::json;
+use std::sync::Arc;
+
+pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
+    vec![
+        extensions.action(
+            "action:extension.stage.v1",
+            "Checks and keeps a package. It waits for action:extension.activate.v1.",
+            json!({"manifest": {"name": "notes"}, "upload": {"name": "first", "size": 1024}}),
+            stage,
+        ),
+        extensions.action(
+            "action:extension.discard.v1",
+            "Deletes the staged version of an extension.",
+            json!({"name": "notes"}),
+            discard,
+        ),
+    ]
+}
+
+/// A package.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct StageInput {
+    /// The manifest.
+    manifest: Manifest,
+    /// The component, as an upload for the path `/.althing/extensions`.
+    upload: Upload,
+    /// The output of `althing sign`.
+    signature: Option<Signature>,
+}
+
+/// A publisher's signature of name, component and version.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Signature {
+    /// The publisher's public key, in hexadecimal.
+    publisher: String,
+    /// The signature, in hexadecimal.
+    signature: String,
+}
+
+impl Signature {
+    /// The publisher, if the signature is valid.
+    fn verify(&self, manifest: &Manifest, image: &Hash) -> Result<String> {
+        let publisher = text::public_key("publisher", &self.publisher)?.0.to_vec();
+        let signature = HEXLOWER_PERMISSIVE.decode(self.signature.as_bytes());
+        let signature = signature.map_err(|_| {
+            Error::invalid("signature: is not hexadecimal; sign the component again")
+        })?;
+        let claim = ImageClaim { program: &manifest.name, image, version: &manifest.version };
+        Ok(claim.verify(&v1::ImageSignature { publisher, signature })?.to_string())
+    }
+}
+
+async fn stage(
+    extensions: Arc<Extensions>,
+    context: Context,
+    input: StageInput,
+) -> Result<Extension> {
+    let (capsules, StageInput { manifest, upload, signature }) = (&extensions.capsules, input);
+    let received = capsules.uploaded(&context, FOLDER, &upload).await?;
+    manifest.check()?;
+    let asked = permit::resolve(&manifest, extensions.node()?.registry())?;
+    let turn = extensions.turn_to_compile().await?;
+    let bytes = collect("component", capsules.received_bytes(&received), IMAGE_BYTES_MAX).await?;
+    let (image, bytes) = blocking(move || Ok((Hash::of(&bytes), bytes))).await?;
+    let publisher = signature.map(|signature| signature.verify(&manifest, &image)).transpose()?;
+    extensions.compile(turn, &manifest, bytes).await?;
+
+    let (name, looked_for) = (manifest.name.clone(), manifest.name.clone());
+    let old = capsules
+        .look(Freshness::Linearizable, move |capsules, view| {
+            old_or_new(capsules, view, &looked_for)
+        })
+        .await?;
+    let version = Version { manifest, image: image.to_string(), publisher, asked };
+    let component = capsules.keep(&received, &version.component_path())?;
+    let record = Record { staged: Some(version), ..old.clone() };
+    capsules.commit(&context, record.replacing(&old, &name).and(component)).await?;
+    extensions.show(&name).await
+}
+
+fn old_or_new(capsules: &Capsules, view: &View, name: &str) -> Result<Record> {
+    if let Some(old) = Record::get(view, name)? {
+        return Ok(old);
+    }
+    if Record::names(view)?.len() >= EXTENSIONS_MAX {
+        return Err(Error::conflict(format!(
+            "extensions: the realm has {EXTENSIONS_MAX}, which is the limit; remove one"
+        )));
+    }
+    // A rotation would take such a key for an old key of the extension, and move its grants.
+    let signer = Signer::of(capsules, view, name)?;
+    match signer.holders().iter().find(|key| !signer.is_own(key)) {
+        Some(key) => Err(Error::conflict(format!(
+            "extension {name}: key {key} has its role {}; take the role away, or choose another name",
+            signer::role(name)
+        ))),
+        None => Ok(Record::default()),
+    }
+}
+
+async fn discard(
+    extensions: Arc<Extensions>,
+    context: Context,
+    Named { name }: Named,
+) -> Result<Nothing> {
+    let old = extensions.record(&name).await?;
+    if old.active.is_none() {
+        extensions.retire(&context, &name).await?;
+    }
+    let record = Record { staged: None, ..old.clone() };
+    extensions.capsules.commit(&context, record.replacing(&old, &name)).await.map(|_| Nothing {})
+}

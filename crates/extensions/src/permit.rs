@@ -1,0 +1,196 @@
+//! From the operations that a manifest names to grants, and from grants to words.
+//!
+//! The owner is asked about the grants, because they decide: one grant opens more operations than a manifest names.
+
+use crate::{
+    Manifest, Request,
+    fence::{self, NODE},
+    limits::PERMITS_MAX,
+};
+use althing_capsules::path::{self, SCRATCH};
+use althing_operations::{GrantNeeded, Registry, text::steers};
+use althing_protocol::{
+    ACTOR, Error, Need, ProgramId, Result, SYS, is_prefix, limits::METHOD_BYTES_MAX, v1,
+};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A grant without its subject.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Permit {
+    /// The program, like `sys`.
+    pub program: String,
+    /// The method, like `put`. Several have `|` between them.
+    pub method: String,
+    /// The grant holds at this path and below it. Default: everywhere.
+    #[serde(default)]
+    pub prefix: String,
+}
+
+/// A request of a manifest, as grants.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Asked {
+    pub(crate) reason: String,
+    pub(crate) permits: BTreeSet<Permit>,
+}
+
+impl Permit {
+    fn new(program: &str, method: &str, prefix: &str) -> Self {
+        Self { program: program.into(), method: method.into(), prefix: prefix.into() }
+    }
+
+    pub(crate) fn of(grant: &v1::Grant) -> Self {
+        Self::new(&grant.program, &grant.method, &String::from_utf8_lossy(&grant.prefix))
+    }
+
+    pub(crate) fn need(&self) -> Need {
+        Need::new(&self.program, &self.method).at(self.prefix.as_str())
+    }
+
+    pub(crate) fn covers(&self, need: &Need) -> bool {
+        (self.program == "*" || self.program == need.program)
+            && self.method.split('|').any(|method| method == "*" || method == need.method)
+            && is_prefix(self.prefix.as_bytes(), &need.path)
+    }
+
+    /// One permit for each method, so that the owner can revoke each. Large files reach OCR as uploads.
+    pub(crate) fn singles(&self) -> Vec<Self> {
+        let singles =
+            self.method.split('|').map(|method| Self::new(&self.program, method, &self.prefix));
+        let uploads = self.covers(&Need::new(NODE, "ocr")).then(|| Self::new(SYS, "seal", SCRATCH));
+        singles.chain(uploads).collect()
+    }
+
+    /// Refuses a single permit that no extension can use, or that the owner could misread.
+    pub(crate) fn check(&self) -> Result<()> {
+        fence::check(&self.need()).map_err(|closed| Error::invalid(closed.message))?;
+        ProgramId::new(&self.program)?;
+        let is_method = (1..=METHOD_BYTES_MAX).contains(&self.method.len())
+            && self.method.bytes().all(|byte| byte.is_ascii_graphic());
+        if !is_method || self.prefix.contains(steers) {
+            return Err(Error::invalid(format!(
+                "grant {:?} at {:?}: is malformed; use a method like put and a path like /notes",
+                self.method, self.prefix
+            )));
+        }
+        Ok(())
+    }
+
+    /// The deed, and its object.
+    fn phrase(&self) -> (&str, String) {
+        let Self { program, method, prefix } = self;
+        let place = match prefix.as_str() {
+            "" | "/" => "in the whole realm".to_owned(),
+            _ => format!("under {prefix}"),
+        };
+        let (deed, object) = match (program.as_str(), method.as_str()) {
+            (SYS, "get") => return ("read", format!("everything {place}")),
+            (SYS, "put") => return ("write", format!("everything {place}")),
+            (SYS, "list" | "delete") => return (method, format!("everything {place}")),
+            (SYS, "get_raw") => {
+                return ("read", format!("originals {place}, past their transforms"));
+            }
+            (SYS, "put_raw") => {
+                return ("write", format!("originals {place}, past their transforms"));
+            }
+            (SYS, "seal") if prefix == SCRATCH => ("send", "large files to text recognition"),
+            (SYS, "log_read") => ("read", "the whole log, with every key and value"),
+            (SYS, "status") => ("see", "the state of the machines"),
+            (SYS, "programs") => ("see", "the programs and extensions"),
+            (SYS, "members" | "grants" | "sessions") => {
+                return ("see", format!("the {method} of the realm"));
+            }
+            (NODE, "ocr") => ("use", "text recognition (OCR)"),
+            (NODE, "operation_list") => ("see", "the list of operations"),
+            (ACTOR, _) => return ("use", format!("{method} on actors {place}")),
+            (_, "*") => return ("use", format!("every method of {program} {place}")),
+            _ => return ("use", format!("{program}/{method} {place}")),
+        };
+        (deed, object.to_owned())
+    }
+}
+
+/// The permits for a person, like "read and write everything under /notes".
+pub(crate) fn words<'a>(permits: impl IntoIterator<Item = &'a Permit>) -> Vec<String> {
+    let mut by_object: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
+    for (deed, object) in permits.into_iter().map(Permit::phrase) {
+        by_object.entry(object).or_default().insert(deed);
+    }
+    let sentence = |(object, mut deeds): (String, BTreeSet<&str>)| {
+        let last = deeds.pop_last().unwrap_or_default();
+        match Vec::from_iter(deeds).join(", ").as_str() {
+            "" => format!("{last} {object}"),
+            others => format!("{others} and {last} {object}"),
+        }
+    };
+    by_object.into_iter().map(sentence).collect()
+}
+
+/// All that `manifest` asks for, with the grants for its events.
+pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<Asked>> {
+    let mut all = Vec::new();
+    for request in &manifest.grants {
+        let mut permits = BTreeSet::new();
+        for pattern in &request.operations {
+            let of_pattern = of_pattern(pattern, request, registry);
+            permits.extend(of_pattern.map_err(|error| {
+                Error::invalid(format!("manifest: grants for {pattern:?}: {}", error.message))
+            })?);
+        }
+        all.push(Asked { reason: request.reason.clone(), permits });
+    }
+    for permit in manifest.events.iter().map(|path| Permit::new(SYS, "list", path)) {
+        if !all.iter().flat_map(|asked| &asked.permits).any(|asked| asked.covers(&permit.need())) {
+            permit.check()?;
+            all.push(Asked { reason: "To hear of changes.".into(), permits: [permit].into() });
+        }
+    }
+    if all.iter().map(|asked| asked.permits.len()).sum::<usize>() > PERMITS_MAX {
+        return Err(Error::invalid(format!(
+            "manifest: comes to more than {PERMITS_MAX} grants; ask for fewer"
+        )));
+    }
+    Ok(all)
+}
+
+/// A pattern passes over the operations that the request cannot have, unless no other operation is left.
+fn of_pattern(pattern: &str, request: &Request, registry: &Registry) -> Result<Vec<Permit>> {
+    let Some(start) = pattern.strip_suffix('*') else {
+        return of_grant(&registry.resolve(pattern)?.descriptor().grant, request);
+    };
+    let matching = registry.list().filter(|operation| operation.name.starts_with(start));
+    let results: Vec<_> = matching.map(|operation| of_grant(&operation.grant, request)).collect();
+    if results.iter().any(Result::is_ok) {
+        return Ok(results.into_iter().flatten().flatten().collect());
+    }
+    let unknown =
+        || Err(Error::invalid("no operation has such a name; `althing ops list` shows all"));
+    results.into_iter().next().unwrap_or_else(unknown)
+}
+
+fn of_grant(grant: &GrantNeeded, request: &Request) -> Result<Vec<Permit>> {
+    let lacks =
+        |line: &str| Error::invalid(format!("the request is incomplete; add a line like {line}"));
+    let program = match grant.program.as_str() {
+        "{program}" => request.program.as_deref().ok_or_else(|| lacks("program = \"counter\""))?,
+        program => program,
+    };
+    let mut permits = Vec::new();
+    for method in grant.methods() {
+        let method =
+            if method == "{method}" { request.method.as_deref().unwrap_or("*") } else { method };
+        let is_on_tree =
+            program == SYS && (grant.path.is_some() || matches!(method, "get" | "put"));
+        let prefix = match (grant.fixed_path(), request.path.as_deref()) {
+            (Some(fixed), _) => fixed.to_owned(),
+            (_, Some(path)) if is_on_tree => path::rooted(path),
+            (_, None) if is_on_tree => return Err(lacks("path = \"/notes\"")),
+            (_, Some(actor)) if program == ACTOR => actor.to_owned(),
+            _ => String::new(),
+        };
+        permits.extend(Permit::new(program, method, &prefix).singles());
+    }
+    permits.iter().try_for_each(Permit::check).map(|()| permits)
+}

@@ -1,0 +1,217 @@
+//! The keys of an extension in the realm. Owners write the record, and the leader writes the progress.
+
+use crate::{
+    Limits, Manifest, Permit,
+    limits::MANIFEST_BYTES_MAX,
+    permit::{self, Asked},
+};
+use althing_capsules::{Change, path::NODES};
+use althing_protocol::{Error, Hash, Result, limits::PROGRAM_VERSIONS_MAX};
+use althing_realm::{View, kv};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use std::{collections::BTreeMap, ops::ControlFlow};
+
+/// A component is uploaded for this path.
+pub const FOLDER: &str = "/.althing/extensions";
+pub(crate) const RECORDS: &str = "/.althing/extensions/records/";
+
+/// A package that the realm keeps.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Version {
+    pub(crate) manifest: Manifest,
+    /// BLAKE3 of the component.
+    pub(crate) image: String,
+    pub(crate) publisher: Option<String>,
+    /// As the node that staged it resolved the manifest. Later operations add nothing to the owner's answer.
+    pub(crate) asked: Vec<Asked>,
+}
+
+impl Version {
+    /// Covers all that the owner is asked about.
+    pub(crate) fn id(&self) -> String {
+        Hash::of(&encode(self)).to_string()
+    }
+
+    pub(crate) fn component_path(&self) -> String {
+        format!("{FOLDER}/components/{}/{}", self.manifest.name, self.image)
+    }
+
+    pub(crate) fn permits(&self) -> impl Iterator<Item = &Permit> {
+        self.asked.iter().flat_map(|asked| &asked.permits)
+    }
+
+    /// The things to which the owner must agree before this version replaces `old`.
+    pub(crate) fn news(&self, old: Option<&Self>) -> Vec<String> {
+        let was_asked = |new: &&Permit| {
+            old.iter().flat_map(|old| old.permits()).any(|old| old.covers(&new.need()))
+        };
+        let grants = permit::words(self.permits().filter(|new| !was_asked(new)));
+        let mut news: Vec<_> = grants.iter().map(|words| format!("It asks to {words}.")).collect();
+        let limits = self
+            .manifest
+            .limits
+            .beside(old.map_or_else(Limits::default, |old| old.manifest.limits));
+        let raised = limits.filter(|(_, new, old)| new > old);
+        news.extend(
+            raised.map(|(name, new, old)| format!("It raises {name} from {old} to {new}.")),
+        );
+        if let Some(old) = old.filter(|old| old.publisher != self.publisher) {
+            let [new, old] =
+                [self, old].map(|version| version.publisher.as_deref().unwrap_or("nobody"));
+            news.push(format!(
+                "It has another publisher: {new} signed it, and {old} signed the active version."
+            ));
+        }
+        news
+    }
+}
+
+/// The owner's decisions about one extension.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Record {
+    /// A random number. Another number tells the leader to replace the instance.
+    pub(crate) run: u64,
+    pub(crate) is_disabled: bool,
+    pub(crate) active: Option<Version>,
+    pub(crate) staged: Option<Version>,
+    /// The version that was active last comes first.
+    pub(crate) earlier: Vec<Version>,
+    /// Only the settings that the owner changed.
+    pub(crate) settings: BTreeMap<String, String>,
+    #[serde(skip)]
+    pub(crate) revision: u64,
+}
+
+impl Record {
+    /// Blocks.
+    pub(crate) fn get(view: &View, name: &str) -> Result<Option<Self>> {
+        let key = format!("{RECORDS}{name}");
+        let Some(stored) = kv::get(view, &key)? else { return Ok(None) };
+        Ok(Some(Self { revision: stored.modify, ..decode(&key, &stored.value)? }))
+    }
+
+    /// Blocks.
+    pub(crate) fn require(view: &View, name: &str) -> Result<Self> {
+        crate::manifest::check_name(name)?;
+        Self::get(view, name)?.ok_or_else(|| {
+            Error::not_found(format!(
+                "extension {name}: is not installed; `althing extension list` shows all"
+            ))
+        })
+    }
+
+    /// The names of all extensions. Blocks.
+    pub(crate) fn names(view: &View) -> Result<Vec<String>> {
+        let mut names = Vec::new();
+        kv::each(view, RECORDS, None, |key, _| {
+            names.push(String::from_utf8_lossy(&key[RECORDS.len()..]).into_owned());
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(names)
+    }
+
+    /// The version that should run.
+    pub(crate) fn running(&self) -> Option<&Version> {
+        self.active.as_ref().filter(|_| !self.is_disabled)
+    }
+
+    /// The paths of which the extension hears.
+    pub(crate) fn events(&self) -> &[String] {
+        self.active.as_ref().map_or(&[], |active| &active.manifest.events)
+    }
+
+    fn versions(&self) -> impl Iterator<Item = &Version> {
+        self.active.iter().chain(&self.staged).chain(&self.earlier)
+    }
+
+    pub(crate) fn activate(&mut self, version: Version) {
+        let id = version.id();
+        self.earlier.splice(..0, self.active.replace(version));
+        self.earlier.retain(|earlier| earlier.id() != id);
+        self.earlier.truncate(PROGRAM_VERSIONS_MAX);
+    }
+
+    /// The settings of the active version.
+    pub(crate) fn settings(&self) -> BTreeMap<String, String> {
+        let defaults = self.active.iter().flat_map(|active| &active.manifest.settings);
+        defaults
+            .map(|(name, default)| {
+                (name.clone(), self.settings.get(name).unwrap_or(default).clone())
+            })
+            .collect()
+    }
+
+    /// None brings the default back.
+    pub(crate) fn set(&mut self, changes: BTreeMap<String, Option<String>>) -> Result<()> {
+        let known: Vec<_> = self.settings().into_keys().collect();
+        for (name, value) in changes {
+            if !known.contains(&name) {
+                return Err(Error::invalid(format!(
+                    "setting {name:?}: is not in the manifest, which has {known:?}"
+                )));
+            }
+            self.settings.remove(&name);
+            self.settings.extend(value.map(|value| (name, value)));
+        }
+        if encode(&self.settings).len() > MANIFEST_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "settings: have more than {MANIFEST_BYTES_MAX} bytes; shorten them"
+            )));
+        }
+        Ok(())
+    }
+
+    /// The change from `old` to this record. A record without versions is deleted.
+    pub(crate) fn replacing(&self, old: &Self, name: &str) -> Change {
+        let key = format!("{RECORDS}{name}");
+        let unused =
+            old.versions().filter(|old| self.versions().all(|kept| kept.image != old.image));
+        let mut change =
+            unused.fold(Change::default(), |change, old| change.delete(&old.component_path()));
+        if self.active.is_none() {
+            change = change.delete(&Progress::key(name));
+        }
+        change = change.expect(&key, Some(old.revision));
+        if self.versions().next().is_some() {
+            change.put(&key, encode(self))
+        } else {
+            change.delete(&key)
+        }
+    }
+}
+
+/// The leader's word about one extension. The next leader goes on from here.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Progress {
+    /// The [`Record::run`] of which the other fields speak.
+    pub(crate) run: u64,
+    /// All events up to this entry of the log are done.
+    pub(crate) cursor: u64,
+    /// Whether the first `resync` of this run is done.
+    pub(crate) has_listed: bool,
+    pub(crate) trouble: Option<String>,
+    pub(crate) skipped: u64,
+}
+
+impl Progress {
+    pub(crate) fn key(name: &str) -> String {
+        format!("{NODES}/extensions/{name}")
+    }
+
+    /// Progress that cannot be read counts as none: the extension then lists its entries again. Blocks.
+    pub(crate) fn get(view: &View, name: &str) -> Result<Option<Self>> {
+        Ok(kv::get(view, &Self::key(name))?
+            .and_then(|stored| serde_json::from_slice(&stored.value).ok()))
+    }
+}
+
+/// All maps of this crate have texts as keys, so encoding cannot fail.
+pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(value).unwrap_or_default()
+}
+
+pub(crate) fn decode<T: DeserializeOwned>(name: &str, bytes: &[u8]) -> Result<T> {
+    serde_json::from_slice(bytes).map_err(|error| {
+        Error::conflict(format!("{name}: cannot be read ({error}); run the same version on all nodes, or undo a change by hand"))
+    })
+}

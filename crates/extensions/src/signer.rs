@@ -1,0 +1,117 @@
+//! The key of an extension, and the instructions that change its grants.
+//!
+//! Each realm key gives the extension another key. The role `extension-NAME` marks the key that has the grants. So the
+//! extension works on between a rotation and the move of its grants.
+
+use crate::Permit;
+use althing_capsules::Capsules;
+use althing_protocol::{EXTENSION_ROLE, Error, PublicKey, Result, SecretKey, sys, v1};
+use althing_realm::{GrantTable, View};
+use std::sync::Arc;
+
+/// All grants of the realm, with their ids.
+pub(crate) type Grants = [(u64, v1::Grant)];
+
+pub(crate) fn role(name: &str) -> String {
+    format!("{EXTENSION_ROLE}{name}")
+}
+
+pub(crate) fn grants_of<'a>(
+    grants: &'a Grants,
+    key: &PublicKey,
+) -> impl Iterator<Item = &'a (u64, v1::Grant)> + use<'a> {
+    let subject = format!("key:{key}");
+    grants.iter().filter(move |(_, grant)| grant.subject == subject)
+}
+
+/// The keys of an extension, and the grant table of one moment.
+pub(crate) struct Signer {
+    role: String,
+    /// The newest first. There is at least one.
+    keys: Vec<SecretKey>,
+    table: Arc<GrantTable>,
+    now_us: u64,
+}
+
+impl Signer {
+    /// Blocks.
+    pub(crate) fn of(capsules: &Capsules, view: &View, name: &str) -> Result<Self> {
+        let (role, (table, now_us)) = (role(name), capsules.realm().grants()?);
+        let keys = capsules.signing_keys(view, &role)?;
+        if keys.is_empty() {
+            return Err(Error::conflict(format!(
+                "extension {name}: the realm has no keys; install the extension again"
+            )));
+        }
+        Ok(Self { role, keys, table, now_us })
+    }
+
+    /// The key with which the extension signs now.
+    pub(crate) fn key(&self) -> &SecretKey {
+        self.keys.iter().find(|key| self.has_role(&key.public())).unwrap_or(&self.keys[0])
+    }
+
+    pub(crate) fn is_own(&self, key: &PublicKey) -> bool {
+        self.keys.iter().any(|own| own.public() == *key)
+    }
+
+    pub(crate) fn may(&self, need: &althing_protocol::Need) -> bool {
+        self.table.allow(&self.key().public(), need, self.now_us).is_ok()
+    }
+
+    /// Whether a key from before the last rotation still counts.
+    pub(crate) fn is_stale(&self) -> bool {
+        self.keys[1..].iter().any(|key| self.has_role(&key.public()))
+    }
+
+    fn has_role(&self, key: &PublicKey) -> bool {
+        self.table.roles(key).any(|role| role == self.role)
+    }
+
+    /// The keys with the extension's role. After an import of old realm keys, no node can derive them all.
+    pub(crate) fn holders(&self) -> Vec<PublicKey> {
+        let alike = self.table.with_role(&self.role).into_iter();
+        alike.filter(|(role, _)| *role == self.role).map(|(_, key)| key).collect()
+    }
+
+    /// Gives the key its role, and the `permits`.
+    pub(crate) fn giving(&self, permits: &[Permit]) -> Vec<v1::Instruction> {
+        let key = self.key().public();
+        let grant = |Permit { program, method, prefix }| {
+            sys::grant(&v1::Grant {
+                subject: format!("key:{key}"),
+                program,
+                method,
+                prefix: prefix.into(),
+                ..v1::Grant::default()
+            })
+        };
+        let role = (!self.has_role(&key)).then(|| sys::role_add(&member(&self.role, &key)));
+        role.into_iter().chain(permits.iter().cloned().map(grant)).collect()
+    }
+
+    /// Takes all grants and roles from `key`.
+    pub(crate) fn retiring(&self, grants: &Grants, key: &PublicKey) -> Vec<v1::Instruction> {
+        let roles = self.table.roles(key).map(|role| sys::role_remove(&member(role, key)));
+        grants_of(grants, key).map(|(id, _)| sys::revoke(*id)).chain(roles).collect()
+    }
+
+    /// Two steps: the newest key gets the grants and roles of older keys, and these lose them. If the second step
+    /// fails, both can be repeated.
+    pub(crate) fn rekeying(&self, grants: &Grants) -> [Vec<v1::Instruction>; 2] {
+        let (newest, mut give, mut take) = (self.keys[0].public(), Vec::new(), Vec::new());
+        for old in self.holders().iter().filter(|key| **key != newest) {
+            let moved = grants_of(grants, old)
+                .map(|(_, grant)| v1::Grant { subject: format!("key:{newest}"), ..grant.clone() });
+            let lacking = moved.filter(|moved| grants.iter().all(|(_, grant)| grant != moved));
+            give.extend(lacking.map(|grant| sys::grant(&grant)));
+            give.extend(self.table.roles(old).map(|role| sys::role_add(&member(role, &newest))));
+            take.extend(self.retiring(grants, old));
+        }
+        [give, take]
+    }
+}
+
+fn member(role: &str, key: &PublicKey) -> v1::RoleMember {
+    v1::RoleMember { role: role.to_owned(), key: key.0.to_vec() }
+}

@@ -1,0 +1,188 @@
+//! One entry: as the state has it, and as callers see it.
+
+use crate::limits::{METADATA_BYTES_MAX, NAME_BYTES_MAX};
+use althing_capsules::{
+    Capsules, Change, Found,
+    attached::{self, HEAD},
+};
+use althing_operations::Context;
+use althing_protocol::{Error, Hash, Result, json};
+use althing_realm::{
+    View,
+    kv::{self, Stored},
+};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+use std::collections::BTreeMap;
+use uuid::Uuid;
+
+/// Names of attached keys begin so.
+pub(crate) const ID: &str = "id/";
+pub(crate) const SIDECARS: &str = "sidecars/";
+
+/// Fields by namespace.
+pub type Metadata = BTreeMap<String, Map<String, Value>>;
+
+/// An entry of the tree.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Entry {
+    /// The UUID. New content and `move_entry` keep it.
+    pub id: String,
+    /// The name for people. Default: the last part of the path.
+    pub name: String,
+    /// The path.
+    pub path: String,
+    /// The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes.
+    pub entry_type: String,
+    /// Fields by namespace.
+    pub metadata: Metadata,
+    /// Bytes of the content.
+    pub size: u64,
+    /// Names the bytes that a read gives.
+    pub hash: String,
+    /// Index of the log entry that wrote the content.
+    pub revision: u64,
+    /// The media type of a capsule. Absent for plain bytes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub content_type: Option<String>,
+    /// The time at which a capsule was put, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub modified_us: Option<u64>,
+}
+
+/// The value of `PATH/.vdfs/entry`.
+#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Head {
+    pub(crate) id: Uuid,
+    pub(crate) name: Option<String>,
+    pub(crate) entry_type: Option<String>,
+    pub(crate) metadata: Metadata,
+}
+
+impl Head {
+    /// The head of the key that the log entry `created` made at `path`, and the revision of the head's key. Blocks.
+    pub(crate) fn read(
+        capsules: &Capsules,
+        view: &View,
+        path: &str,
+        created: u64,
+    ) -> Result<(Self, u64)> {
+        let key = attached::key(path, HEAD);
+        let stored = kv::get(view, &key)?;
+        let revision = stored.as_ref().map_or(0, |stored| stored.modify);
+        if let Some(stored) = stored.filter(|stored| stored.modify >= created)
+            && let Some(plain) = capsules.unseal_value(view, &key, &stored.value)?
+        {
+            let head = serde_json::from_slice(&plain).map_err(|error| {
+                Error::conflict(format!("{key}: cannot be read ({error}); upgrade this node"))
+            })?;
+            return Ok((head, revision));
+        }
+        // All nodes derive the same id, so `kv put` and `capsule put` need not write one.
+        let hash = Hash::of(
+            &[&capsules.realm().id().0[..], &created.to_le_bytes(), path.as_bytes()].concat(),
+        );
+        let id = uuid::Builder::from_custom_bytes(std::array::from_fn(|at| hash.0[at])).into_uuid();
+        Ok((Self { id, ..Self::default() }, revision))
+    }
+
+    /// The change that makes this the head of `path`.
+    pub(crate) async fn write(&self, capsules: &Capsules, path: &str) -> Result<Change> {
+        self.check()?;
+        let head = capsules.seal_value(&attached::key(path, HEAD), &encode(self)).await?;
+        let id = attached::key(path, &format!("{ID}{}", self.id));
+        Ok(head.and(capsules.seal_value(&id, &[]).await?))
+    }
+
+    pub(crate) fn check(&self) -> Result<()> {
+        self.name.iter().try_for_each(|name| check_name("name", name))?;
+        self.entry_type.iter().try_for_each(|name| check_name("entry_type", name))?;
+        self.metadata.keys().try_for_each(|name| check_name("namespace", name))?;
+        let metadata = encode(&self.metadata);
+        if metadata.len() > METADATA_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "metadata: would have {} bytes; use at most {METADATA_BYTES_MAX}, and a sidecar for more",
+                metadata.len()
+            )));
+        }
+        // Metadata that is too deep to be read again would break each list of its folder.
+        json::read("metadata", &metadata).map(drop)
+    }
+}
+
+/// An entry in one state.
+pub(crate) struct Loaded {
+    pub(crate) path: String,
+    pub(crate) content: Stored,
+    pub(crate) capsule: Option<Found>,
+    pub(crate) head: Head,
+    head_revision: u64,
+}
+
+impl Loaded {
+    /// Blocks.
+    pub(crate) fn at(capsules: &Capsules, view: &View, path: &str) -> Result<Option<Self>> {
+        let Some(content) = kv::get(view, path)? else { return Ok(None) };
+        let (head, head_revision) = Head::read(capsules, view, path, content.create)?;
+        let capsule = capsules.find(view, path)?;
+        Ok(Some(Self { path: path.to_owned(), content, capsule, head, head_revision }))
+    }
+
+    /// A change that happens only while the entry is as it was read.
+    pub(crate) fn guard(&self) -> Change {
+        Change::default()
+            .expect(&self.path, Some(self.content.modify))
+            .expect(&attached::key(&self.path, HEAD), Some(self.head_revision))
+    }
+
+    pub(crate) fn check_revision(&self, expected: Option<u64>) -> Result<()> {
+        let Self { path, content: Stored { modify, .. }, .. } = self;
+        match expected.filter(|expected| expected != modify) {
+            Some(expected) => Err(Error::conflict(format!(
+                "entry {path}: has revision {modify}, not {expected}; read it again"
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) fn show(self, context: &Context) -> Entry {
+        let Self { path, content, capsule, head, .. } = self;
+        let shown = capsule.as_ref().map(|found| found.show(context));
+        let last_part = path.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
+        let kind = if shown.is_some() { "file" } else { "value" };
+        Entry {
+            id: head.id.to_string(),
+            name: head.name.unwrap_or_else(|| last_part.to_owned()),
+            entry_type: head.entry_type.unwrap_or_else(|| kind.to_owned()),
+            metadata: head.metadata,
+            size: shown.as_ref().map_or(content.value.len() as u64, |shown| shown.size),
+            hash: capsule
+                .map_or_else(|| Hash::of(&content.value).to_string(), |found| found.version()),
+            revision: content.modify,
+            modified_us: shown.as_ref().map(|shown| shown.modified_us),
+            content_type: shown.map(|shown| shown.content_type),
+            path,
+        }
+    }
+}
+
+/// The id of the entry at `path`, if there is one. Blocks.
+pub(crate) fn id_at(capsules: &Capsules, view: &View, path: &str) -> Result<Option<Uuid>> {
+    let Some(content) = kv::get(view, path)? else { return Ok(None) };
+    Ok(Some(Head::read(capsules, view, path, content.create)?.0.id))
+}
+
+pub(crate) fn check_name(field: &str, name: &str) -> Result<()> {
+    if (1..=NAME_BYTES_MAX).contains(&name.len()) && !name.contains(char::is_control) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "{field}: wants 1 to {NAME_BYTES_MAX} bytes, without control characters"
+    )))
+}
+
+/// All maps of this crate have texts as keys, so encoding cannot fail.
+pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
+    serde_json::to_vec(value).unwrap_or_default()
+}

@@ -1,0 +1,39 @@
+//! Entries of the tree: each key and each capsule, with a UUID, a type, metadata and sidecars.
+//!
+//! ```text
+//!   PATH                              the content: a capsule, or plain bytes
+//!   PATH/.vdfs/entry                  id, name, type and metadata, sealed
+//!   PATH/.vdfs/id/UUID                the id once more, so that the log tells it when the entry is deleted
+//!   PATH/.vdfs/sidecars/WRITER/NAME   a capsule
+//! ```
+//!
+//! Only the first key must exist. Each change is one transaction of `sys`, which the caller's key signs.
+//!
+//! Does not know: extensions as guests, HTTP, chunks.
+
+mod entry;
+mod events;
+mod ids;
+mod operations;
+mod tree;
+mod walk;
+
+pub use entry::{Entry, Metadata};
+pub use events::{Event, EventType, events, owner};
+pub use operations::{EntryPage, Sidecar, Sidecars, operations};
+
+/// Limits of entries. Units come last.
+pub mod limits {
+    /// A name of an entry, a type, a namespace or a name of a sidecar, in bytes.
+    pub const NAME_BYTES_MAX: usize = 255;
+    /// All metadata of one entry as JSON, in bytes.
+    pub const METADATA_BYTES_MAX: usize = 64 << 10;
+    /// Sidecars of one entry.
+    pub const SIDECARS_MAX: usize = althing_capsules::attached::KEYS_MAX - 2;
+    /// Entries and folders on one page.
+    pub const PAGE_ITEMS_MAX: usize = 1_000;
+    /// A page ends once its entries have this many bytes as JSON.
+    pub const PAGE_BYTES_MAX: usize = 1 << 20;
+    /// A page ends after a look at this many keys.
+    pub const PAGE_LOOKS_MAX: usize = 10_000;
+}

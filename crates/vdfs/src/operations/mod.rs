@@ -1,0 +1,76 @@
+//! The operations on entries. An input names an entry by its UUID or by its path.
+
+mod read;
+mod sidecars;
+mod write;
+
+pub use read::EntryPage;
+pub use sidecars::{Sidecar, Sidecars};
+
+use crate::tree::Tree;
+use althing_capsules::{Capsules, Received, Upload, body_of};
+use althing_operations::{Context, GrantNeeded, Need, Operation};
+use althing_protocol::{Error, Result, SYS};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// All operations of this crate.
+pub fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    let tree = Tree::new(capsules);
+    [read::operations, write::operations, sidecars::operations]
+        .into_iter()
+        .flat_map(|list| list(&tree))
+        .collect()
+}
+
+/// An entry.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct EntryInput {
+    /// Its UUID, or its path.
+    entry: String,
+}
+
+/// An entry after a change.
+#[derive(Serialize, JsonSchema)]
+struct Changed {
+    /// The UUID.
+    id: String,
+    /// The path. With `on_conflict`, it may have a number.
+    path: String,
+    /// Index of the log entry that made the change.
+    index: u64,
+}
+
+impl From<(u64, (uuid::Uuid, String))> for Changed {
+    fn from((index, (id, path)): (u64, (uuid::Uuid, String))) -> Self {
+        Self { id: id.to_string(), path, index }
+    }
+}
+
+fn on_sys(methods: &str, field: &str) -> GrantNeeded {
+    GrantNeeded::new(SYS, methods).at(field)
+}
+
+/// Only the state knows the path of a UUID. So each [`Place`](crate::tree::Place) checks the grants when it is made.
+fn by_place<I>(_: &I) -> Result<Option<Need>> {
+    Ok(None)
+}
+
+/// Stores the bytes of an input for `path`.
+async fn receive(
+    tree: &Tree,
+    context: &Context,
+    path: &str,
+    data: Option<Vec<u8>>,
+    upload: Option<Upload>,
+) -> Result<Received> {
+    match (data, upload) {
+        (data, None) => {
+            tree.capsules.receive(context, path, false, body_of(data.unwrap_or_default())).await
+        }
+        (None, Some(upload)) => tree.capsules.uploaded(context, path, &upload).await,
+        (Some(_), Some(_)) => Err(Error::invalid("data and upload: both are given; leave one out")),
+    }
+}

@@ -1,0 +1,136 @@
+//! Getting, listing and searching entries.
+
+use super::{EntryInput, by_place, on_sys};
+use crate::{
+    Entry, Metadata,
+    tree::{Tree, need},
+    walk::{Walk, folder},
+};
+use althing_operations::{Context, Operation, with};
+use althing_protocol::Result;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            "query:vdfs.get_entry.v1",
+            "Describes an entry of the tree.",
+            on_sys("get", "entry"),
+            by_place,
+            with(tree, get),
+        )
+        .example(json!({"entry": "/receipts/new.eml"})),
+        Operation::query(
+            "query:vdfs.list_entries.v1",
+            "Lists the entries and folders in a folder, in order, a page at a time.",
+            on_sys("list", "path"),
+            |input: &ListInput| Ok(need("list", &folder(&input.path))),
+            with(tree, list),
+        )
+        .example(json!({"path": "/receipts"})),
+        Operation::query(
+            "query:vdfs.search.v1",
+            "Finds entries below a folder by text, type and metadata, a page at a time.",
+            on_sys("list", "path"),
+            |input: &SearchInput| Ok(need("list", &folder(&input.path))),
+            with(tree, search),
+        )
+        .example(json!({"path": "/receipts", "text": "bakery"})),
+    ]
+}
+
+async fn get(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Entry> {
+    let place = tree.place(&context, &input.entry, &[]).await?;
+    tree.look(&place, context.read, move |_, _, entry| Ok(entry.show(&context))).await
+}
+
+/// Entries and folders, each in the order of their paths.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct EntryPage {
+    /// The entries.
+    pub entries: Vec<Entry>,
+    /// The folders, each with a slash at its end.
+    pub folders: Vec<String>,
+    /// If there is another page, its `after`. A short or empty page may have one, too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
+
+/// A page of a folder.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ListInput {
+    /// The folder. Default: `/`.
+    #[serde(default)]
+    path: String,
+    /// List the entries of deeper folders too, and no folders.
+    #[serde(default)]
+    recursive: bool,
+    /// The `next` of the page before.
+    after: Option<String>,
+    /// Most entries and folders to return, up to 1,000. Default: 100.
+    limit: Option<usize>,
+}
+
+async fn list(tree: Arc<Tree>, context: Context, input: ListInput) -> Result<EntryPage> {
+    let ListInput { path, recursive, after, limit } = input;
+    let walk = Walk { folder: folder(&path), is_recursive: recursive, after, limit };
+    tree.capsules
+        .look(context.read, move |capsules, view| walk.page(capsules, view, &context, |_| true))
+        .await
+}
+
+/// A page of the entries that meet all conditions.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SearchInput {
+    /// The folder, with all folders in it. Default: `/`.
+    #[serde(default)]
+    path: String,
+    /// Text in the name, in the path or in a text of the metadata, in any letter case.
+    #[serde(default)]
+    text: String,
+    /// The type.
+    entry_type: Option<String>,
+    /// Namespaces that the entry has, each with the fields that must be equal.
+    #[serde(default)]
+    metadata: Metadata,
+    /// The `next` of the page before.
+    after: Option<String>,
+    /// Most entries to return, up to 1,000. Default: 100.
+    limit: Option<usize>,
+}
+
+async fn search(tree: Arc<Tree>, context: Context, input: SearchInput) -> Result<EntryPage> {
+    let SearchInput { path, text, entry_type, metadata, after, limit } = input;
+    let (walk, text) =
+        (Walk { folder: folder(&path), is_recursive: true, after, limit }, text.to_lowercase());
+    let takes = move |entry: &Entry| {
+        entry_type.as_ref().is_none_or(|wanted| *wanted == entry.entry_type)
+            && has_fields(entry, &metadata)
+            && (text.is_empty()
+                || has_text(&json!([entry.name, entry.path, entry.metadata]), &text))
+    };
+    tree.capsules
+        .look(context.read, move |capsules, view| walk.page(capsules, view, &context, takes))
+        .await
+}
+
+fn has_fields(entry: &Entry, wanted: &Metadata) -> bool {
+    wanted.iter().all(|(namespace, wanted)| {
+        let Some(fields) = entry.metadata.get(namespace) else { return false };
+        wanted.iter().all(|(name, value)| fields.get(name) == Some(value))
+    })
+}
+
+fn has_text(value: &Value, lowercase: &str) -> bool {
+    match value {
+        Value::String(text) => text.to_lowercase().contains(lowercase),
+        Value::Array(items) => items.iter().any(|item| has_text(item, lowercase)),
+        Value::Object(fields) => fields.values().any(|field| has_text(field, lowercase)),
+        _ => false,
+    }
+}

@@ -1,0 +1,190 @@
+//! Sidecars: capsules that belong to an entry.
+//!
+//! The writer is a part of a sidecar's key, and the seal binds the record to the key. So no writer can pass its bytes
+//! off as the sidecar of another writer.
+
+use super::{Changed, EntryInput, by_place, on_sys, receive};
+use crate::{
+    entry::{Loaded, SIDECARS, check_name},
+    events::writer,
+    limits::SIDECARS_MAX,
+    tree::Tree,
+};
+use althing_capsules::{Capsules, Found, Upload, attached, operations::bytes::Piece};
+use althing_operations::{Context, Operation, text, with};
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, View};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+
+pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
+    vec![
+        Operation::local_action(
+            "action:vdfs.write_sidecar.v1",
+            "Writes the caller's sidecar of this name. Sidecars of other writers stay.",
+            on_sys("get and put", "entry"),
+            by_place,
+            with(tree, write),
+        )
+        .example(json!({"entry": "/receipts/new.eml", "name": "note.txt", "data": "paid"})),
+        Operation::query(
+            "query:vdfs.read_sidecar.v1",
+            "Reads a sidecar, a piece at a time.",
+            on_sys("get", "entry"),
+            by_place,
+            with(tree, read),
+        )
+        .example(json!({"entry": "/receipts/new.eml", "name": "note.txt"})),
+        Operation::query(
+            "query:vdfs.list_sidecars.v1",
+            "Lists the sidecars of an entry, of all writers.",
+            on_sys("get", "entry"),
+            by_place,
+            with(tree, list),
+        )
+        .example(json!({"entry": "/receipts/new.eml"})),
+    ]
+}
+
+/// The sidecars of an entry.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Sidecars {
+    /// The sidecars, by writer and name.
+    pub sidecars: Vec<Sidecar>,
+}
+
+/// A capsule that belongs to an entry.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Sidecar {
+    /// The name that its writer gave.
+    pub name: String,
+    /// `extension:NAME` or `key:HEX`.
+    pub writer: String,
+    /// Its key in the tree, for `althing capsule get` and `althing kv del`.
+    pub path: String,
+    /// The number of bytes.
+    pub size: u64,
+    /// The time of the write, in microseconds since the Unix epoch.
+    pub modified_us: u64,
+}
+
+/// Blocks.
+fn all(
+    capsules: &Capsules,
+    view: &View,
+    context: &Context,
+    entry: &Loaded,
+) -> Result<Vec<(Sidecar, Found)>> {
+    let mut all = Vec::new();
+    for key in attached::names(view, &entry.path, entry.content.create)? {
+        let path = attached::key(&entry.path, &key);
+        if let Some((writer, name)) =
+            key.strip_prefix(SIDECARS).and_then(|rest| rest.split_once('/'))
+            && let Some(found) = capsules.find(view, &path)?
+        {
+            let (name, writer, shown) = (name.to_owned(), writer.to_owned(), found.show(context));
+            all.push((
+                Sidecar { name, writer, path, size: shown.size, modified_us: shown.modified_us },
+                found,
+            ));
+        }
+    }
+    Ok(all)
+}
+
+async fn of_entry(tree: &Tree, context: &Context, entry: &str) -> Result<Vec<(Sidecar, Found)>> {
+    let (place, context) = (tree.place(context, entry, &[]).await?, context.clone());
+    tree.look(&place, context.read, move |capsules, view, entry| {
+        all(capsules, view, &context, &entry)
+    })
+    .await
+}
+
+async fn list(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Sidecars> {
+    let all = of_entry(&tree, &context, &input.entry).await?;
+    Ok(Sidecars { sidecars: all.into_iter().map(|(sidecar, _)| sidecar).collect() })
+}
+
+/// A piece of a sidecar.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ReadInput {
+    /// The UUID or the path of the entry.
+    entry: String,
+    /// The name of the sidecar.
+    name: String,
+    /// `extension:NAME` or `key:HEX`. Default: the caller.
+    writer: Option<String>,
+    /// The first byte. Default: 0.
+    #[serde(default)]
+    offset: u64,
+    /// Most bytes to return, up to 1 MiB, which is the default.
+    length: Option<usize>,
+}
+
+async fn read(tree: Arc<Tree>, context: Context, input: ReadInput) -> Result<Piece> {
+    let ReadInput { entry, name, writer: wanted, offset, length } = input;
+    let mut named = of_entry(&tree, &context, &entry).await?;
+    named.retain(|(sidecar, _)| sidecar.name == name);
+    let wanted = wanted.map_or_else(|| writer(tree.capsules.realm(), &context.caller.key), Ok)?;
+    let Some((_, found)) = named.iter().find(|(sidecar, _)| sidecar.writer == wanted) else {
+        let writers: Vec<_> = named.iter().map(|(sidecar, _)| sidecar.writer.as_str()).collect();
+        let remedy = match writers.is_empty() {
+            true => "query:vdfs.list_sidecars.v1 shows the sidecars".to_owned(),
+            false => format!("set writer to {}", writers.join(" or ")),
+        };
+        return Err(Error::not_found(format!(
+            "sidecar {name:?} of {entry}: {wanted} has not written it; {remedy}"
+        )));
+    };
+    tree.capsules.piece(&context, found, offset, length).await
+}
+
+/// A sidecar with its bytes.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct WriteInput {
+    /// The UUID or the path of the entry.
+    entry: String,
+    /// Any name.
+    name: String,
+    /// The bytes, as text.
+    data: Option<String>,
+    /// The bytes, in base64.
+    data_base64: Option<String>,
+    /// The bytes, as an upload for the path of the entry with `/.vdfs` behind it.
+    upload: Option<Upload>,
+    /// Write only while the entry's content has this revision.
+    if_revision: Option<u64>,
+}
+
+async fn write(tree: Arc<Tree>, context: Context, input: WriteInput) -> Result<Changed> {
+    let place = tree.place(&context, &input.entry, &["put"]).await?;
+    check_name("name", &input.name)?;
+    let data = text::optional_bytes("data", input.data, input.data_base64)?;
+    let sent_for = format!("{}/{}", place.path, attached::PART);
+    let received = receive(&tree, &context, &sent_for, data, input.upload).await?;
+    let name =
+        format!("{SIDECARS}{}/{}", writer(tree.capsules.realm(), &context.caller.key)?, input.name);
+    let prepare = || async {
+        let found = tree.look(&place, Freshness::Linearizable, |_, view, entry| {
+            Ok((attached::names(view, &entry.path, entry.content.create)?, entry))
+        });
+        let (names, entry) = found.await?;
+        entry.check_revision(input.if_revision)?;
+        if names.iter().filter(|other| other.starts_with(SIDECARS) && **other != name).count()
+            >= SIDECARS_MAX
+        {
+            return Err(Error::conflict(format!(
+                "entry {}: has {SIDECARS_MAX} sidecars, which is the limit; delete one with `althing kv del`",
+                entry.path
+            )));
+        }
+        let sidecar = tree.capsules.keep(&received, &attached::key(&entry.path, &name))?;
+        let head = entry.head.write(&tree.capsules, &entry.path).await?;
+        Ok((entry.guard().and(sidecar).and(head), (entry.head.id, entry.path)))
+    };
+    tree.change(&context, prepare).await.map(Changed::from)
+}

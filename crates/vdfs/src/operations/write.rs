@@ -1,0 +1,198 @@
+//! Creating, changing, moving and deleting entries.
+
+use super::{Changed, EntryInput, by_place, on_sys, receive};
+use crate::{
+    Metadata,
+    entry::Head,
+    tree::{Place, Tree},
+};
+use althing_capsules::{Attributes, Change, Upload, attached};
+use althing_operations::{Context, Operation, text, with};
+use althing_protocol::Result;
+use althing_realm::Freshness::Linearizable;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+use std::sync::Arc;
+
+pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
+    vec![
+        Operation::local_action(
+            "action:vdfs.create_entry.v1",
+            "Makes an entry at a free path. Its content is a capsule, which may be empty.",
+            on_sys("get and put", "path"),
+            by_place,
+            with(tree, create),
+        )
+        .example(json!({"name": "Bread", "path": "receipts/new.eml", "entry_type": "Mail"})),
+        Operation::local_action(
+            "action:vdfs.update_metadata.v1",
+            "Sets and removes fields in one namespace of an entry's metadata.",
+            on_sys("get and put", "entry"),
+            by_place,
+            with(tree, update),
+        )
+        .example(
+            json!({"entry": "/receipts/new.eml", "namespace": "tax", "fields": {"year": 2026}}),
+        ),
+        Operation::local_action(
+            "action:vdfs.move_entry.v1",
+            "Moves an entry to a free path, with its UUID, its metadata and its sidecars.",
+            on_sys("get, put and delete", "entry and to"),
+            by_place,
+            with(tree, rename),
+        )
+        .example(json!({"entry": "/receipts/new.eml", "to": "/receipts/bread.eml"})),
+        Operation::local_action(
+            "action:vdfs.delete_entry.v1",
+            "Deletes an entry, with its metadata and its sidecars.",
+            on_sys("get and delete", "entry"),
+            by_place,
+            with(tree, delete),
+        )
+        .example(json!({"entry": "/receipts/new.eml"})),
+    ]
+}
+
+/// The way out if a path is taken.
+#[derive(Clone, Copy, Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+enum OnConflict {
+    /// The answer is a `conflict`.
+    #[default]
+    Fail,
+    /// The path gets a number: `new-2.eml`.
+    Rename,
+}
+
+/// A new entry.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct CreateInput {
+    /// The path. A missing slash in front is added.
+    path: String,
+    /// The name for people. Default: the last part of the path.
+    name: Option<String>,
+    /// A type of the caller's choice. Default: `file`.
+    entry_type: Option<String>,
+    /// Fields by namespace.
+    #[serde(default)]
+    metadata: Metadata,
+    /// The content, as text.
+    data: Option<String>,
+    /// The content, in base64.
+    data_base64: Option<String>,
+    /// The content, as an upload for `path`.
+    upload: Option<Upload>,
+    /// The media type. Default: by the ending of the path.
+    content_type: Option<String>,
+    /// Default: `fail`.
+    #[serde(default)]
+    on_conflict: OnConflict,
+}
+
+async fn create(tree: Arc<Tree>, context: Context, input: CreateInput) -> Result<Changed> {
+    let place = Place::at(&context, &input.path, &["put"]).await?;
+    let id = uuid::Builder::from_random_bytes(rand::random()).into_uuid();
+    let head =
+        Head { id, name: input.name, entry_type: input.entry_type, metadata: input.metadata };
+    head.check()?;
+    let data = text::optional_bytes("data", input.data, input.data_base64)?;
+    let received = receive(&tree, &context, &place.path, data, input.upload).await?;
+    let attributes = Attributes { content_type: input.content_type, ..Attributes::default() };
+    let (capsules, renames) = (&tree.capsules, input.on_conflict == OnConflict::Rename);
+    let prepare = || async {
+        let place = place.clone();
+        let path = capsules.look(Linearizable, move |_, view| place.free(view, renames)).await?;
+        let content =
+            capsules.seal(&context, &received.clone().at(&path), attributes.clone()).await?;
+        Ok((content.expect(&path, Some(0)).and(head.write(capsules, &path).await?), (id, path)))
+    };
+    tree.change(&context, prepare).await.map(Changed::from)
+}
+
+/// New fields of one namespace.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct UpdateInput {
+    /// The UUID or the path of the entry.
+    entry: String,
+    /// The namespace. It goes with its last field.
+    namespace: String,
+    /// The fields to set. `null` removes a field.
+    fields: Map<String, Value>,
+    /// Remove all other fields of the namespace.
+    #[serde(default)]
+    replace: bool,
+    /// Write only while the entry's content has this revision.
+    if_revision: Option<u64>,
+}
+
+impl UpdateInput {
+    fn apply(&self, metadata: &mut Metadata) {
+        let mut fields =
+            metadata.remove(&self.namespace).filter(|_| !self.replace).unwrap_or_default();
+        fields.extend(self.fields.clone());
+        fields.retain(|_, value| !value.is_null());
+        metadata.extend((!fields.is_empty()).then(|| (self.namespace.clone(), fields)));
+    }
+}
+
+async fn update(tree: Arc<Tree>, context: Context, input: UpdateInput) -> Result<Changed> {
+    let place = tree.place(&context, &input.entry, &["put"]).await?;
+    let prepare = || async {
+        let mut entry = tree.look(&place, Linearizable, |_, _, entry| Ok(entry)).await?;
+        entry.check_revision(input.if_revision)?;
+        input.apply(&mut entry.head.metadata);
+        let head = entry.head.write(&tree.capsules, &entry.path).await?;
+        Ok((entry.guard().and(head), (entry.head.id, entry.path)))
+    };
+    tree.change(&context, prepare).await.map(Changed::from)
+}
+
+/// An entry, and its new path.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct MoveInput {
+    /// The UUID or the path of the entry.
+    entry: String,
+    /// The new path.
+    to: String,
+    /// Default: `fail`.
+    #[serde(default)]
+    on_conflict: OnConflict,
+}
+
+async fn rename(tree: Arc<Tree>, context: Context, input: MoveInput) -> Result<Changed> {
+    let from = tree.place(&context, &input.entry, &["delete"]).await?;
+    let to = Place::at(&context, &input.to, &["put"]).await?;
+    let renames = input.on_conflict == OnConflict::Rename;
+    let prepare = || async {
+        let to = to.clone();
+        let found = tree.look(&from, Linearizable, move |capsules, view, entry| {
+            let to = to.free(view, renames)?;
+            Ok((capsules.reattach(view, &entry.path, &to)?, entry, to))
+        });
+        let (attached, entry, to) = found.await?;
+        let content = match entry.capsule {
+            Some(_) => tree.capsules.copy(&context, &entry.path, &to, None).await?,
+            None => Change::default().put(&to, entry.content.value.clone()),
+        };
+        // An id that was derived from the old path must be written down now.
+        let head = entry.head.write(&tree.capsules, &to).await?;
+        let change = entry.guard().and(attached).and(content).and(head);
+        Ok((change.expect(&to, Some(0)).delete(&entry.path), (entry.head.id, to)))
+    };
+    tree.change(&context, prepare).await.map(Changed::from)
+}
+
+async fn delete(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Changed> {
+    let place = tree.place(&context, &input.entry, &["delete"]).await?;
+    let prepare = || {
+        tree.look(&place, Linearizable, |_, view, entry| {
+            let change = entry.guard().and(attached::removal(view, &entry.path)?);
+            Ok((change.delete(&entry.path), (entry.head.id, entry.path)))
+        })
+    };
+    tree.change(&context, prepare).await.map(Changed::from)
+}

@@ -1,0 +1,158 @@
+//! Finding the entry that a caller means, and changing it beside other writers.
+
+use crate::{entry::Loaded, ids::Ids};
+use althing_capsules::{Capsules, Change, path};
+use althing_operations::{Context, Need};
+use althing_protocol::{Error, Kind, Result, SYS};
+use althing_realm::{Freshness, View, kv};
+use std::{sync::Arc, time::Duration};
+use uuid::Uuid;
+
+/// Times that a change is prepared anew because another writer came first.
+const RACES_MAX: u64 = 32;
+
+pub(crate) struct Tree {
+    pub(crate) capsules: Arc<Capsules>,
+    ids: Ids,
+}
+
+/// A path at which the caller has the grants. If the caller named an id, no other entry at the path counts.
+#[derive(Clone)]
+pub(crate) struct Place {
+    pub(crate) path: String,
+    id: Option<Uuid>,
+}
+
+impl Tree {
+    pub(crate) fn new(capsules: &Arc<Capsules>) -> Arc<Self> {
+        Arc::new(Self { capsules: Arc::clone(capsules), ids: Ids::default() })
+    }
+
+    /// The place of `entry`, which is a UUID or a path. The caller needs `sys/get` and `methods` there.
+    pub(crate) async fn place(
+        &self,
+        context: &Context,
+        entry: &str,
+        methods: &[&str],
+    ) -> Result<Place> {
+        let Ok(id) = entry.parse::<uuid::fmt::Hyphenated>().map(Uuid::from) else {
+            return Place::at(context, entry, methods).await;
+        };
+        let path =
+            self.ids.path(&self.capsules, id, context.read).await?.ok_or_else(|| missing(entry))?;
+        // The usual denial would tell the path.
+        context.allow(&need("get", &path)).await.map_err(|error| match error.kind {
+            Kind::Denied => Error::denied(format!(
+                "entry {id}: the caller lacks a grant for sys/get at its path; name the entry by its path"
+            )),
+            _ => error,
+        })?;
+        Ok(Place { id: Some(id), ..Place::at(context, &path, methods).await? })
+    }
+
+    /// Hands the entry at `place` to `look`, off the reactor.
+    pub(crate) async fn look<T: Send + 'static>(
+        &self,
+        place: &Place,
+        read: Freshness,
+        look: impl FnOnce(&Capsules, &View, Loaded) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let Place { path, id } = place.clone();
+        let seen = self.capsules.look(read, move |capsules, view| {
+            let entry = Loaded::at(capsules, view, &path)?;
+            let entry = entry.filter(|entry| id.is_none_or(|id| id == entry.head.id));
+            look(capsules, view, entry.ok_or_else(|| missing(&path))?)
+        });
+        seen.await
+    }
+
+    /// Commits the change that `prepare` makes, and gives the index of the log entry with the other half of the pair.
+    pub(crate) async fn change<T, F>(
+        &self,
+        context: &Context,
+        prepare: impl Fn() -> F,
+    ) -> Result<(u64, T)>
+    where
+        F: Future<Output = Result<(Change, T)>>,
+    {
+        let mut races = 0;
+        loop {
+            let (change, made) = prepare().await?;
+            match self.capsules.commit(context, change).await {
+                Err(error) if error.kind == Kind::Conflict && races < RACES_MAX => races += 1,
+                committed => return Ok((committed?, made)),
+            }
+            // Writers that try again in step would meet again.
+            tokio::time::sleep(Duration::from_millis(rand::random_range(0..10 * races))).await;
+        }
+    }
+}
+
+impl Place {
+    /// The place at `path`. The caller needs `sys/get` and `methods` there.
+    pub(crate) async fn at(context: &Context, path: &str, methods: &[&str]) -> Result<Self> {
+        let path = path::parse(path)?;
+        for method in methods.iter().chain(&["get"]) {
+            context.allow(&need(method, &path)).await?;
+        }
+        path::check_is_free(&path)?;
+        Ok(Self { path, id: None })
+    }
+
+    /// This path, if it is free. Else, with `renames`, a free one of `a-2.txt`, `a-3.txt`, ... Blocks.
+    pub(crate) fn free(&self, view: &View, renames: bool) -> Result<String> {
+        let path = &self.path;
+        if kv::get(view, path)?.is_none() {
+            return Ok(path.clone());
+        }
+        if !renames {
+            return Err(Error::conflict(format!(
+                "entry {path}: exists; choose another path, or set on_conflict to \"rename\""
+            )));
+        }
+        // A caller may use one path for all its entries. So double and halve, and do not count.
+        let is_taken = |number| kv::get(view, &numbered(path, number)).map(|found| found.is_some());
+        let (mut taken, mut free) = (1_u64, 2);
+        while free < 1 << 62 && is_taken(free)? {
+            (taken, free) = (free, free * 2);
+        }
+        while free - taken > 1 {
+            let middle = taken.midpoint(free);
+            (taken, free) = if is_taken(middle)? { (middle, free) } else { (taken, middle) };
+        }
+        path::parse(&numbered(path, free))
+    }
+}
+
+fn numbered(path: &str, number: u64) -> String {
+    let name_end = path.trim_end_matches('/').len();
+    let name_start = path[..name_end].rfind('/').map_or(0, |slash| slash + 1);
+    let (stem, ending) =
+        path.split_at(path.rfind('.').filter(|dot| *dot > name_start).unwrap_or(name_end));
+    format!("{stem}-{number}{ending}")
+}
+
+pub(crate) fn need(method: &str, path: &str) -> Need {
+    Need::new(SYS, method).at(path)
+}
+
+fn missing(entry: &str) -> Error {
+    Error::not_found(format!(
+        "entry {entry}: does not exist; query:vdfs.list_entries.v1 shows the entries"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_number_stands_before_the_ending_of_the_name() {
+        for (path, numbered) in [
+            ("/a/new.eml", "/a/new-2.eml"),
+            ("/a.b/c", "/a.b/c-2"),
+            ("/a/.rc", "/a/.rc-2"),
+            ("/a/", "/a-2/"),
+        ] {
+            assert_eq!(super::numbered(path, 2), numbered);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! One page of the entries below a folder.
+
+use crate::{
+    Entry, EntryPage,
+    entry::{Loaded, encode},
+    limits::{PAGE_BYTES_MAX, PAGE_ITEMS_MAX, PAGE_LOOKS_MAX},
+    owner,
+    tree::need,
+};
+use althing_capsules::{Capsules, path};
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+use althing_realm::{View, kv};
+
+const PAGE_ITEMS_DEFAULT: usize = 100;
+
+/// `path` with a slash at each end.
+pub(crate) fn folder(path: &str) -> String {
+    format!("{}/", path::rooted(path).trim_end_matches('/'))
+}
+
+pub(crate) struct Walk {
+    pub(crate) folder: String,
+    pub(crate) is_recursive: bool,
+    pub(crate) after: Option<String>,
+    pub(crate) limit: Option<usize>,
+}
+
+impl Walk {
+    /// The entries that the caller may list, and that `takes` takes. Blocks.
+    pub(crate) fn page(
+        &self,
+        capsules: &Capsules,
+        view: &View,
+        context: &Context,
+        takes: impl Fn(&Entry) -> bool,
+    ) -> Result<EntryPage> {
+        let limit = self.limit.unwrap_or(PAGE_ITEMS_DEFAULT);
+        if !(1..=PAGE_ITEMS_MAX).contains(&limit) {
+            return Err(Error::invalid(format!("limit {limit}: use 1 to {PAGE_ITEMS_MAX}")));
+        }
+        let may_list =
+            |path: &&str| context.authority.allow(&context.caller, &need("list", path)).is_ok();
+        let mut start = self.behind(self.after.as_deref().unwrap_or_default().max(&self.folder));
+        let (mut page, mut last, mut looks, mut bytes) = (EntryPage::default(), None, 0, 0);
+        while let Some(key) = kv::first(view, &self.folder, &start)? {
+            looks += 1;
+            let Some(path) = owner(&key).filter(|path| path.len() == key.len()).filter(may_list)
+            else {
+                start = [&key[..], &[0]].concat();
+                continue;
+            };
+            let is_full =
+                page.entries.len() + page.folders.len() == limit || bytes > PAGE_BYTES_MAX;
+            if is_full || (looks > PAGE_LOOKS_MAX && last.is_some()) {
+                return Ok(EntryPage { next: last, ..page });
+            }
+            (start, last) = (self.behind(path), Some(path.to_owned()));
+            if let Some(folder) = self.subfolder(path) {
+                page.folders.push(folder.to_owned());
+            } else if let Some(entry) =
+                Loaded::at(capsules, view, path)?.map(|entry| entry.show(context)).filter(&takes)
+            {
+                bytes += encode(&entry).len();
+                page.entries.push(entry);
+            }
+        }
+        Ok(page)
+    }
+
+    /// The folder that stands for `path` on the page, if one does.
+    fn subfolder<'a>(&self, path: &'a str) -> Option<&'a str> {
+        let slash = path.strip_prefix(&self.folder)?.find('/').filter(|_| !self.is_recursive)?;
+        Some(&path[..=self.folder.len() + slash])
+    }
+
+    /// The first key behind `path`, or behind the folder that stands for it. No text has the byte 255.
+    fn behind(&self, path: &str) -> Vec<u8> {
+        let (start, byte) = self.subfolder(path).map_or((path, 0), |folder| (folder, u8::MAX));
+        [start.as_bytes(), &[byte]].concat()
+    }
+}

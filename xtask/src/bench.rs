@@ -4,9 +4,12 @@ use crate::{
     Result,
     checkout::{cargo, target_dir},
     command::run,
-    guests,
+    guests, model,
 };
 use std::{ffi::OsString, process::Command};
+
+/// Extism has a workspace of its own, so that its engine stays apart from ours.
+pub(crate) const EXTISM: &str = "bench/extism/Cargo.toml";
 
 /// Builds node, guests and bench, and runs the bench, which gets `args`.
 pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
@@ -15,9 +18,24 @@ pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
     for package in ["althing-cli", "althing-bench"] {
         run(cargo().args(["build", "--locked", "--release", "--package", package]))?;
     }
+    if measures_extensions(args) {
+        eprintln!("building Extism, to compare with");
+        let extism = ["--manifest-path", EXTISM, "--target-dir", "target/extism"];
+        run(cargo().args(["build", "--locked", "--release"]).args(extism))?;
+    }
     eprintln!("building the guests");
     let release = target_dir().join("release");
     guests::build(&release.join("althing"))?;
+    // Most sections need no model, and must run without a network.
+    if let Err(reason) = model::provide() {
+        eprintln!("no OCR model for the sections extensions and receipts: {reason}");
+    }
     let mut bench = Command::new(release.join("althing-bench"));
     run(bench.arg("--guests").arg(guests::out()).args(args))
+}
+
+/// Whether `args` name the section `extensions`, or no section. Extism takes minutes to compile.
+fn measures_extensions(args: &[OsString]) -> bool {
+    args.iter().any(|arg| arg == "extensions" || arg == "o")
+        || args.iter().all(|arg| arg == "--" || arg == "--quick")
 }

@@ -1,14 +1,22 @@
 //! The guests: `althing build` makes the package `target/guests/NAME.wasm` of `guests/NAME`.
 
-use crate::{Result, checkout::root, command::run, counts::Runner, node, transforms};
+use crate::{
+    Result,
+    checkout::{cargo, root},
+    command::run,
+    counts::Runner,
+    extensions, node, transforms,
+};
 use std::{
     fs,
+    io::ErrorKind,
+    os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::{Command, Stdio},
 };
 
-/// Builds all guests, plugins and transforms with the binary `althing`. What has not changed is not built
-/// again.
+/// Builds all guests, plugins, transforms and extensions with the binary `althing`. A package that has
+/// not changed is not built again.
 pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
     let mut packages = Vec::new();
     for (folder, out) in [("guests", out()), ("plugins", plugins())] {
@@ -17,6 +25,7 @@ pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
         }
     }
     packages.extend(transforms::build(althing)?);
+    packages.extend(extensions::build(althing)?);
     Ok(packages)
 }
 
@@ -65,6 +74,25 @@ pub(crate) fn scenarios() -> Result<Vec<(PathBuf, PathBuf)>> {
 /// The directory of the packages.
 pub(crate) fn out() -> PathBuf {
     root().join("target/guests")
+}
+
+/// Makes `target/FOLDER` for other packages. Cargo works for them where it works for the guests: most of
+/// the time would go into the SDK and its macros, and those are there already.
+pub(crate) fn out_beside(folder: &str) -> Result<PathBuf> {
+    let out = root().join("target").join(folder);
+    match fs::create_dir_all(&out).and_then(|()| symlink("../guests/cargo", out.join("cargo"))) {
+        Err(error) if error.kind() != ErrorKind::AlreadyExists => {
+            Err(format!("{}: {error}", out.display()))
+        }
+        _ => Ok(out),
+    }
+}
+
+/// Cargo in a workspace of guests, for this machine. All such workspaces share their compiled dependencies.
+pub(crate) fn cargo_in(workspace: &str) -> Command {
+    let mut cargo = cargo();
+    cargo.current_dir(root().join(workspace)).env("CARGO_TARGET_DIR", out().join("native"));
+    cargo
 }
 
 /// The directory of the plugins. No realm gets what is here.

@@ -4,11 +4,13 @@ mod clients;
 mod s3;
 
 use crate::{
-    Result, browser,
+    Result,
+    bench::EXTISM,
+    browser,
     checkout::{build_for_tests, cargo, debug_althing, root, target_dir},
     command::{self, output, works},
     counts::{Runner, Tested},
-    debian, guests, plugins, transforms,
+    debian, guests, model, plugins, transforms,
 };
 use std::{
     fs,
@@ -39,6 +41,9 @@ const STEPS: &[(&str, Step)] = &[
     ("patches of the engine", patches),
     ("bench, a glimpse", bench),
 ];
+
+/// The cargo workspaces beside the main one.
+const GUEST_WORKSPACES: [&str; 3] = ["guests", "transforms", "extensions"];
 
 /// What the deterministic core must not reach, whatever brings it along.
 const IMPURE: &[(&str, &str)] = &[
@@ -104,8 +109,10 @@ fn shown(time: Duration) -> String {
 
 fn format() -> Result<Tested> {
     untested(cargo().args(["fmt", "--all", "--check"]))?;
-    untested(in_guests(cargo().args(["fmt", "--all", "--check"])))?;
-    untested(transforms::in_rust().args(["fmt", "--all", "--check"]))?;
+    for workspace in GUEST_WORKSPACES {
+        untested(guests::cargo_in(workspace).args(["fmt", "--all", "--check"]))?;
+    }
+    untested(cargo().args(["fmt", "--check", "--manifest-path", EXTISM]))?;
     untested(plugins::in_rust().args(["fmt", "--check"]))
 }
 
@@ -126,8 +133,9 @@ fn build_guests() -> Result<Tested> {
 fn lints() -> Result<Tested> {
     let clippy = ["clippy", "--locked", "--workspace", "--all-targets"];
     untested(cargo().args(clippy).args(["--", "-D", "warnings"]))?;
-    untested(in_guests(cargo().args(clippy)).args(["--", "-D", "warnings"]))?;
-    untested(transforms::in_rust().args(clippy).args(["--", "-D", "warnings"]))?;
+    for workspace in GUEST_WORKSPACES {
+        untested(guests::cargo_in(workspace).args(clippy).args(["--", "-D", "warnings"]))?;
+    }
     plugins::lint().map(|()| Tested::default())
 }
 
@@ -135,6 +143,7 @@ fn tests() -> Result<Tested> {
     if !works(Command::new("curl").arg("--version")) {
         debian::provide(&["curl"], "the tests need curl; install it")?;
     }
+    model::provide()?;
     if has("nextest") {
         let mut nextest = cargo();
         return tested(
@@ -154,8 +163,11 @@ fn doc_tests() -> Result<Tested> {
 /// components of actors play their scenarios.
 fn guest_tests() -> Result<Tested> {
     let althing = debug_althing()?;
-    let mut sum =
-        tested(Runner::Cargo, in_guests(cargo().args(["test", "--locked", "--workspace"])))?;
+    let mut sum = Tested::default();
+    for workspace in ["guests", "extensions"] {
+        let mut cargo = guests::cargo_in(workspace);
+        sum += tested(Runner::Cargo, cargo.args(["test", "--locked", "--workspace"]))?;
+    }
     let others = guests::other_tests(&althing)?.into_iter().chain(plugins::tests());
     for (runner, mut command) in others.chain(transforms::tests()) {
         sum += tested(runner, &mut command)?;
@@ -217,6 +229,7 @@ fn patches() -> Result<Tested> {
 /// judges no figure.
 fn bench() -> Result<Tested> {
     build_for_tests()?;
+    model::provide()?;
     let mut bench = Command::new(target_dir().join("debug/althing-bench"));
     untested(bench.arg("--guests").arg(guests::out()).args(["--scale", "0.002"]))
 }
@@ -241,13 +254,6 @@ fn purity() -> Result<Tested> {
         }
     }
     Ok(Tested { passed: 1, failed: 0 })
-}
-
-/// The same for the workspace of the guests, built for this machine.
-fn in_guests(cargo: &mut Command) -> &mut Command {
-    cargo
-        .current_dir(root().join("guests"))
-        .env("CARGO_TARGET_DIR", root().join("target/guests/native"))
 }
 
 fn has(subcommand: &str) -> bool {

@@ -27,6 +27,7 @@ pub(crate) enum Kind {
     Contract,
     Actor,
     Transform,
+    Extension,
 }
 
 impl Kind {
@@ -36,6 +37,7 @@ impl Kind {
             Self::Contract => "contract",
             Self::Actor => "actor",
             Self::Transform => "transform",
+            Self::Extension => "extension",
         }
     }
 
@@ -45,6 +47,7 @@ impl Kind {
             Self::Contract => "guestbook",
             Self::Actor => "tally",
             Self::Transform => "margin",
+            Self::Extension => "wordcount",
         }
     }
 
@@ -224,6 +227,11 @@ mod tests {
                 Kind::Transform,
                 &[Language::Rust],
                 ["src/lib.rs", "vendor/sdk/rust/src/transform.rs"],
+            ),
+            (
+                Kind::Extension,
+                &[Language::Rust],
+                ["src/lib.rs", "vendor/sdk/rust/wit/extension/world.wit"],
             ),
         ] {
             for language in languages {

@@ -1,4 +1,4 @@
-//! Programs and plugins as their authors have them: a project, how it is built and tested, the package
+//! Programs, plugins and extensions as their authors have them: a project, how it is built and tested, the package
 //! it becomes.
 //!
 //! ```text
@@ -28,8 +28,8 @@ mod transform;
 mod world;
 
 pub use install::Tools;
-pub use manifest::Manifest;
+pub use manifest::{Manifest, read_manifest};
 pub use patience::Patience;
-pub use plugin::Plugin;
+pub use plugin::{Plugin, is_extension};
 pub use project::{Built, Language, Project, write_if_changed};
 pub use single_file::compile_single_file;

@@ -1,7 +1,7 @@
 //! `althing.toml`: what a package is called, and what it asks for.
 
 use althing_protocol::{Error, ProgramId, Result, text_of};
-use serde::Deserialize;
+use serde::{Deserialize, de::DeserializeOwned};
 use std::{
     fs,
     io::ErrorKind,
@@ -10,6 +10,11 @@ use std::{
 
 /// Its name in a project.
 pub(crate) const FILE: &str = "althing.toml";
+
+/// Keys that only the manifest of an extension has: at the top, and in `limits`.
+const EXTENSION_KEYS: [&str; 3] = ["events", "grants", "settings"];
+const EXTENSION_LIMITS: [&str; 5] =
+    ["calls_per_minute", "cpu_ms_max", "wall_ms_max", "payload_bytes_max", "reply_bytes_max"];
 
 /// A manifest. Zeros and empty texts stand for what was left out.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,6 +29,9 @@ pub struct Manifest {
     pub fuel_max: u64,
     /// Linear memory that a call may have.
     pub memory_bytes_max: u64,
+    /// A key that only extensions have. If there is one, only name, version and description were read.
+    /// The host of extensions has the type for the rest: see [`read_manifest`].
+    pub extension_key: Option<&'static str>,
 }
 
 #[derive(Deserialize)]
@@ -51,10 +59,7 @@ impl Manifest {
     /// # Errors
     /// `not-found` when it is not there, `invalid` with the line that is not understood.
     pub fn read(path: &Path) -> Result<Self> {
-        let bytes = fs::read(path).map_err(|e| file_error(path, &e))?;
-        let text = text_of(&format!("manifest {}", path.display()), bytes)?;
-        Self::parse(&text)
-            .map_err(|e| Error::invalid(format!("manifest {}: {}", path.display(), e.message)))
+        read_with(path, Self::parse)
     }
 
     /// Reads a manifest from its text.
@@ -62,14 +67,35 @@ impl Manifest {
     /// # Errors
     /// `invalid` with the line that is not understood.
     pub fn parse(text: &str) -> Result<Self> {
-        let written: Written = toml::from_str(text).map_err(|e| Error::invalid(e.to_string()))?;
+        let mut table: toml::Table = from_toml(text)?;
+        let extension_key = extension_key(&table);
+        let written: Written = if extension_key.is_some() {
+            table.retain(|key, _| ["name", "version", "description"].contains(&key));
+            table.try_into().map_err(|e| Error::invalid(e.to_string()))?
+        } else {
+            from_toml(text)?
+        };
         Ok(Self {
             name: ProgramId::new(written.name)?,
             version: written.version,
             description: written.description,
             fuel_max: written.limits.fuel_max,
             memory_bytes_max: written.limits.memory_bytes_max,
+            extension_key,
         })
+    }
+
+    /// Refuses the manifest of an extension for a package that is no extension.
+    ///
+    /// # Errors
+    /// `invalid`, naming the key.
+    pub fn check_is_for_program(&self) -> Result<()> {
+        let Some(key) = self.extension_key else { return Ok(()) };
+        Err(Error::invalid(format!(
+            "manifest of {}: has `{key}`, which is only for extensions; remove the key, or make the \
+             component with `extension!(...)`",
+            self.name
+        )))
     }
 
     /// Where the manifest of the component `file` is: `FILE` with the ending `.toml`, else
@@ -88,6 +114,32 @@ impl Manifest {
             ))
         })
     }
+}
+
+/// Reads the manifest at `path` as a type of the caller.
+///
+/// # Errors
+/// As [`Manifest::read`].
+pub fn read_manifest<T: DeserializeOwned>(path: &Path) -> Result<T> {
+    read_with(path, from_toml)
+}
+
+fn read_with<T>(path: &Path, parse: impl FnOnce(&str) -> Result<T>) -> Result<T> {
+    let bytes = fs::read(path).map_err(|e| file_error(path, &e))?;
+    let name = format!("manifest {}", path.display());
+    parse(&text_of(&name, bytes)?).map_err(|e| Error::invalid(format!("{name}: {}", e.message)))
+}
+
+fn from_toml<T: DeserializeOwned>(text: &str) -> Result<T> {
+    toml::from_str(text).map_err(|e| Error::invalid(e.to_string()))
+}
+
+fn extension_key(manifest: &toml::Table) -> Option<&'static str> {
+    let at_top = EXTENSION_KEYS.into_iter().find(|key| manifest.contains_key(*key));
+    at_top.or_else(|| {
+        let limits = manifest.get("limits")?;
+        EXTENSION_LIMITS.into_iter().find(|key| limits.get(key).is_some())
+    })
 }
 
 /// The error of a file of this machine.
@@ -127,6 +179,15 @@ mod tests {
         ] {
             let message = Manifest::parse(text).unwrap_err().message;
             assert!(message.contains(words), "{text}: {message}");
+        }
+    }
+
+    #[test]
+    fn a_program_may_not_have_the_keys_of_an_extension() {
+        for (line, key) in [("events = []", "`events`"), ("limits.cpu_ms_max = 1", "`cpu_ms_max`")]
+        {
+            let manifest = Manifest::parse(&format!("name = \"x\"\n{line}")).unwrap();
+            assert!(manifest.check_is_for_program().unwrap_err().message.contains(key));
         }
     }
 

@@ -1,4 +1,4 @@
-//! Plugins: components that run on one machine, and in no realm. Transforms count as plugins.
+//! Plugins: components that run on one machine, and in no realm. Transforms and extensions count as plugins.
 
 use crate::transform;
 use wasmparser::{
@@ -18,6 +18,18 @@ const INTERPRETER: &str = "interpreter";
 const TRANSFORMER: &str = "althing:transform/transformer@1.";
 /// The kind of a transform, of either ABI.
 const TRANSFORM: &str = "transform";
+/// An extension exports an interface whose name begins so.
+const EXTENSION_START: &str = "althing:extension/start@1.";
+/// Beside WASI, an extension may import only the interface whose name begins so.
+const EXTENSION_HOST: &str = "althing:extension/host@1.";
+/// The kind of an extension.
+const EXTENSION: &str = "extension";
+
+/// Whether `image` is a component of the world `althing:extension`.
+pub fn is_extension(image: &[u8]) -> bool {
+    let mut names = Names::default();
+    names.walk(image).is_ok() && names.are_of_extension()
+}
 
 /// What there is to know about a plugin.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +52,9 @@ impl Plugin {
             let refusal =
                 |name: &String| format!("imports `{name}`, and a transform may import nothing");
             return Some(Self::transform(image, "component", names.imports.first().map(refusal)));
+        }
+        if names.are_of_extension() {
+            return Some(Self::extension(image, &names.imports));
         }
         let exported: Vec<_> = names.exports.iter().filter_map(|name| interface(name)).collect();
         if exported.is_empty() {
@@ -75,6 +90,29 @@ impl Plugin {
         Self { kind: TRANSFORM.to_owned(), refusals }
     }
 
+    fn extension(image: &[u8], imports: &[String]) -> Self {
+        let extension = Self { kind: EXTENSION.to_owned(), refusals: Vec::new() };
+        let invalid = Validator::new().validate_all(image).err();
+        let foreign = imports.iter().filter(|name| !extension.offers(name)).map(|name| {
+            format!("component: imports `{name}`, which extensions lack; call an operation instead")
+        });
+        let refusals = invalid.iter().map(|e| not_valid("component", e)).chain(foreign).collect();
+        Self { refusals, ..extension }
+    }
+
+    /// Whether it is an extension.
+    pub fn is_extension(&self) -> bool {
+        self.kind == EXTENSION
+    }
+
+    /// Whether the host of this kind offers the interface `name`.
+    pub fn offers(&self, name: &str) -> bool {
+        match self.is_extension() {
+            true => name.starts_with(EXTENSION_HOST) || name.starts_with(WASI),
+            false => Self::is_offered(name),
+        }
+    }
+
     /// Whether it is a transform, of either ABI.
     pub fn is_transform(&self) -> bool {
         self.kind == TRANSFORM
@@ -103,6 +141,10 @@ struct Names {
 }
 
 impl Names {
+    fn are_of_extension(&self) -> bool {
+        self.exports.iter().any(|name| name.starts_with(EXTENSION_START))
+    }
+
     fn walk(&mut self, image: &[u8]) -> Result<(), BinaryReaderError> {
         let mut depth = 0_u32;
         for payload in Parser::new(0).parse_all(image) {
@@ -186,6 +228,16 @@ mod tests {
         assert!(plugin.is_transform() && plugin.refusals.is_empty(), "{plugin:?}");
         let plugin = Plugin::read(&component(&["wasi:io/poll@0.2.9"], &exports)).unwrap();
         assert!(plugin.refusals[0].contains("imports `wasi:io/poll@0.2.9`"), "{plugin:?}");
+    }
+
+    #[test]
+    fn an_extension_may_import_its_host_and_wasi() {
+        let imports =
+            ["althing:extension/host@1.0.0", "wasi:io/poll@0.2.0", "althing:driver/i2c@0.1.0"];
+        let image = component(&imports, &["althing:extension/start@1.0.0"]);
+        assert!(is_extension(&image) && !is_extension(&component(&imports, &[])));
+        let refusals = Plugin::read(&image).unwrap().refusals;
+        assert!(refusals.len() == 1 && refusals[0].contains("i2c"), "{refusals:?}");
     }
 
     #[test]

@@ -3,7 +3,7 @@
 use crate::{
     Tools,
     command::run,
-    fresh, js,
+    fresh, is_extension, js,
     manifest::{FILE, Manifest, file_error},
     python, rust,
 };
@@ -97,6 +97,8 @@ pub struct Built {
     pub hash: Hash,
     /// Its size.
     pub bytes: u64,
+    /// Whether the component is an extension.
+    pub is_extension: bool,
 }
 
 impl Project {
@@ -195,7 +197,12 @@ impl Project {
         let text = fs::read(&own).map_err(|e| file_error(&own, &e))?;
         write_if_changed(&manifest, &text)?;
         let image = fs::read(&component).map_err(|e| file_error(&component, &e))?;
-        Ok(Built { component, manifest, hash: Hash::of(&image), bytes: image.len() as u64 })
+        let is_extension = is_extension(&image);
+        if !is_extension {
+            self.manifest.check_is_for_program()?;
+        }
+        let (hash, bytes) = (Hash::of(&image), image.len() as u64);
+        Ok(Built { component, manifest, hash, bytes, is_extension })
     }
 
     /// Runs the unit tests of the project, natively. What they say goes to stderr. `out` is the
@@ -248,7 +255,9 @@ fn support(dir: &Path, language: Language) -> Result<PathBuf> {
     if holds(&own) {
         return Ok(own);
     }
-    dir.ancestors().find(|above| holds(above)).map(Path::to_owned).ok_or_else(|| {
+    // Cargo finds the SDK by itself, and the crate has the worlds inside.
+    let alone = (language == Language::Rust).then_some(dir);
+    dir.ancestors().find(|above| holds(above)).or(alone).map(Path::to_owned).ok_or_else(|| {
         Error::not_found(format!(
             "{}: has no {SUPPORT}/sdk/{language} and {SUPPORT}/wit; `althing new` makes a project \
              that has them",

@@ -1,4 +1,4 @@
-//! Contracts, actors, drivers and transforms in Rust. Which of them it is, and for which world, is what
+//! Contracts, actors, drivers, extensions and transforms in Rust. Which of them it is, and for which world, is what
 //! their macro exports.
 //!
 //! They need the standard library for wasm32-unknown-unknown. The first of these that works is taken:
@@ -129,7 +129,7 @@ fn component_of(name: &str, module: &[u8]) -> Result<Vec<u8>> {
         .map_err(|e| {
             Error::invalid(format!(
                 "{name}: no component can be made of it: {e:#}; does it say `contract!(...)`, \
-                 `actor!(...)`, `driver!(...)` or `transform!(...)`?"
+                 `actor!(...)`, `driver!(...)`, `extension!(...)` or `transform!(...)`?"
             ))
         })
 }

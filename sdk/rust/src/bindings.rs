@@ -1,9 +1,9 @@
-//! The worlds of contracts, of actors and of drivers, as generated from `wit/`.
+//! The worlds of contracts, actors, drivers and extensions, as generated from `wit/`.
 
 #![allow(missing_docs, unreachable_pub, unsafe_code, clippy::all, clippy::unwrap_used)]
 
 wit_bindgen::generate!({
-    path: "../../wit/contract",
+    path: "wit/contract",
     world: "contract",
     pub_export_macro: true,
     default_bindings_module: "althing_sdk::bindings",
@@ -12,7 +12,7 @@ wit_bindgen::generate!({
 /// The world of a contract that exports `migrate` as well. What it imports is the same.
 pub mod migrating {
     wit_bindgen::generate!({
-        path: "../../wit/contract",
+        path: "wit/contract",
         world: "migrating-contract",
         pub_export_macro: true,
         default_bindings_module: "althing_sdk::bindings::migrating",
@@ -33,7 +33,7 @@ pub mod migrating {
 /// by name: every component made with this crate would import it too, contracts as well.
 pub mod actor {
     wit_bindgen::generate!({
-        path: "../../wit/actor",
+        path: "wit/actor",
         inline: "
             package althing:sdk;
 
@@ -57,7 +57,7 @@ pub mod actor {
 /// is the world `migrating-actor`, whose own bindings would have macros of the same names.
 pub mod actor_migration {
     wit_bindgen::generate!({
-        path: "../../wit/actor",
+        path: "wit/actor",
         inline: "
             package althing:sdk;
 
@@ -79,7 +79,7 @@ pub mod actor_migration {
 #[cfg(feature = "plugin")]
 pub mod plugin {
     wit_bindgen::generate!({
-        path: "../../wit/driver",
+        path: "wit/driver",
         world: "driver-plugin",
         pub_export_macro: true,
         default_bindings_module: "althing_sdk::bindings::plugin",
@@ -90,6 +90,58 @@ pub mod plugin {
             "althing:driver/system@0.1.0/memory-use": crate::plugin::system::MemoryUse,
             "althing:driver/log@0.1.0/level": crate::log::Level,
         },
+        generate_all,
+    });
+}
+
+/// The world of an extension.
+#[cfg(feature = "extension")]
+pub mod extension {
+    wit_bindgen::generate!({
+        path: "wit/extension",
+        world: "extension",
+        pub_export_macro: true,
+        default_bindings_module: "althing_sdk::bindings::extension",
+        with: {
+            "althing:extension/host@1.0.0/level": crate::log::Level,
+            "althing:extension/events@1.0.0/progress": crate::extension::Progress,
+        },
+        generate_all,
+    });
+}
+
+/// The three functions of WASI that an extension needs for time and sleep. With these imports, extensions
+/// build for the same target as all other guests.
+#[cfg(feature = "extension")]
+pub mod clocks {
+    wit_bindgen::generate!({
+        path: [],
+        inline: "
+            package althing:sdk-clocks;
+
+            world clocks {
+                import wasi:clocks/monotonic-clock@0.2.0;
+                import wasi:clocks/wall-clock@0.2.0;
+            }
+
+            package wasi:io@0.2.0 {
+                interface poll {
+                    resource pollable { block: func(); }
+                }
+            }
+
+            package wasi:clocks@0.2.0 {
+                interface monotonic-clock {
+                    use wasi:io/poll@0.2.0.{pollable};
+                    subscribe-duration: func(when: u64) -> pollable;
+                }
+
+                interface wall-clock {
+                    record datetime { seconds: u64, nanoseconds: u32 }
+                    now: func() -> datetime;
+                }
+            }
+        ",
         generate_all,
     });
 }

@@ -1,5 +1,5 @@
 //! Write contracts and actors for Althing in Rust. [`actor`] explains actors, this page contracts, and
-//! [`plugin`] the drivers of one machine.
+//! [`plugin`] the drivers of one machine. The feature `extension` adds a module for extensions.
 //!
 //! A contract is a type with two functions: one runs instructions, the other answers queries. Its
 //! messages are enums; a variant is a method, its fields are the arguments (JSON on the wire).
@@ -70,6 +70,8 @@ pub mod crypto;
 pub mod db;
 mod error;
 pub mod events;
+#[cfg(feature = "extension")]
+pub mod extension;
 mod host;
 pub mod log;
 #[cfg(target_arch = "wasm32")]

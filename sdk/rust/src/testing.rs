@@ -394,6 +394,10 @@ pub(crate) mod host {
     }
 
     pub(crate) fn log(level: Level, text: &str) {
+        #[cfg(feature = "extension")]
+        if crate::extension::testing::log(level, text) {
+            return;
+        }
         if !super::stage::log(text) && !crate::plugin::testing::log(level, text) {
             with(|realm| realm.logs.push((level, text.to_owned())));
         }

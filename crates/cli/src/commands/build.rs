@@ -6,12 +6,12 @@ use crate::{
     exit::{Outcome, Stop},
     output::{self, fields},
 };
-use althing_packaging::{Built, Project, Tools};
+use althing_packaging::{Built, Project, Tools, read_manifest};
 use althing_protocol::{Error, Result};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
-/// Build a project: a package for `althing deploy`, a plugin or a transform
+/// Build a project: a package for `althing deploy`, an extension, a plugin or a transform
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The package is DIR/build/NAME.wasm with its manifest NAME.toml. The output of the compiler goes to
@@ -57,7 +57,23 @@ pub(super) async fn build(project: &Project) -> Result<Built> {
 /// Builds `project` into the directory `out`, on a thread that may wait.
 pub(super) async fn build_into(project: &Project, tools: Tools, out: PathBuf) -> Result<Built> {
     let project = project.clone();
-    blocking(move || project.build(&tools, &out)).await
+    blocking(move || {
+        // A mistake in the manifest should not cost a build first. But a manifest may not show its kind.
+        if project.manifest().extension_key.is_some() {
+            check_extension(&project)?;
+        }
+        let built = project.build(&tools, &out)?;
+        if built.is_extension {
+            check_extension(&project)?;
+        }
+        Ok(built)
+    })
+    .await
+}
+
+/// Checks the manifest as a node does, except for the names of operations.
+fn check_extension(project: &Project) -> Result<()> {
+    read_manifest::<althing_extensions::Manifest>(&project.dir().join("althing.toml"))?.check()
 }
 
 /// Runs `work`, which takes long and may wait for other processes.
@@ -84,6 +100,7 @@ fn shown(built: &Built, inspected: &Inspected) -> String {
     pairs.extend(inspected.summary());
     if inspected.is_accepted() {
         let next = match (inspected.is_transform(), inspected.is_plugin()) {
+            _ if built.is_extension => "extension install",
             (true, _) => "transform FILE --image",
             (false, true) => "plugins install",
             (false, false) => "deploy",

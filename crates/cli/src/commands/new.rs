@@ -1,4 +1,4 @@
-//! `althing new` and `althing actor new`.
+//! `althing new`, `althing actor new` and `althing extension new`.
 
 use crate::{
     context::Context,
@@ -17,6 +17,7 @@ pub(crate) enum Command {
     Contract(Contract),
     Actor(Actor),
     Transform(Transform),
+    Extension(Extension),
 }
 
 /// Make a contract that builds at once, with tests and a README
@@ -62,6 +63,26 @@ pub(crate) struct Transform {
     project: Project,
 }
 
+/// Make an extension that builds at once, with tests and a README
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The new extension counts the words of the files under /notes. To build the project, you need
+`althing` and a toolchain for Rust.
+
+Examples:
+  althing extension new wordcount
+  althing new extension wordcount --dir extensions/wordcount")]
+pub(crate) struct Extension {
+    /// Name of the extension: a-z 0-9 - _, a letter first
+    name: String,
+    /// Language of the project; only Rust has an SDK for extensions
+    #[arg(long = "lang", value_name = "LANGUAGE", default_value = "rust")]
+    language: Language,
+    /// Directory of the project; must be new or empty [default: NAME]
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+}
+
 #[derive(Debug, clap::Args)]
 struct Project {
     /// Name of the project and id of the program: 1 to 64 characters of a-z 0-9 - _, a letter first
@@ -79,12 +100,19 @@ pub(crate) fn run(context: &Context, command: Command) -> Outcome {
         Command::Contract(args) => make(context, Kind::Contract, args.project),
         Command::Actor(args) => actor(context, args),
         Command::Transform(args) => make(context, Kind::Transform, args.project),
+        Command::Extension(args) => extension(context, args),
     }
 }
 
 /// `althing actor new` is `althing new actor`.
 pub(crate) fn actor(context: &Context, args: Actor) -> Outcome {
     make(context, Kind::Actor, args.project)
+}
+
+/// `althing extension new` is `althing new extension`.
+pub(crate) fn extension(context: &Context, args: Extension) -> Outcome {
+    let Extension { name, language, dir } = args;
+    make(context, Kind::Extension, Project { name, language, dir })
 }
 
 fn make(context: &Context, kind: Kind, args: Project) -> Outcome {
@@ -104,6 +132,7 @@ fn next(kind: Kind, name: &ProgramId, language: Language, dir: &Path) -> String 
         Kind::Contract => ("a contract", "deploy"),
         Kind::Actor => ("an actor", "deploy"),
         Kind::Transform => ("a transform", "transform FILE --image"),
+        Kind::Extension => ("an extension", "extension install"),
     };
     let dir = dir.display();
     format!(

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 Runs the unit tests of the project's language, builds the package, and runs each scenario, a file
 tests/*.toml, against a node in a temporary directory. Of a step that goes wrong it shows what was
 expected, what came, and what the program logged. The exit code is 1 when a test fails. Scenarios of
-actors are tests/*.yaml: see althing actor test --help.
+actors are tests/*.yaml: see althing actor test --help. An extension has only unit tests.
 
 A scenario:
   signers = [\"ada\"]                     # names of keys; {ada} in any text is the public key
@@ -59,12 +59,19 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let mut reports = Vec::new();
     if unit.is_none() && !args.unit {
         let built = build(&project).await?;
-        let package = Package::unsigned(&built.component, None, None)?;
-        for scenario in &scenarios {
-            eprintln!("playing {}", here(&scenario.path));
-            reports.push(scenario::run(context, scenario, &package, &out(&project)).await?);
+        if !built.is_extension {
+            let package = Package::unsigned(&built.component, None, None)?;
+            for scenario in &scenarios {
+                eprintln!("playing {}", here(&scenario.path));
+                reports.push(scenario::run(context, scenario, &package, &out(&project)).await?);
+            }
+            reports.extend(play(package, of_actors).await?);
+        } else if scenarios.len() + of_actors.len() > 0 {
+            return Err(Error::invalid(
+                "tests: has scenarios, which an extension cannot play; write unit tests with MockHost",
+            )
+            .into());
         }
-        reports.extend(play(package, of_actors).await?);
     }
     let passed = unit.is_none() && reports.iter().all(|report| report.passed);
     let document = json!({

@@ -183,3 +183,10 @@ pub(crate) fn enter_plugin() {
     // languages write to stderr.
     std::panic::set_hook(Box::new(|panic| log::log(Level::Warn, &panic.to_string())));
 }
+
+/// An instance of an extension begins.
+#[cfg(feature = "extension")]
+pub(crate) fn enter_extension() {
+    LOG.set(crate::bindings::extension::althing::extension::host::log);
+    report_panics();
+}

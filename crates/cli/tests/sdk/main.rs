@@ -1,0 +1,66 @@
+//! The SDK for extensions: its types, its client, its mock, its template, and its packed crate.
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
+
+mod client;
+#[path = "../common/mod.rs"]
+mod common;
+mod generator;
+mod packed;
+#[path = "tourist/lib.rs"]
+mod tourist;
+// Here, the template gets its unit tests and its lints without a build of its own.
+#[path = "../../templates/extension/rust/src/lib.rs"]
+mod template;
+
+use althing_sdk::extension::Limits;
+use common::User;
+use serde_json::json;
+use std::{
+    env, fs,
+    path::{Path, PathBuf},
+};
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
+}
+
+#[test]
+fn the_types_follow_the_registry() {
+    let user = User::new();
+    let _node = user.up();
+    let made = generator::module(&user.json(&["ops", "call", "query:operation.list.v1"]));
+    let file = root().join("sdk/rust/src/extension/ops.rs");
+    if env::var_os("ALTHING_BLESS").is_some() {
+        althing_packaging::write_if_changed(&file, made.as_bytes()).unwrap();
+    }
+    let is_current = fs::read_to_string(&file).unwrap() == made;
+    assert!(is_current, "{}: is stale; run this test with ALTHING_BLESS=1", file.display());
+}
+
+#[test]
+fn sdk_and_packaging_know_the_limits_of_the_host() {
+    let of_host = json!(althing_extensions::Limits::default());
+    for key in of_host.as_object().unwrap().keys() {
+        althing_packaging::Manifest::parse(&format!("name = 'x'\nlimits.{key} = 1")).unwrap();
+    }
+    assert_eq!(serde_json::from_value::<Limits>(of_host).unwrap(), Limits::default());
+}
+
+#[test]
+fn a_mistake_in_the_manifest_stops_the_build_before_the_compiler() {
+    let user = User::new();
+    let dir = user.path("mine");
+    user.json(&["new", "extension", "mine", "--dir", dir.to_str().unwrap()]);
+    let manifest = fs::read_to_string(dir.join("althing.toml")).unwrap();
+    for (right, wrong, words) in [
+        ("events =", "evnets =", "unknown field `evnets`"),
+        ("reason =", "why =", "unknown field `why`"),
+        ("[settings]", "[limits]\nfuel_max = 1\n[settings]", "unknown field `fuel_max`"),
+        ("[settings]", "[limits]\ncpu_ms_max = 0\n[settings]", "limits.cpu_ms_max is 0"),
+    ] {
+        fs::write(dir.join("althing.toml"), manifest.replace(right, wrong)).unwrap();
+        let (_, kind, message) = user.fails(&["build", dir.to_str().unwrap()]);
+        assert!(kind == "invalid" && message.contains(words), "{message}");
+    }
+    assert!(!dir.join("build").exists());
+}

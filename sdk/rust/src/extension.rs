@@ -1,0 +1,98 @@
+//! Extensions: guests that act on a realm through its operations, with grants of their own.
+//!
+//! One instance runs on the leader's node. The instance keeps its fields between events, until the
+//! host replaces it. So lasting data belongs in the realm.
+//!
+//! ```
+//! use althing_sdk::{extension, extension::*};
+//! use serde_json::json;
+//!
+//! /// Notes the last writer of each file.
+//! struct Byline;
+//!
+//! impl Extension for Byline {
+//!     fn init(_: &Client) -> Result<Self> {
+//!         Ok(Self)
+//!     }
+//!
+//!     fn on_event(&mut self, client: &Client, event: Event) -> Result<Progress> {
+//!         if let Event::Entry(Change { kind: ChangeKind::Written, path, writer, .. }) = event {
+//!             client.update_metadata(path, "byline", &json!({"writer": writer})).optional()?;
+//!         }
+//!         Ok(Progress::Done)
+//!     }
+//! }
+//!
+//! extension!(Byline);
+//!
+//! // The same code runs natively, against a tree in memory:
+//! let host = testing::MockHost::new();
+//! let mut byline = host.start::<Byline>()?;
+//! host.owner().put_capsule("/a.txt", b"hello")?;
+//! host.settle(&mut byline)?;
+//! assert_eq!(host.owner().get_entry("/a.txt")?.metadata["byline"]["writer"], testing::OWNER);
+//! # Ok::<(), Error>(())
+//! ```
+//!
+//! The crate's type is `cdylib`, and it needs the feature `extension` of this crate. Panics, and the
+//! macros of [`log`](crate::log), write to `althing extension logs`.
+
+mod bytes;
+mod client;
+mod config;
+mod event;
+#[cfg(target_arch = "wasm32")]
+#[doc(hidden)]
+pub mod guest;
+#[rustfmt::skip]
+pub mod ops;
+mod shortcuts;
+#[cfg(not(target_arch = "wasm32"))]
+pub mod testing;
+
+pub use crate::{Error, Kind, Result};
+pub use bytes::TakesBytes;
+pub use client::{Client, Host, Operation, Optional};
+pub use config::{Config, Limits};
+pub use event::{Change, ChangeKind, Event, Progress};
+pub use ops::{Entry, EntryPage, OcrOutput};
+pub use serde_json;
+pub use shortcuts::{CreateEntryInput, OcrOptions};
+pub use uuid::Uuid;
+
+/// The life of one instance.
+pub trait Extension: Sized {
+    /// Makes the instance, within 10 seconds. In a reload, the old instance still runs meanwhile.
+    ///
+    /// # Errors
+    /// An error fails the install or the reload, and the old version stays.
+    fn init(client: &Client) -> Result<Self>;
+
+    /// Handles an event at a path in the manifest's `events`. Events come in order, at least once.
+    ///
+    /// # Errors
+    /// After an error, the host brings the event again after a pause, and later events wait. So return
+    /// only errors that may pass, like a missing grant.
+    fn on_event(&mut self, _client: &Client, _event: Event) -> Result<Progress> {
+        Ok(Progress::Done)
+    }
+
+    /// Runs if the instance ends in good order.
+    fn cleanup(self, _client: &Client) {}
+}
+
+/// Makes an [`Extension`] the one that this crate exports. Once per crate.
+#[macro_export]
+macro_rules! extension {
+    ($extension:ty) => {
+        // Natively nothing is exported. This use keeps the type from counting as dead code.
+        const _: fn(&$crate::extension::Client) -> $crate::Result<$extension> =
+            <$extension as $crate::extension::Extension>::init;
+
+        #[cfg(target_arch = "wasm32")]
+        const _: () = {
+            type __Exports = $crate::extension::guest::Exports<$extension>;
+            $crate::bindings::extension::export!(__Exports with_types_in $crate::bindings::extension);
+        };
+    };
+}

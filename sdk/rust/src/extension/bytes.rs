@@ -1,0 +1,196 @@
+//! Bytes of any size, through payloads and replies of a limited size.
+
+use super::{Client, Entry, Operation, ops};
+use crate::{Error, Kind, Result};
+use data_encoding::BASE64;
+use serde::Serialize;
+use std::fmt::Display;
+
+/// A node reads no larger piece. Larger pieces of an upload would only cost memory.
+pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
+/// Room in a reply for the other fields of a piece.
+const PIECE_FRAME_BYTES: usize = 256;
+/// Bytes for OCR are sent for this path.
+pub(super) const SCRATCH: &str = "/.althing/scratch";
+
+/// An operation that takes bytes inside its input, or as an upload.
+pub trait TakesBytes: Operation {
+    /// The fields `data_base64` and `upload`.
+    fn fields(&mut self) -> (&mut Option<String>, &mut Option<ops::Upload>);
+
+    /// The path for which the upload must be sent.
+    fn upload_path(&self, client: &Client) -> Result<String>;
+}
+
+impl TakesBytes for ops::CreateEntry {
+    fn fields(&mut self) -> (&mut Option<String>, &mut Option<ops::Upload>) {
+        (&mut self.data_base64, &mut self.upload)
+    }
+
+    fn upload_path(&self, _: &Client) -> Result<String> {
+        Ok(self.path.clone())
+    }
+}
+
+impl TakesBytes for ops::WriteSidecar {
+    fn fields(&mut self) -> (&mut Option<String>, &mut Option<ops::Upload>) {
+        (&mut self.data_base64, &mut self.upload)
+    }
+
+    fn upload_path(&self, client: &Client) -> Result<String> {
+        Ok(format!("{}/.vdfs", client.get_entry(&self.entry)?.path))
+    }
+}
+
+impl TakesBytes for ops::Ocr {
+    fn fields(&mut self) -> (&mut Option<String>, &mut Option<ops::Upload>) {
+        (&mut self.data_base64, &mut self.upload)
+    }
+
+    fn upload_path(&self, _: &Client) -> Result<String> {
+        Ok(SCRATCH.into())
+    }
+}
+
+impl Client {
+    /// Calls an operation with `data`. If `data` does not fit into the payload, it goes ahead as an upload.
+    pub fn send_with<O: TakesBytes>(&self, mut input: O, data: &[u8]) -> Result<O::Output> {
+        *input.fields().0 = Some(String::new());
+        let (inline, upload) = match data.len() <= self.room_in(&input)? {
+            true => (Some(BASE64.encode(data)), None),
+            false => (None, Some(self.upload(input.upload_path(self)?, data)?)),
+        };
+        let fields = input.fields();
+        (*fields.0, *fields.1) = (inline, upload);
+        self.send(&input)
+    }
+
+    /// Puts a capsule at `path`. If an entry is there, the entry keeps its UUID, metadata and sidecars.
+    pub fn put_capsule(&self, path: &str, data: &[u8]) -> Result<()> {
+        let ops::Upload { name: upload, size } = self.upload(path.into(), data)?;
+        self.send(&ops::PutCapsule { path: path.into(), upload, size, ..Default::default() })
+            .map(drop)
+    }
+
+    /// All bytes of the capsule at `path`.
+    pub fn read_capsule(&self, path: &str) -> Result<Vec<u8>> {
+        gathered(|take| self.capsule_in_pieces(path, take))
+    }
+
+    /// All bytes of an entry, which is a capsule or a plain value.
+    pub fn content(&self, entry: &Entry) -> Result<Vec<u8>> {
+        gathered(|take| self.content_in_pieces(entry, take))
+    }
+
+    /// Hands the bytes of an entry to `take`, piece by piece. So a file may be larger than the memory.
+    /// A plain value is one piece, and must fit into a reply.
+    pub fn content_in_pieces(&self, entry: &Entry, mut take: impl FnMut(&[u8])) -> Result<()> {
+        if entry.content_type.is_some() {
+            return self.capsule_in_pieces(&entry.path, &mut take);
+        }
+        let item = self.send(&ops::KvGet { key: Some(entry.path.clone()), key_base64: None })?;
+        if item.capsule_bytes.is_some() {
+            return Err(changed(&entry.path));
+        }
+        take(&text_or_base64(item.value, item.value_base64)?);
+        Ok(())
+    }
+
+    /// All bytes of a sidecar that this extension wrote.
+    pub fn read_sidecar(&self, entry: impl Display, name: &str) -> Result<Vec<u8>> {
+        self.sidecar(entry.to_string(), None, name)
+    }
+
+    /// All bytes of a sidecar of `writer`, which is `extension:NAME` or `key:HEX`.
+    pub fn read_sidecar_of(
+        &self,
+        entry: impl Display,
+        writer: &str,
+        name: &str,
+    ) -> Result<Vec<u8>> {
+        self.sidecar(entry.to_string(), Some(writer.into()), name)
+    }
+
+    fn sidecar(&self, entry: String, writer: Option<String>, name: &str) -> Result<Vec<u8>> {
+        let subject = format!("sidecar {name:?} of {entry}");
+        let length = Some(self.piece_length());
+        let first = ops::ReadSidecar { entry, writer, name: name.into(), offset: 0, length };
+        let read = |offset| self.send(&ops::ReadSidecar { offset, ..first.clone() });
+        gathered(|take| pieces(&subject, read, take))
+    }
+
+    fn capsule_in_pieces(&self, path: &str, take: Take<'_>) -> Result<()> {
+        let length = Some(self.piece_length());
+        pieces(
+            path,
+            |offset| self.send(&ops::ReadCapsule { path: path.into(), offset, length }),
+            take,
+        )
+    }
+
+    fn upload(&self, path: String, data: &[u8]) -> Result<ops::Upload> {
+        // In a reload, two instances have one key. Their uploads for one path must not mix.
+        let (upload, size) = (format!("sdk-{}", self.now_us()), data.len() as u64);
+        // No offset has more digits than the size.
+        let mut append = ops::Append { path, upload, offset: size, data_base64: String::new() };
+        // Without any room, the host's error names the limit.
+        let room = self.room_in(&append)?.clamp(1, PIECE_BYTES_MAX);
+        append.offset = 0;
+        // An empty upload must begin, too.
+        for piece in data.chunks(room).chain(data.is_empty().then_some(data)) {
+            append.data_base64 = BASE64.encode(piece);
+            append.offset = self.send(&append)?.offset;
+        }
+        Ok(ops::Upload { name: append.upload, size })
+    }
+
+    /// The number of bytes that fit into the empty `data_base64` of `input`.
+    fn room_in(&self, input: &impl Serialize) -> Result<usize> {
+        Ok(room(self.config().limits.payload_bytes_max, serde_json::to_vec(input)?.len()))
+    }
+
+    fn piece_length(&self) -> u64 {
+        room(self.config().limits.reply_bytes_max, PIECE_FRAME_BYTES).clamp(1, PIECE_BYTES_MAX)
+            as u64
+    }
+}
+
+type Take<'a> = &'a mut dyn FnMut(&[u8]);
+
+/// The number of bytes whose base64 fits into the rest of `limit`.
+fn room(limit: u32, used: usize) -> usize {
+    (limit as usize).saturating_sub(used) / 4 * 3
+}
+
+fn pieces(subject: &str, read: impl Fn(u64) -> Result<ops::Piece>, take: Take<'_>) -> Result<()> {
+    let (mut next, mut hash) = (Some(0), None);
+    while let Some(offset) = next {
+        let piece = read(offset)?;
+        if *hash.get_or_insert_with(|| piece.hash.clone()) != piece.hash {
+            return Err(changed(subject));
+        }
+        take(&decode(&piece.data_base64)?);
+        next = piece.next;
+    }
+    Ok(())
+}
+
+fn gathered(read: impl FnOnce(Take<'_>) -> Result<()>) -> Result<Vec<u8>> {
+    let mut all = Vec::new();
+    read(&mut |piece| all.extend_from_slice(piece))?;
+    Ok(all)
+}
+
+fn changed(subject: &str) -> Error {
+    Error::of(Kind::Conflict, format!("{subject}: changed during the read; read it again"))
+}
+
+pub(super) fn decode(base64: &str) -> Result<Vec<u8>> {
+    BASE64
+        .decode(base64.as_bytes())
+        .map_err(|error| Error::of(Kind::Invalid, format!("base64: {error}")))
+}
+
+pub(super) fn text_or_base64(text: Option<String>, base64: Option<String>) -> Result<Vec<u8>> {
+    text.map_or_else(|| decode(&base64.unwrap_or_default()), |text| Ok(text.into_bytes()))
+}

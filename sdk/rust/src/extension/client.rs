@@ -1,0 +1,146 @@
+//! One call of an operation: JSON in, JSON out, and the wait for a used-up rate.
+
+use super::Config;
+use crate::{Error, Kind, Result};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use std::{rc::Rc, time::Duration};
+
+/// The kinds of errors, by their names in JSON.
+pub(super) const KINDS: [(&str, Kind); 9] = [
+    ("invalid", Kind::Invalid),
+    ("not-found", Kind::NotFound),
+    ("denied", Kind::Denied),
+    ("conflict", Kind::Conflict),
+    ("exhausted", Kind::Exhausted),
+    ("contract-violation", Kind::ContractViolation),
+    ("guest-failed", Kind::GuestFailed),
+    ("unavailable", Kind::Unavailable),
+    ("internal", Kind::Internal),
+];
+
+/// The other side of a [`Client`]: a node, or a stand-in in a test.
+pub trait Host {
+    /// The import `call` of the world, for the extension's own realm.
+    ///
+    /// # Errors
+    /// JSON: `{"error": {"kind", "message", "retry_after_ms"}}`.
+    fn call(&self, method: &str, payload: &str) -> Result<String, String>;
+
+    /// Blocks for `time`.
+    fn sleep(&self, time: Duration);
+
+    /// The time in microseconds since the Unix epoch.
+    fn now_us(&self) -> u64;
+}
+
+/// The input of an operation. [`ops`](super::ops) has such types.
+pub trait Operation: Serialize {
+    /// The name in the registry.
+    const NAME: &'static str;
+    /// The output.
+    type Output: DeserializeOwned;
+}
+
+/// Calls operations. Each function blocks until the answer is there.
+///
+/// A parameter `entry` takes a [`Uuid`](super::Uuid) or a path. An error has the kind and the message
+/// that the operation gave.
+#[derive(Clone)]
+pub struct Client {
+    host: Rc<dyn Host>,
+    config: Config,
+}
+
+impl Client {
+    /// A client of a host of your own. An extension gets its client as an argument.
+    pub fn new(host: impl Host + 'static, config: Config) -> Self {
+        Self { host: Rc::new(host), config }
+    }
+
+    /// Name, settings and limits of this instance.
+    pub fn config(&self) -> &Config {
+        &self.config
+    }
+
+    /// The node's time in microseconds since the Unix epoch. `SystemTime::now` panics in a guest.
+    pub fn now_us(&self) -> u64 {
+        self.host.now_us()
+    }
+
+    /// Calls the operation whose input this is.
+    pub fn send<O: Operation>(&self, input: &O) -> Result<O::Output> {
+        self.call(O::NAME, input)
+    }
+
+    /// Calls any operation. `althing ops list` shows all.
+    ///
+    /// If the answer is `exhausted` with `retry_after_ms`, the client waits and calls again. If the waits
+    /// of one call would pass half of `wall_ms_max`, the client returns the error.
+    pub fn call<I, O>(&self, method: &str, input: &I) -> Result<O>
+    where
+        I: Serialize + ?Sized,
+        O: DeserializeOwned,
+    {
+        let reply = self.call_patiently(method, &serde_json::to_string(input)?)?;
+        serde_json::from_str(&reply).map_err(|error| {
+            Error::new(format!("{method}: has run, but its reply does not fit the type: {error}"))
+        })
+    }
+
+    fn call_patiently(&self, method: &str, payload: &str) -> Result<String> {
+        let mut patience_ms = u64::from(self.config.limits.wall_ms_max / 2);
+        loop {
+            let (error, retry_after_ms) = match self.host.call(method, payload) {
+                Ok(reply) => return Ok(reply),
+                Err(refusal) => read_refusal(&refusal),
+            };
+            // After `unavailable`, an action may have taken effect. So only `exhausted` is repeated.
+            match retry_after_ms.map(|ms| ms.max(1)) {
+                Some(ms) if error.kind() == Kind::Exhausted && ms <= patience_ms => {
+                    patience_ms -= ms;
+                    self.host.sleep(Duration::from_millis(ms));
+                }
+                _ => return Err(error),
+            }
+        }
+    }
+}
+
+fn read_refusal(json: &str) -> (Error, Option<u64>) {
+    #[derive(Deserialize)]
+    struct Refusal {
+        error: Fields,
+    }
+    #[derive(Deserialize)]
+    struct Fields {
+        kind: String,
+        message: String,
+        retry_after_ms: Option<u64>,
+    }
+    let Ok(Refusal { error }) = serde_json::from_str(json) else {
+        return (Error::of(Kind::Internal, json), None);
+    };
+    let known = KINDS.into_iter().find(|(name, _)| *name == error.kind);
+    (Error::of(known.map_or(Kind::Internal, |(_, kind)| kind), error.message), error.retry_after_ms)
+}
+
+impl From<serde_json::Error> for Error {
+    fn from(error: serde_json::Error) -> Self {
+        Self::of(Kind::Invalid, format!("JSON: {error}"))
+    }
+}
+
+/// For calls about a thing that may be gone.
+pub trait Optional<T> {
+    /// Turns `not-found` into `None`. Other errors stay.
+    fn optional(self) -> Result<Option<T>>;
+}
+
+impl<T> Optional<T> for Result<T> {
+    fn optional(self) -> Result<Option<T>> {
+        match self {
+            Err(error) if error.kind() == Kind::NotFound => Ok(None),
+            other => other.map(Some),
+        }
+    }
+}

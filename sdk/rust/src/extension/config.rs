@@ -1,0 +1,47 @@
+//! The argument of `init`.
+
+use serde::Deserialize;
+use std::collections::BTreeMap;
+
+/// The facts that an instance starts with. A change of them starts a new instance.
+#[derive(Clone, Debug, Default, Deserialize)]
+pub struct Config {
+    /// The name of the extension.
+    pub name: String,
+    /// The id of the realm.
+    pub realm: String,
+    /// The manifest's `settings`, with the owner's changes.
+    pub settings: BTreeMap<String, String>,
+    /// The manifest's `limits`.
+    pub limits: Limits,
+}
+
+/// The limits of an extension. The default is the default of a manifest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+pub struct Limits {
+    /// Calls of operations in a minute.
+    pub calls_per_minute: u32,
+    /// Linear memory.
+    pub memory_bytes_max: u32,
+    /// Time on the processor for one call of an export.
+    pub cpu_ms_max: u32,
+    /// Time on the clock for one call of an export, with all waiting.
+    pub wall_ms_max: u32,
+    /// The input of an operation.
+    pub payload_bytes_max: u32,
+    /// The output of an operation.
+    pub reply_bytes_max: u32,
+}
+
+impl Default for Limits {
+    fn default() -> Self {
+        Self {
+            calls_per_minute: 6_000,
+            memory_bytes_max: 64 << 20,
+            cpu_ms_max: 5_000,
+            wall_ms_max: 300_000,
+            payload_bytes_max: 1 << 20,
+            reply_bytes_max: 4 << 20,
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! The argument and the result of `on-event`.
+
+use crate::Result;
+use serde::Deserialize;
+use uuid::Uuid;
+
+/// News from the realm.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Event {
+    /// Another writer has changed an entry.
+    Entry(Change),
+    /// The extension may have missed changes, and should list its entries.
+    Resync {
+        /// `start` after an install, a reload or an enable. `gap` if the log no longer has some events.
+        /// `model` after a model was installed.
+        reason: String,
+    },
+    /// A topic that this version of the SDK does not know.
+    Other {
+        /// The topic.
+        topic: String,
+        /// JSON.
+        payload: String,
+    },
+}
+
+/// The change of one entry. The entry may be gone by now.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub struct Change {
+    /// The UUID. An entry that is gone may have none.
+    pub id: Option<Uuid>,
+    /// The path.
+    pub path: String,
+    /// The kind of change.
+    #[serde(rename = "type")]
+    pub kind: ChangeKind,
+    /// `extension:NAME` or `key:HEX`.
+    pub writer: String,
+    /// Index of the log entry that made the change.
+    pub index: u64,
+    /// The name of the sidecar that changed.
+    pub sidecar: Option<String>,
+}
+
+/// The kind of a change. A move is `Deleted` and then `Written`, with one UUID.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum ChangeKind {
+    /// The entry is new, or has new content.
+    Written,
+    /// The entry is gone.
+    Deleted,
+    /// The metadata changed.
+    Metadata,
+    /// A sidecar was written.
+    Sidecar,
+    /// A kind that this version of the SDK does not know.
+    #[serde(other)]
+    Unknown,
+}
+
+/// The state of the work on an event.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Progress {
+    /// The next event may come.
+    Done,
+    /// The host brings the same event again, with fresh limits of time.
+    More,
+}
+
+impl Event {
+    /// Reads an event as the host sends it.
+    ///
+    /// # Errors
+    /// `invalid` if the payload does not fit a known topic.
+    pub fn parse(topic: &str, payload: &str) -> Result<Self> {
+        #[derive(Deserialize)]
+        struct Resync {
+            reason: String,
+        }
+        Ok(match topic {
+            "entry" => Self::Entry(serde_json::from_str(payload)?),
+            "resync" => Self::Resync { reason: serde_json::from_str::<Resync>(payload)?.reason },
+            _ => Self::Other { topic: topic.into(), payload: payload.into() },
+        })
+    }
+}

@@ -1,0 +1,718 @@
+//! Inputs and outputs of operations, for [`Client::send`](super::Client::send).
+//!
+//! Outputs pass over fields that a later node adds. End an input with `..Default::default()`, because a
+//! later SDK may add fields.
+
+// @generated from the registry's schemas: ALTHING_BLESS=1 cargo test --workspace --test sdk
+
+use super::Operation;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use uuid::Uuid;
+
+/// A value of the field `on_conflict`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum OnConflict {
+    /// The answer is a `conflict`.
+    Fail,
+    /// The path gets a number: `new-2.eml`.
+    Rename,
+}
+
+/// A value of the field `upload`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Upload {
+    /// The name that the caller gave the upload.
+    pub name: String,
+    /// The number of bytes that were sent.
+    pub size: u64,
+}
+
+/// Makes an entry at a free path. Its content is a capsule, which may be empty.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CreateEntry {
+    /// The media type. Default: by the ending of the path.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub content_type: Option<String>,
+    /// The content, as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data: Option<String>,
+    /// The content, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_base64: Option<String>,
+    /// A type of the caller's choice. Default: `file`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entry_type: Option<String>,
+    /// Fields by namespace.
+    #[serde(default)]
+    pub metadata: BTreeMap<String, BTreeMap<String, Value>>,
+    /// The name for people. Default: the last part of the path.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// Default: `fail`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub on_conflict: Option<OnConflict>,
+    /// The path. A missing slash in front is added.
+    pub path: String,
+    /// The content, as an upload for `path`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub upload: Option<Upload>,
+}
+
+impl Operation for CreateEntry {
+    const NAME: &'static str = "action:vdfs.create_entry.v1";
+    type Output = Changed;
+}
+
+/// An entry after a change.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Changed {
+    /// The UUID.
+    pub id: Uuid,
+    /// Index of the log entry that made the change.
+    pub index: u64,
+    /// The path. With `on_conflict`, it may have a number.
+    pub path: String,
+}
+
+/// Sets and removes fields in one namespace of an entry's metadata.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct UpdateMetadata {
+    /// The UUID or the path of the entry.
+    pub entry: String,
+    /// The fields to set. `null` removes a field.
+    pub fields: BTreeMap<String, Value>,
+    /// Write only while the entry's content has this revision.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub if_revision: Option<u64>,
+    /// The namespace. It goes with its last field.
+    pub namespace: String,
+    /// Remove all other fields of the namespace.
+    #[serde(default)]
+    pub replace: bool,
+}
+
+impl Operation for UpdateMetadata {
+    const NAME: &'static str = "action:vdfs.update_metadata.v1";
+    type Output = Changed;
+}
+
+/// Moves an entry to a free path, with its UUID, its metadata and its sidecars.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MoveEntry {
+    /// The UUID or the path of the entry.
+    pub entry: String,
+    /// Default: `fail`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub on_conflict: Option<OnConflict>,
+    /// The new path.
+    pub to: String,
+}
+
+impl Operation for MoveEntry {
+    const NAME: &'static str = "action:vdfs.move_entry.v1";
+    type Output = Changed;
+}
+
+/// Deletes an entry, with its metadata and its sidecars.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteEntry {
+    /// Its UUID, or its path.
+    pub entry: String,
+}
+
+impl Operation for DeleteEntry {
+    const NAME: &'static str = "action:vdfs.delete_entry.v1";
+    type Output = Changed;
+}
+
+/// Writes the caller's sidecar of this name. Sidecars of other writers stay.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct WriteSidecar {
+    /// The bytes, as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data: Option<String>,
+    /// The bytes, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_base64: Option<String>,
+    /// The UUID or the path of the entry.
+    pub entry: String,
+    /// Write only while the entry's content has this revision.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub if_revision: Option<u64>,
+    /// Any name.
+    pub name: String,
+    /// The bytes, as an upload for the path of the entry with `/.vdfs` behind it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub upload: Option<Upload>,
+}
+
+impl Operation for WriteSidecar {
+    const NAME: &'static str = "action:vdfs.write_sidecar.v1";
+    type Output = Changed;
+}
+
+/// Describes an entry of the tree.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct GetEntry {
+    /// Its UUID, or its path.
+    pub entry: String,
+}
+
+impl Operation for GetEntry {
+    const NAME: &'static str = "query:vdfs.get_entry.v1";
+    type Output = Entry;
+}
+
+/// An entry of the tree.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Entry {
+    /// The media type of a capsule. Absent for plain bytes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub content_type: Option<String>,
+    /// The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes.
+    pub entry_type: String,
+    /// Names the bytes that a read gives.
+    pub hash: String,
+    /// The UUID. New content and `move_entry` keep it.
+    pub id: Uuid,
+    /// Fields by namespace.
+    pub metadata: BTreeMap<String, BTreeMap<String, Value>>,
+    /// The time at which a capsule was put, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub modified_us: Option<u64>,
+    /// The name for people. Default: the last part of the path.
+    pub name: String,
+    /// The path.
+    pub path: String,
+    /// Index of the log entry that wrote the content.
+    pub revision: u64,
+    /// Bytes of the content.
+    pub size: u64,
+}
+
+/// Lists the entries and folders in a folder, in order, a page at a time.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ListEntries {
+    /// The `next` of the page before.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after: Option<String>,
+    /// Most entries and folders to return, up to 1,000. Default: 100.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u64>,
+    /// The folder. Default: `/`.
+    #[serde(default)]
+    pub path: String,
+    /// List the entries of deeper folders too, and no folders.
+    #[serde(default)]
+    pub recursive: bool,
+}
+
+impl Operation for ListEntries {
+    const NAME: &'static str = "query:vdfs.list_entries.v1";
+    type Output = EntryPage;
+}
+
+/// Entries and folders, each in the order of their paths.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct EntryPage {
+    /// The entries.
+    pub entries: Vec<Entry>,
+    /// The folders, each with a slash at its end.
+    pub folders: Vec<String>,
+    /// If there is another page, its `after`. A short or empty page may have one, too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
+
+/// Finds entries below a folder by text, type and metadata, a page at a time.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Search {
+    /// The `next` of the page before.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after: Option<String>,
+    /// The type.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub entry_type: Option<String>,
+    /// Most entries to return, up to 1,000. Default: 100.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u64>,
+    /// Namespaces that the entry has, each with the fields that must be equal.
+    #[serde(default)]
+    pub metadata: BTreeMap<String, BTreeMap<String, Value>>,
+    /// The folder, with all folders in it. Default: `/`.
+    #[serde(default)]
+    pub path: String,
+    /// Text in the name, in the path or in a text of the metadata, in any letter case.
+    #[serde(default)]
+    pub text: String,
+}
+
+impl Operation for Search {
+    const NAME: &'static str = "query:vdfs.search.v1";
+    type Output = EntryPage;
+}
+
+/// Reads a sidecar, a piece at a time.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReadSidecar {
+    /// The UUID or the path of the entry.
+    pub entry: String,
+    /// Most bytes to return, up to 1 MiB, which is the default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub length: Option<u64>,
+    /// The name of the sidecar.
+    pub name: String,
+    /// The first byte. Default: 0.
+    #[serde(default)]
+    pub offset: u64,
+    /// `extension:NAME` or `key:HEX`. Default: the caller.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub writer: Option<String>,
+}
+
+impl Operation for ReadSidecar {
+    const NAME: &'static str = "query:vdfs.read_sidecar.v1";
+    type Output = Piece;
+}
+
+/// Some bytes of a capsule or a sidecar.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Piece {
+    /// The bytes, in base64.
+    pub data_base64: String,
+    /// Names all bytes. If two pieces differ here, a writer came between them.
+    pub hash: String,
+    /// If more bytes follow, their `offset`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<u64>,
+}
+
+/// Lists the sidecars of an entry, of all writers.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ListSidecars {
+    /// Its UUID, or its path.
+    pub entry: String,
+}
+
+impl Operation for ListSidecars {
+    const NAME: &'static str = "query:vdfs.list_sidecars.v1";
+    type Output = Sidecars;
+}
+
+/// A value of the field `sidecars`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Sidecar {
+    /// The time of the write, in microseconds since the Unix epoch.
+    pub modified_us: u64,
+    /// The name that its writer gave.
+    pub name: String,
+    /// Its key in the tree, for `althing capsule get` and `althing kv del`.
+    pub path: String,
+    /// The number of bytes.
+    pub size: u64,
+    /// `extension:NAME` or `key:HEX`.
+    pub writer: String,
+}
+
+/// The sidecars of an entry.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Sidecars {
+    /// The sidecars, by writer and name.
+    pub sidecars: Vec<Sidecar>,
+}
+
+/// Reads a piece of a capsule, after the transforms of its policy.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReadCapsule {
+    /// Most bytes to return, up to 1 MiB, which is the default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub length: Option<u64>,
+    /// The first byte. Default: 0.
+    #[serde(default)]
+    pub offset: u64,
+    /// The path of the capsule.
+    pub path: String,
+}
+
+impl Operation for ReadCapsule {
+    const NAME: &'static str = "query:capsule.read.v1";
+    type Output = Piece;
+}
+
+/// Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Append {
+    /// The bytes, in base64.
+    pub data_base64: String,
+    /// The number of bytes that were sent before. 0, the default, begins the upload anew.
+    #[serde(default)]
+    pub offset: u64,
+    /// The path for which the bytes are sent.
+    pub path: String,
+    /// A name of the caller's choice.
+    pub upload: String,
+}
+
+impl Operation for Append {
+    const NAME: &'static str = "action:capsule.append.v1";
+    type Output = Uploaded;
+}
+
+/// The progress of an upload.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Uploaded {
+    /// The number of bytes that the node has. 0 for an upload that the node does not know.
+    pub offset: u64,
+}
+
+/// Makes a capsule of the bytes that PUT /v1/capsules/PATH?upload=NAME has sent.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PutCapsule {
+    /// The media type. Default: by the ending of the path.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub content_type: Option<String>,
+    /// Write only while the path has this revision. 0 stands for a free path.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub if_revision: Option<u64>,
+    /// Names and values to keep with the capsule.
+    #[serde(default)]
+    pub metadata: BTreeMap<String, String>,
+    /// The path for which the bytes were sent.
+    pub path: String,
+    /// The number of bytes that were sent. If the node has another number, nothing is written.
+    pub size: u64,
+    /// The name of the upload.
+    pub upload: String,
+}
+
+impl Operation for PutCapsule {
+    const NAME: &'static str = "action:capsule.put.v1";
+    type Output = Concluded;
+}
+
+/// The fate of a change. One field is present, or none if there was nothing to change.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Concluded {
+    /// Index of the entry that made the change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub index: Option<u64>,
+}
+
+/// A value of the field `pages`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct OcrPages {
+    /// The first page to read. Default: 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first: Option<u32>,
+    /// The last page to read. If this is absent or beyond the end, OCR reads to the end.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last: Option<u32>,
+}
+
+/// Reads the text of a picture or PDF, in rows as printed.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Ocr {
+    /// The bytes, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_base64: Option<String>,
+    /// The pages to read, at most 50. Default: all pages.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pages: Option<OcrPages>,
+    /// The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+    /// Bytes that the caller has sent for the path `/.althing/scratch`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub upload: Option<Upload>,
+}
+
+impl Operation for Ocr {
+    const NAME: &'static str = "query:ai.ocr.v1";
+    type Output = OcrOutput;
+}
+
+/// A value of the field `attachments`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OcrAttachment {
+    /// The name that the PDF gives the file.
+    pub name: String,
+    /// The content.
+    pub text: String,
+}
+
+/// A value of the field `box`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OcrBox {
+    /// The height.
+    pub height: f64,
+    /// The width.
+    pub width: f64,
+    /// The distance from the left edge of the page.
+    pub x: f64,
+    /// The distance from the top edge of the page.
+    pub y: f64,
+}
+
+/// A value of the field `lines`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OcrLine {
+    /// The place on the upright page.
+    pub r#box: OcrBox,
+    /// From 0 to 1: the mean probability of the characters.
+    pub confidence: f64,
+    /// The number of the page, from 1.
+    pub page: u32,
+    /// The index of the row in the whole text, from 0.
+    pub row: u32,
+    /// The words, without control characters.
+    pub text: String,
+}
+
+/// A value of the field `source`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum OcrSource {
+    /// The text layer of a PDF.
+    Text,
+    /// The model read the pixels.
+    Pixels,
+    /// A value that this version of the SDK does not know.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+/// A value of the field `pages`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OcrPage {
+    /// The height of that rectangle.
+    pub height: f64,
+    /// The number in the file, from 1.
+    pub number: u32,
+    /// Degrees by which OCR turned the page clockwise, starting from the page as a viewer shows it.
+    pub rotation: f64,
+    /// The origin of the text.
+    pub source: OcrSource,
+    /// The width of the rectangle around the upright page, in the unit of the boxes.
+    pub width: f64,
+}
+
+/// The text of a picture or PDF.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OcrOutput {
+    /// The XML files that a PDF embeds, like the invoice of ZUGFeRD or Factur-X.
+    pub attachments: Vec<OcrAttachment>,
+    /// The pieces of the rows, in the order of `text`.
+    pub lines: Vec<OcrLine>,
+    /// The model that read the pixels, or `none` if all text comes from a text layer.
+    pub model: String,
+    /// The number of pages in the file.
+    pub page_count: u32,
+    /// The pages that were read.
+    pub pages: Vec<OcrPage>,
+    /// `local`: the node read the file itself.
+    pub provider: String,
+    /// The rows as printed. One space joins the lines of a row. An empty row parts two pages.
+    pub text: String,
+}
+
+/// Reads a key.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KvGet {
+    /// The key, as text. Exactly one of key and key_base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// The key, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_base64: Option<String>,
+}
+
+impl Operation for KvGet {
+    const NAME: &'static str = "query:kv.get.v1";
+    type Output = KvItem;
+}
+
+/// A key with its value.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct KvItem {
+    /// Present if the value is the record of a capsule: the size of the capsule, in bytes.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub capsule_bytes: Option<u64>,
+    /// Index of the entry that created the key.
+    pub create: u64,
+    /// The key. Present if the key is text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// The key in base64. Present if the key is not text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_base64: Option<String>,
+    /// Index of the entry that last changed the key.
+    pub modify: u64,
+    /// The value. Present if the value is text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<String>,
+    /// The value in base64. Present if the value is not text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value_base64: Option<String>,
+}
+
+/// Lists keys under a prefix, in order, a page at a time.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KvList {
+    /// Only keys after this one, as text. For the next page, give the last key of this page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after: Option<String>,
+    /// The key of `after`, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after_base64: Option<String>,
+    /// Return the keys without their values.
+    #[serde(default)]
+    pub keys_only: bool,
+    /// Most keys to return, up to 1,000. Default: 100.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u64>,
+    /// Only keys that start with this prefix, as text. Default: all keys.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prefix: Option<String>,
+    /// The prefix, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prefix_base64: Option<String>,
+}
+
+impl Operation for KvList {
+    const NAME: &'static str = "query:kv.list.v1";
+    type Output = KvPage;
+}
+
+/// The output.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct KvPage {
+    /// Index of the state that was read.
+    pub index: u64,
+    /// The items.
+    pub items: Vec<KvItem>,
+    /// Whether there are more keys after this page.
+    pub more: bool,
+}
+
+/// Writes a key.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KvPut {
+    /// The key, as text. Exactly one of key and key_base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// The key, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_base64: Option<String>,
+    /// The value, as text. Exactly one of value and value_base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<String>,
+    /// The value, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value_base64: Option<String>,
+}
+
+impl Operation for KvPut {
+    const NAME: &'static str = "action:kv.put.v1";
+    type Output = KvWritten;
+}
+
+/// The entries that created the key and last changed it, by index.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct KvWritten {
+    /// Index of the entry that created the key.
+    pub create: u64,
+    /// Index of the entry that wrote this value.
+    pub modify: u64,
+}
+
+/// Deletes a key, if it exists.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KvDelete {
+    /// The key, as text. Exactly one of key and key_base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// The key, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_base64: Option<String>,
+}
+
+impl Operation for KvDelete {
+    const NAME: &'static str = "action:kv.delete.v1";
+    type Output = KvDeleted;
+}
+
+/// The output.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct KvDeleted {
+    /// Whether the key existed.
+    pub existed: bool,
+    /// Index of the log entry.
+    pub index: u64,
+}
+
+/// A value of the field `expected`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KvExpected {
+    /// The key does not exist. The only value is true.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub absent: Option<bool>,
+    /// The entry with this index was the last to change the key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub modify: Option<u64>,
+    /// The key has this value, as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<String>,
+    /// The key has this value, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value_base64: Option<String>,
+}
+
+/// Writes a key if it is in the expected state, else fails with a conflict.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KvCas {
+    /// The state in which the key must be now.
+    pub expected: KvExpected,
+    /// The key, as text. Exactly one of key and key_base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    /// The key, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_base64: Option<String>,
+    /// The new value, as text. Exactly one of value and value_base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<String>,
+    /// The new value, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value_base64: Option<String>,
+}
+
+impl Operation for KvCas {
+    const NAME: &'static str = "action:kv.cas.v1";
+    type Output = KvWritten;
+}

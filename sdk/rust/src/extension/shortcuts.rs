@@ -1,0 +1,101 @@
+//! The common calls, with their common fields. [`Client::send`] takes all fields.
+
+use super::{Client, Entry, EntryPage, OcrOutput, ops};
+use crate::Result;
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::fmt::Display;
+use uuid::Uuid;
+
+/// A new entry without content. [`ops::CreateEntry`] has the other fields.
+#[derive(Clone, Copy, Debug)]
+pub struct CreateEntryInput<'a> {
+    /// The name for people.
+    pub name: &'a str,
+    /// The path. If the path is taken, it gets a number: `scan-2.pdf`.
+    pub path: &'a str,
+    /// A type of the caller's choice.
+    pub entry_type: &'a str,
+}
+
+/// The options of text recognition.
+#[derive(Clone, Debug, Default)]
+pub struct OcrOptions {
+    /// The pages to read. Default: all pages.
+    pub pages: Option<ops::OcrPages>,
+}
+
+impl Client {
+    /// Makes an entry, and gives its UUID.
+    pub fn create_entry(&self, input: CreateEntryInput<'_>) -> Result<Uuid> {
+        let input = ops::CreateEntry {
+            name: Some(input.name.into()),
+            path: input.path.into(),
+            entry_type: Some(input.entry_type.into()),
+            on_conflict: Some(ops::OnConflict::Rename),
+            ..Default::default()
+        };
+        Ok(self.send(&input)?.id)
+    }
+
+    /// Describes an entry.
+    pub fn get_entry(&self, entry: impl Display) -> Result<Entry> {
+        self.send(&ops::GetEntry { entry: entry.to_string() })
+    }
+
+    /// One page of the entries below `folder`, at any depth. `after` is the `next` of the page before.
+    pub fn list_entries(&self, folder: &str, after: Option<&str>) -> Result<EntryPage> {
+        let after = after.map(str::to_owned);
+        self.send(&ops::ListEntries { path: folder.into(), recursive: true, after, limit: None })
+    }
+
+    /// Sets the fields of the object `fields` in one namespace. A null removes a field.
+    pub fn update_metadata(
+        &self,
+        entry: impl Display,
+        namespace: &str,
+        fields: &impl Serialize,
+    ) -> Result<()> {
+        let input = ops::UpdateMetadata {
+            entry: entry.to_string(),
+            namespace: namespace.into(),
+            fields: serde_json::from_value(serde_json::to_value(fields)?)?,
+            ..Default::default()
+        };
+        self.send(&input).map(drop)
+    }
+
+    /// Moves an entry to a free path, with its UUID, its metadata and its sidecars.
+    pub fn move_entry(&self, entry: impl Display, to: &str) -> Result<()> {
+        let input = ops::MoveEntry { entry: entry.to_string(), to: to.into(), on_conflict: None };
+        self.send(&input).map(drop)
+    }
+
+    /// Deletes an entry, with its metadata and its sidecars.
+    pub fn delete_entry(&self, entry: impl Display) -> Result<()> {
+        self.send(&ops::DeleteEntry { entry: entry.to_string() }).map(drop)
+    }
+
+    /// Writes this extension's sidecar `name`, of any size.
+    pub fn write_sidecar(&self, entry: impl Display, name: &str, data: &[u8]) -> Result<()> {
+        let (entry, name) = (entry.to_string(), name.to_owned());
+        self.send_with(ops::WriteSidecar { entry, name, ..Default::default() }, data).map(drop)
+    }
+
+    /// Reads the text of a picture or PDF.
+    pub fn ocr(&self, data: &[u8], options: OcrOptions) -> Result<OcrOutput> {
+        self.send_with(ops::Ocr { pages: options.pages, ..Default::default() }, data)
+    }
+
+    /// Reads the text of the capsule at `path`. The bytes do not pass through the guest.
+    pub fn ocr_at(&self, path: &str, options: OcrOptions) -> Result<OcrOutput> {
+        self.send(&ops::Ocr { path: Some(path.into()), pages: options.pages, ..Default::default() })
+    }
+
+    /// Calls `query:ai.classify_text.v1` with `{text, prompt}`.
+    ///
+    /// **No node has this operation yet**, so a node answers `not-found`.
+    pub fn classify_text(&self, text: &str, prompt: &str) -> Result<Value> {
+        self.call("query:ai.classify_text.v1", &json!({"text": text, "prompt": prompt}))
+    }
+}

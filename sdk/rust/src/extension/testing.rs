@@ -1,0 +1,241 @@
+//! A host for `cargo test`: a tree in memory, denials, and answers that the test gives.
+//!
+//! The mock runs all of [`ops`](super::ops) but OCR and compare-and-swap. It enforces
+//! `payload_bytes_max` and `reply_bytes_max`, and no other limit. It does not read the manifest, so
+//! it allows each call until the test denies it.
+
+mod bytes;
+mod entries;
+mod kv;
+mod tree;
+
+use super::{Client, Config, Event, Extension, Host, Limits, Progress, client::KINDS};
+use crate::{Error, Kind, Result, log::Level};
+use serde_json::{Value, json};
+use std::{
+    cell::RefCell,
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    rc::{Rc, Weak},
+    time::Duration,
+};
+use tree::Tree;
+
+/// The writer of the changes that [`MockHost::owner`] makes.
+pub const OWNER: &str = "key:0000000000000000000000000000000000000000000000000000000000000000";
+/// Steps of one [`MockHost::settle`]. An extension that always wants more must not hang a test.
+const STEPS_MAX: usize = 100_000;
+
+type Answer = Rc<dyn Fn(&Value) -> Result<Value>>;
+
+thread_local! {
+    /// The host that gets this thread's log lines.
+    static CURRENT: RefCell<Weak<RefCell<State>>> = const { RefCell::new(Weak::new()) };
+}
+
+/// A realm with one extension and one owner.
+pub struct MockHost {
+    config: Config,
+    state: Rc<RefCell<State>>,
+}
+
+#[derive(Default)]
+struct State {
+    tree: Tree,
+    heard: Vec<String>,
+    events: VecDeque<Event>,
+    denied: BTreeSet<String>,
+    answers: BTreeMap<String, Answer>,
+    calls: Vec<(String, Value)>,
+    logs: Vec<(Level, String)>,
+}
+
+impl Default for MockHost {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl MockHost {
+    /// An empty realm. The extension has the name `mock`, no settings and the default limits.
+    pub fn new() -> Self {
+        let config = Config { name: "mock".into(), ..Config::default() };
+        Self { config, state: Rc::default() }
+    }
+
+    /// Gives the extension another name.
+    pub fn named(mut self, name: &str) -> Self {
+        self.config.name = name.into();
+        self
+    }
+
+    /// Adds a setting.
+    pub fn setting(mut self, name: &str, value: &str) -> Self {
+        self.config.settings.insert(name.into(), value.into());
+        self
+    }
+
+    /// Sets the limits.
+    pub fn limits(mut self, limits: Limits) -> Self {
+        self.config.limits = limits;
+        self
+    }
+
+    /// Adds a path of the manifest's `events`. Without any, the extension hears the whole tree.
+    pub fn hearing(self, path: &str) -> Self {
+        self.state.borrow_mut().heard.push(tree::folder(path));
+        self
+    }
+
+    /// The extension's client. From now on, this host gets the log lines of this thread.
+    pub fn client(&self) -> Client {
+        CURRENT.set(Rc::downgrade(&self.state));
+        let extension = Some(self.config.clone());
+        Client::new(Caller { state: Rc::clone(&self.state), extension }, self.config.clone())
+    }
+
+    /// A person's client. No denial holds for it, and its changes become events.
+    pub fn owner(&self) -> Client {
+        Client::new(Caller { state: Rc::clone(&self.state), extension: None }, Config::default())
+    }
+
+    /// Runs `init`, as an install does. One `resync` takes the place of all earlier events.
+    pub fn start<E: Extension>(&self) -> Result<E> {
+        let extension = E::init(&self.client())?;
+        self.state.borrow_mut().events = [Event::Resync { reason: "start".into() }].into();
+        Ok(extension)
+    }
+
+    /// Adds an event behind the waiting ones.
+    pub fn emit(&self, event: Event) {
+        self.state.borrow_mut().events.push_back(event);
+    }
+
+    /// Delivers all waiting events.
+    ///
+    /// # Errors
+    /// The first error of the extension. The event then waits for the next `settle`.
+    pub fn settle(&self, extension: &mut impl Extension) -> Result<()> {
+        let client = self.client();
+        for _ in 0..STEPS_MAX {
+            let Some(event) = self.state.borrow().events.front().cloned() else { return Ok(()) };
+            if extension.on_event(&client, event)? == Progress::Done {
+                self.state.borrow_mut().events.pop_front();
+            }
+        }
+        Err(Error::new(format!(
+            "events: are not done after {STEPS_MAX} steps; return Progress::Done"
+        )))
+    }
+
+    /// Denies an operation to the extension. A pattern that ends with `*` stands for all names that begin so.
+    pub fn deny(&self, pattern: &str) {
+        self.state.borrow_mut().denied.insert(pattern.into());
+    }
+
+    /// Takes back the [`deny`](Self::deny) of the same pattern.
+    pub fn allow(&self, pattern: &str) {
+        self.state.borrow_mut().denied.remove(pattern);
+    }
+
+    /// Lets `answer` serve the extension's calls of `operation`. It gets the input. For OCR, an upload
+    /// arrives as `data_base64`.
+    pub fn answer(&self, operation: &str, answer: impl Fn(&Value) -> Result<Value> + 'static) {
+        self.state.borrow_mut().answers.insert(operation.into(), Rc::new(answer));
+    }
+
+    /// The extension's calls so far, each with its input.
+    pub fn calls(&self) -> Vec<(String, Value)> {
+        self.state.borrow().calls.clone()
+    }
+
+    /// The extension's log so far.
+    pub fn logs(&self) -> Vec<(Level, String)> {
+        self.state.borrow().logs.clone()
+    }
+}
+
+/// An error of any kind, for [`MockHost::answer`].
+pub fn error(kind: Kind, message: impl Into<String>) -> Error {
+    Error::of(kind, message)
+}
+
+/// Keeps a line, if this thread has a host.
+pub(crate) fn log(level: Level, text: &str) -> bool {
+    let state = CURRENT.with_borrow(Weak::upgrade);
+    state.map(|state| state.borrow_mut().logs.push((level, text.into()))).is_some()
+}
+
+struct Caller {
+    state: Rc<RefCell<State>>,
+    /// None for the owner.
+    extension: Option<Config>,
+}
+
+impl Caller {
+    fn as_owner(&self, method: &str, payload: &str) -> Result<String> {
+        let State { tree, heard, events, .. } = &mut *self.state.borrow_mut();
+        let (output, changes) = tree.run(OWNER, method, serde_json::from_str(payload)?)?;
+        let is_heard = |path: &str| {
+            heard.is_empty() || heard.iter().any(|folder| tree::folder(path).starts_with(folder))
+        };
+        events
+            .extend(changes.into_iter().filter(|change| is_heard(&change.path)).map(Event::Entry));
+        Ok(output.to_string())
+    }
+
+    fn as_extension(&self, config: &Config, method: &str, payload: &str) -> Result<String> {
+        check_size("payload", payload, config.limits.payload_bytes_max)?;
+        let mut input: Value = serde_json::from_str(payload)?;
+        let mut state = self.state.borrow_mut();
+        state.calls.push((method.into(), input.clone()));
+        let matches = |pattern: &&String| {
+            pattern.strip_suffix('*').map_or(*pattern == method, |start| method.starts_with(start))
+        };
+        if let Some(pattern) = state.denied.iter().find(matches) {
+            return Err(error(Kind::Denied, format!("{method}: the test denies {pattern}")));
+        }
+        let output = match state.answers.get(method).cloned() {
+            Some(answer) => {
+                state.tree.inline_ocr_upload(method, &mut input)?;
+                // The answer may use a client, too.
+                drop(state);
+                answer(&input)?
+            }
+            None => state.tree.run(&format!("extension:{}", config.name), method, input)?.0,
+        };
+        let reply = output.to_string();
+        check_size("reply", &reply, config.limits.reply_bytes_max).map(|()| reply)
+    }
+}
+
+impl Host for Caller {
+    fn call(&self, method: &str, payload: &str) -> Result<String, String> {
+        let reply = match &self.extension {
+            Some(config) => self.as_extension(config, method, payload),
+            None => self.as_owner(method, payload),
+        };
+        reply.map_err(|error| {
+            let kind =
+                KINDS.into_iter().find_map(|(name, kind)| (kind == error.kind()).then_some(name));
+            json!({"error": {"kind": kind, "message": error.message()}}).to_string()
+        })
+    }
+
+    /// The mock has no rate, so no client waits.
+    fn sleep(&self, _: Duration) {}
+
+    fn now_us(&self) -> u64 {
+        self.state.borrow().tree.now_us()
+    }
+}
+
+fn check_size(name: &str, json: &str, most: u32) -> Result<()> {
+    let bytes = json.len();
+    if bytes <= most as usize {
+        return Ok(());
+    }
+    Err(error(
+        Kind::Invalid,
+        format!("{name}: has {bytes} bytes, and limits.{name}_bytes_max is {most}"),
+    ))
+}

@@ -7,6 +7,7 @@ use althing_protocol::{Error, PublicKey, Result, TOKEN_ROLE};
 use althing_realm::Realm;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use std::sync::Arc;
 
 /// What grants name as the program of the node's own operations.
@@ -74,14 +75,14 @@ pub(crate) fn operations(callers: &Arc<Callers>, realm: &Arc<Realm>) -> Vec<Oper
             grant("token_create"),
             named("token_create"),
             move |_, input: Named| create(Arc::clone(&for_create), input.name),
-        ),
+        ).example(json!({"name": "phone"})),
         Operation::local_action(
             "action:token.revoke.v1",
             "Forgets a caller, its token and its key.",
             grant("token_revoke"),
             named("token_revoke"),
             move |_, input: Named| revoke(Arc::clone(&for_revoke), input.name),
-        ),
+        ).example(json!({"name": "phone"})),
         Operation::query(
             "query:token.list.v1",
             "Lists the tokens that this node takes.",

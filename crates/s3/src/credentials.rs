@@ -13,6 +13,7 @@ use s3s::{
 };
 use schemars::JsonSchema;
 use serde::Deserialize;
+use serde_json::json;
 use std::sync::Arc;
 
 const SECRET_BYTES_MAX: usize = 128;
@@ -37,7 +38,7 @@ pub fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
         GrantNeeded::new(SYS, "put at /.althing"),
         |input: &SealInput| Ok(write_need(SECRETS, input.sign)),
         move |context, input: SealInput| seal(Arc::clone(&capsules), context, input),
-    )]
+    ).example(json!({"token": "althing_..."}))]
 }
 
 async fn seal(capsules: Arc<Capsules>, context: Context, input: SealInput) -> Result<Concluded> {

@@ -88,7 +88,7 @@ pub(super) fn actions(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("sessions"),
             |_: &ConfirmInput| Ok(need("sessions", "")),
             with(capsules, confirm),
-        ),
+        ).example(json!({"ticket": "ab".repeat(32)})),
     ]
 }
 

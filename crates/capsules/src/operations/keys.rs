@@ -7,6 +7,7 @@ use althing_protocol::{Error, Hash, Result};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
@@ -31,7 +32,8 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             of_owner(),
             |input: &ImportInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, import),
-        ),
+        )
+        .example(json!({"export": {"realm": "ab".repeat(32), "keys": ["cd".repeat(32)]}})),
     ]
 }
 

@@ -11,6 +11,7 @@ use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Freshness, View, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use std::{ops::ControlFlow, sync::Arc};
 
 const NAME_BYTES_MAX: usize = 128;
@@ -23,14 +24,14 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             of_owner(),
             |input: &AddInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, add),
-        ),
+        ).example(json!({"key": "ab".repeat(32), "name": "workshop"})),
         Operation::local_action(
             "action:trust.remove.v1",
             "Ends the trust in a publisher. Policies with a signature of this publisher stop running.",
             of_owner(),
             |input: &RemoveInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, remove),
-        ),
+        ).example(json!({"key": "ab".repeat(32)})),
         Operation::query(
             "query:trust.list.v1",
             "Lists the trusted publishers.",

@@ -190,6 +190,11 @@ impl Machine {
         Client::connect_with(&endpoint, Some(key.clone()), options).await.unwrap()
     }
 
+    /// The folder in which the kernel describes the node.
+    pub(crate) fn process(&self) -> PathBuf {
+        format!("/proc/{}", self.child.as_ref().unwrap().id()).into()
+    }
+
     fn signal(&self, signal: Signal) {
         let child = self.child.as_ref().unwrap();
         kill_process(Pid::from_child(child), signal).unwrap();

@@ -18,6 +18,8 @@ mod capsules;
 mod cluster;
 mod damaged;
 mod disks;
+mod entries;
+mod extensions;
 mod history;
 mod killed;
 mod linearizable;

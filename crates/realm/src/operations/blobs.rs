@@ -4,12 +4,13 @@ use super::{blocking, need_sys, on_sys};
 use crate::Realm;
 use althing_blobs::{BlobError, Blobs, Chunk};
 use althing_operations::{Operation, blob, text};
-use althing_protocol::Result;
+use althing_protocol::{Hash, Result};
 use serde_json::json;
 use std::sync::Arc;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let (for_put, for_stat) = (Arc::clone(realm), Arc::clone(realm));
+    let hash = Hash::of(b"hi").to_string();
     vec![
         Operation::local_action(
             blob::PUT,
@@ -17,7 +18,8 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
             on_sys("blob_put"),
             |_: &blob::PutInput| need_sys("blob_put"),
             move |_, input| put(Arc::clone(&for_put), input),
-        ),
+        )
+        .example(json!({"hash": hash, "size": 2, "offset": 0, "chunk_base64": "aGk=", "chunk_hash": hash})),
         Operation::query(
             blob::STAT,
             "Shows how much of a blob this node has.",

@@ -25,7 +25,7 @@ pub(crate) fn noise(seed: u64, length: usize) -> Vec<u8> {
     bytes
 }
 
-async fn alone(settings: &[&str]) -> Machine {
+pub(crate) async fn alone(settings: &[&str]) -> Machine {
     let mut machine = Machine::new(settings);
     machine.start().await;
     machine
@@ -72,6 +72,11 @@ impl Reply {
             self.status,
             self.text()
         );
+    }
+
+    #[track_caller]
+    pub(crate) fn json(self) -> Value {
+        serde_json::from_slice(&self.ok()).unwrap()
     }
 
     fn text(&self) -> String {
@@ -127,13 +132,13 @@ impl Http {
         self.capsule(path, &["-X", "DELETE"]).ok();
     }
 
-    fn try_call(&self, operation: &str, input: Value) -> Reply {
+    pub(crate) fn try_call(&self, operation: &str, input: Value) -> Reply {
         self.send(&format!("/v1/call/{operation}"), &["--data", &input.to_string()])
     }
 
     #[track_caller]
-    fn call(&self, operation: &str, input: Value) -> Value {
-        serde_json::from_slice(&self.try_call(operation, input).ok()).unwrap()
+    pub(crate) fn call(&self, operation: &str, input: Value) -> Value {
+        self.try_call(operation, input).json()
     }
 
     /// The sum of a field over the answers of all members.
@@ -156,7 +161,7 @@ impl Http {
             as usize
     }
 
-    fn needs(&self, id: &str) -> bool {
+    pub(crate) fn needs(&self, id: &str) -> bool {
         self.call("query:house.show.v1", json!({}))["needs"]
             .as_array()
             .unwrap()
@@ -197,12 +202,12 @@ impl Machine {
     }
 
     /// A caller with a token that has these flags.
-    fn guest(&self, flags: &[&str]) -> Http {
+    pub(crate) fn guest(&self, flags: &[&str]) -> Http {
         let made = self.user.json(&[&["token", "new", "guest"], flags].concat());
         Http { token: made["token"].as_str().unwrap().to_owned(), ..self.http() }
     }
 
-    fn files(&self, folder: &str) -> Vec<PathBuf> {
+    pub(crate) fn files(&self, folder: &str) -> Vec<PathBuf> {
         let entries = walkdir::WalkDir::new(self.data().join(folder))
             .sort_by_file_name()
             .into_iter()

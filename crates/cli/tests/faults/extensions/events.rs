@@ -1,0 +1,128 @@
+//! Events come in order and at least once: through failures, restarts, a cut log and a dead leader.
+
+use super::{ask, may_write, write};
+use crate::{capsules::alone, cluster::Cluster, machine::until};
+use serde_json::json;
+
+#[tokio::test]
+async fn each_change_of_another_writer_is_one_event() {
+    let machine = alone(&[]).await;
+    let http = machine.http();
+    let get = |key| ask("query:kv.get.v1", &json!({"key": key}));
+    let settings = json!({"/in/wake": [write("/in/own"), get("/in/wake"), get("/in/own")]});
+    let ear = http
+        .probe("ear")
+        .install(json!({"events": ["/in"], "grants": may_write("/in"), "settings": settings}));
+    machine.user.says(&["grant", "local", "sys/list", "--prefix", "/in/secret", "--exclusive"]);
+    ["/inn", "/in/secret", "/in/wake"].iter().for_each(|key| http.touch(key));
+    http.until_written("/in/own").await;
+    let id = &http.call("action:vdfs.create_entry.v1", json!({"path": "/in/z"}))["id"];
+    http.call(
+        "action:vdfs.update_metadata.v1",
+        json!({"entry": id, "namespace": "n", "fields": {"a": 1}}),
+    );
+    http.call("action:vdfs.write_sidecar.v1", json!({"entry": id, "name": "s"}));
+    http.call("action:vdfs.move_entry.v1", json!({"entry": id, "to": "/in/a"}));
+    http.remove("/in/a");
+    let expected = [
+        "start",
+        "written /in/wake",
+        "written /in/z",
+        "metadata /in/z",
+        "sidecar /in/z",
+        "deleted /in/z",
+        "written /in/a",
+        "deleted /in/a",
+    ];
+    assert_eq!(ear.heard("deleted /in/a").await, expected);
+    let writer = format!("key:{}", http.call(super::PING, json!({}))["key"].as_str().unwrap());
+    assert!(
+        ear.logged("debug")[2..]
+            .iter()
+            .all(|event| event["id"] == *id && event["writer"] == writer)
+    );
+    assert_eq!(
+        ear.logged("info").iter().map(|read| &read["key"]).collect::<Vec<_>>(),
+        ["/in/wake", "/in/own"]
+    );
+}
+
+#[tokio::test]
+async fn an_event_that_fails_waits_and_an_event_that_traps_is_skipped() {
+    let machine = alone(&[]).await;
+    let http = machine.http();
+    let settings =
+        json!({"init": [{"log": ["born", 1]}], "/in/trap": ["trap"], "/in/needs": [write("/out")]});
+    let ear = http.probe("ear").install(json!({"events": ["/in"], "settings": settings}));
+    ["/in/trap", "/in/needs", "/in/last"].iter().for_each(|key| http.touch(key));
+    ear.until_troubled("althing extension grant ear sys/put --prefix /out").await;
+    assert_eq!((ear.lines("info").len(), &ear.shown()["skipped"]), (4, &json!(1)));
+    assert!(http.needs("extension-ear"));
+    assert_eq!(ear.heard("start").await.last().unwrap(), "written /in/needs");
+    ear.action("grant", json!({"grants": [{"program": "sys", "method": "put", "prefix": "/out"}]}));
+    ear.heard("written /in/last").await;
+    assert_eq!(http.keys("/out"), 1);
+
+    let to_list = json!({"grants": [{"program": "sys", "method": "list", "prefix": "/in"}]});
+    ear.action("revoke", to_list.clone());
+    http.touch("/in/unseen");
+    ear.until_troubled("sys/list --prefix /in").await;
+    ear.action("grant", to_list);
+    ear.heard("written /in/unseen").await;
+}
+
+#[tokio::test]
+async fn if_the_log_was_cut_one_event_says_so() {
+    let mut machine = alone(&["log.keep_bytes=1048576", "data.flush_idle_ms=100"]).await;
+    let http = machine.http();
+    let ear = http.probe("ear").install(json!({"events": ["/in"]}));
+    ear.heard("start").await;
+    ear.action("disable", json!({}));
+    http.touch("/in/lost");
+    let lost = machine.status().await.unwrap()["index"].as_u64();
+    until("the log is cut", async || {
+        assert_eq!(machine.user.run_with(&["kv", "put", "/filler", "-"], &[b'x'; 900_000]).code, 0);
+        machine.status().await.unwrap()["first_kept"].as_u64() > lost
+    })
+    .await;
+    ear.action("enable", json!({}));
+    ear.heard("gap").await;
+    http.touch("/in/next");
+    assert_eq!(ear.heard("written /in/next").await, ["start", "start", "gap", "written /in/next"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_next_leader_goes_on_at_the_cursor() {
+    let mut cluster = Cluster::of(3).await;
+    cluster.running().user.says(&["grant", "any", "sys/put|delete", "--prefix", "/.althing"]);
+    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
+    let http = cluster.machines[follower].http();
+    let settings = json!({"/in/2": [{"must": ["query:kv.get.v1", {"key": "/gate"}]}]});
+    let ear = http.probe("ear").install(json!({"events": ["/in"], "settings": settings}));
+    assert_eq!(ear.action("reload", json!({}))["state"], "running");
+    ["/in/1", "/in/2", "/in/3"].iter().for_each(|key| http.touch(key));
+    ear.until_troubled("/gate").await;
+    cluster.machines[leader].kill();
+    cluster.leader().await;
+    cluster.agree_on_leader().await;
+    ["/gate", "/in/4"].iter().for_each(|key| http.touch(key));
+    let mut heard = ear.heard("written /in/4").await;
+    heard.dedup();
+    assert_eq!(heard, ["written /in/2", "written /in/3", "written /in/4"]);
+
+    cluster.machines[leader].start().await;
+    cluster.agree().await;
+    let id = cluster.machines[leader].status().await.unwrap()["member"].to_string();
+    until("the first leader leads again", async || {
+        cluster.running().user.run(&["transfer-leader", &id]).code == 0
+    })
+    .await;
+    until("only one node runs a guest", async || {
+        cluster
+            .machines
+            .iter()
+            .enumerate()
+            .all(|(place, machine)| machine.guests() == usize::from(place == leader))
+    })
+    .await;
+}

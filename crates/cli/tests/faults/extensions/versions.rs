@@ -1,0 +1,146 @@
+//! Packages, upgrades and reloads.
+
+use super::{may_write, probe};
+use crate::{
+    capsules::alone,
+    lots::rounds,
+    machine::{Machine, until},
+};
+use althing_protocol::{Hash, ImageClaim, SecretKey, limits::PROGRAM_VERSIONS_MAX};
+use data_encoding::HEXLOWER;
+use serde_json::{Value, json};
+use std::fs;
+
+/// Only `init`, in a later version of its interface.
+const MINIMAL: &str = r#"(component
+    (core module $code (memory (export "memory") 1)
+        (func (export "realloc") (param i32 i32 i32 i32) (result i32) (i32.const 16))
+        (func (export "init") (param i32 i32) (result i32) (i32.const 0)))
+    (core instance $guest (instantiate $code))
+    (alias core export $guest "memory" (core memory $memory))
+    (alias core export $guest "realloc" (core func $realloc))
+    (func $init (param "config" string) (result (result (error string)))
+        (canon lift (core func $guest "init") (memory $memory) (realloc $realloc)))
+    (instance $start (export "init" (func $init)))
+    (export "althing:extension/start@1.1.0" (instance $start)))"#;
+
+impl Machine {
+    /// The number of threads that run an extension.
+    pub(super) fn guests(&self) -> usize {
+        let threads = fs::read_dir(self.process().join("task")).unwrap().flatten();
+        threads
+            .filter(|thread| {
+                fs::read(thread.path().join("comm")).is_ok_and(|name| name == b"althing-ext\n")
+            })
+            .count()
+    }
+}
+
+#[tokio::test]
+async fn only_a_component_of_the_world_with_a_sound_manifest_is_kept() {
+    let machine = alone(&[]).await;
+    let small = machine.http().probe("small");
+    let stage = |text: &str, manifest| {
+        small.try_stage(&wat::parse_str(text).unwrap(), manifest, Value::Null)
+    };
+    stage(r#"(module (import "spacedrive" "spacedrive_log" (func)))"#, json!({}))
+        .refused(400, "does not run; build it with althing-sdk");
+    stage("(component)", json!({})).refused(400, "althing:extension/start");
+    stage(r#"(component (import "net" (func)))"#, json!({})).refused(400, "does not fit this host");
+    small.try_stage(&probe()[..999], json!({}), Value::Null).refused(400, "does not compile");
+    stage(MINIMAL, json!({"events": ["/a"]})).refused(400, "does not export on-event");
+    stage(MINIMAL, json!({"permissions": []})).refused(400, "unknown field `permissions`");
+    stage(MINIMAL, json!({"limits": {"cpu_ms_max": 0}})).refused(400, "use 1 to 60000");
+    stage(MINIMAL, json!({"description": "x".repeat(16 << 10)})).refused(400, "shorten it");
+    let many: Value = (0..101).map(|number| format!("/{number}")).collect();
+    stage(MINIMAL, json!({"events": many})).refused(400, "ask for fewer");
+    assert_eq!(machine.http().keys("/.althing/extensions"), 0);
+    stage(MINIMAL, json!({})).ok();
+    assert_eq!(small.action("activate", json!({}))["state"], "running");
+}
+
+#[tokio::test]
+async fn an_upgrade_waits_if_it_asks_for_more_or_has_another_publisher() {
+    let machine = alone(&[]).await;
+    let notes =
+        machine.http().probe("notes").install(json!({"version": "1", "grants": may_write("/a")}));
+    let signed = ImageClaim { program: "notes", image: &Hash::of(&probe()), version: "2" }
+        .sign(&SecretKey::from_seed(&[3; 32]));
+    let signature = json!({"publisher": HEXLOWER.encode(&signed.publisher), "signature": HEXLOWER.encode(&signed.signature)});
+    notes
+        .try_stage(&probe(), json!({"version": "3"}), signature.clone())
+        .refused(403, "did not sign");
+    let mut seen = Value::from("nothing");
+    for (manifest, signature, words) in [
+        (json!({"grants": may_write("/ab")}), Value::Null, "under /ab"),
+        (json!({"events": ["/"]}), Value::Null, "in the whole realm"),
+        (json!({"limits": {"cpu_ms_max": 9_000}}), Value::Null, "raises cpu_ms_max"),
+        (json!({"version": "2"}), signature, "another publisher"),
+    ] {
+        let mut shown = notes.try_stage(&probe(), manifest, signature).json();
+        notes.try_action("activate", json!({})).refused(409, words);
+        notes.try_action("activate", json!({"accept": seen})).refused(409, "is not staged");
+        assert!(
+            shown["state"] == "running"
+                && shown["active"]["version"] == "1"
+                && machine.http().needs("extension-notes")
+        );
+        seen = shown["staged"]["id"].take();
+    }
+    notes
+        .try_stage(&probe(), json!({"version": "4", "grants": may_write("/a/b")}), Value::Null)
+        .ok();
+    assert_eq!(notes.action("activate", json!({}))["active"]["version"], "4");
+    assert_eq!(notes.action("rollback", json!({}))["active"]["version"], "1");
+}
+
+#[tokio::test]
+async fn the_new_instance_starts_before_the_old_one_cleans_up_or_the_old_one_stays() {
+    let mut machine = alone(&[]).await;
+    let speaking = |number: u8| json!({"settings": {"init": [{"log": [format!("init {number}"), 1]}], "cleanup": [{"log": [format!("cleanup {number}"), 1]}, "trap"]}});
+    let notes = machine.http().probe("notes").install(speaking(1)).install(speaking(2));
+    notes
+        .try_install(json!({"grants": may_write("/a"), "settings": {"init": ["trap"]}}))
+        .refused(422, "stays as it was");
+    notes
+        .try_action("reload", json!({"settings": {"init": "rubbish"}}))
+        .refused(422, "stays as it was");
+    notes
+        .try_action("reload", json!({"settings": {"innit": "[]"}}))
+        .refused(400, "is not in the manifest");
+    assert_eq!(notes.lines("info"), ["init 1", "init 2", "cleanup 1"]);
+    assert_eq!(notes.shown()["grants"], json!([]));
+    machine.kill();
+    machine.start().await;
+    until("the old version runs again", async || notes.lines("info") == ["init 2"]).await;
+}
+
+#[tokio::test]
+async fn reloads_and_a_removal_leave_nothing_behind() {
+    let machine = alone(&[]).await;
+    let http = machine.http();
+    let grants = || http.call("query:grant.list.v1", json!({}))["grants"].take();
+    let (before, notes) = (grants(), http.probe("notes"));
+    for version in 0..PROGRAM_VERSIONS_MAX + 2 {
+        notes.try_install(json!({"version": version.to_string(), "grants": may_write("/a")})).ok();
+    }
+    assert_eq!(notes.shown()["earlier"].as_array().unwrap().len(), PROGRAM_VERSIONS_MAX);
+    for _ in 0..rounds(50) {
+        assert_eq!(notes.action("reload", json!({}))["state"], "running");
+    }
+    let cache = machine.data().join("extensions");
+    let is_mapped = || {
+        fs::read_to_string(machine.process().join("maps"))
+            .unwrap()
+            .contains(cache.to_str().unwrap())
+    };
+    assert!(is_mapped());
+    notes.try_action("remove", json!({})).refused(409, "althing extension disable notes");
+    notes.action("disable", json!({}));
+    until("no thread and no code is left", async || machine.guests() == 0 && !is_mapped()).await;
+    notes.action("remove", json!({}));
+    assert_eq!(
+        (grants(), http.keys("/.althing/extensions"), http.keys("/.althing/nodes/extensions")),
+        (before, 0, 0)
+    );
+}

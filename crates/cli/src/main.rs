@@ -26,5 +26,6 @@ use std::process::ExitCode;
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 fn main() -> ExitCode {
+    althing_ocr::serve_if_worker();
     cli::main()
 }

@@ -1,0 +1,112 @@
+//! `althing models`: the models that the realm keeps for its nodes.
+
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{size, table},
+};
+use althing_client::{Bytes, Upload};
+use althing_ocr::{
+    Models, Origin,
+    model::{FILES, LICENCE, LICENCE_URL, MAKERS, NAME, TITLE},
+};
+use althing_protocol::Result;
+use futures::stream;
+use indicatif::{ProgressBar, ProgressStyle};
+use serde_json::{Value, json};
+
+const PIECE_BYTES: usize = 1 << 20;
+
+/// Install, list and remove the model that reads pictures (OCR)
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+Examples:
+  althing models install ocr
+  althing models install ocr --from ~/Downloads
+  althing models list")]
+pub(crate) enum Command {
+    /// Get a model, check its hashes, and keep it in the realm for all nodes
+    Install {
+        /// The model
+        #[arg(value_parser = [NAME])]
+        name: String,
+        /// A folder or mirror with the model's files, or one of them [default: the model hub]
+        #[arg(long, value_name = "FILE|DIR|URL")]
+        from: Option<String>,
+        /// Install the model even if the realm has it
+        #[arg(long)]
+        force: bool,
+    },
+    /// List the models, and say whether they are installed
+    List,
+    /// Remove a model from the realm
+    #[command(visible_alias = "rm")]
+    Remove {
+        /// The model
+        #[arg(value_parser = [NAME])]
+        name: String,
+    },
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    let remote = context.remote().await?;
+    let all: Models = remote.ask("query:models.list.v1", json!({})).await?;
+    let has = |name: &str| all.models.iter().any(|model| model.name == name && model.installed);
+    let (name, index, state) = match command {
+        Command::List => return context.out.show(&all, || list(&all)),
+        Command::Install { name, from: None, force: false } if has(&name) => {
+            (name, None, "installed already")
+        }
+        Command::Install { name, from, .. } => {
+            let origin = from.as_deref().map_or(Ok(Origin::Hub), Origin::parse)?;
+            context.out.say(format!("{TITLE}, by {MAKERS}"))?;
+            context.out.say(format!("licence: {LICENCE}, {LICENCE_URL}"))?;
+            (name, install(context, &remote, &origin).await?, "installed")
+        }
+        Command::Remove { name } if !has(&name) => (name, None, "not installed"),
+        Command::Remove { name } => {
+            let index = remote.change("action:models.remove.v1", json!({ "name": name })).await?;
+            (name, index, "removed")
+        }
+    };
+    let document = json!({ "name": name, "model": TITLE, "licence": LICENCE, "index": index });
+    context.out.show(&document, || format!("model {name}: {state}"))
+}
+
+fn list(all: &Models) -> String {
+    let rows = all.models.iter().map(|each| {
+        let state = if each.installed { "installed" } else { "not installed" };
+        [&each.name, &each.model, &size(each.size), &each.licence, state].map(str::to_owned).into()
+    });
+    table(&["NAME", "MODEL", "SIZE", "LICENCE", "STATE"], rows, "no models")
+}
+
+async fn install(context: &Context, remote: &Remote, origin: &Origin) -> Result<Option<u64>> {
+    let mut fetched = Vec::new();
+    for file in &FILES {
+        context.out.note(&format!("getting {} ({})", origin.place(file), size(file.size)));
+        let style = ProgressStyle::with_template("{wide_bar} {bytes} of {total_bytes}");
+        let bar = match style {
+            Ok(style) if !context.out.json() => ProgressBar::new(file.size).with_style(style),
+            _ => ProgressBar::hidden(),
+        };
+        fetched.push((file.path(), origin.fetch(file, |bytes| bar.inc(bytes)).await?));
+    }
+    // An upload would expire during a slow download. So all downloads come first.
+    let mut uploads = Vec::new();
+    for (path, bytes) in fetched {
+        uploads.push(upload(remote, &path, &bytes).await?);
+    }
+    remote.change("action:models.install.v1", json!({ "name": NAME, "uploads": uploads })).await
+}
+
+/// Sends `bytes` for `path`. Gives the upload as operations take it.
+pub(super) async fn upload(remote: &Remote, path: &str, bytes: &[u8]) -> Result<Value> {
+    let upload = Upload::new(path, false);
+    let rest = |offset: u64| {
+        let pieces = bytes.get(offset as usize..).unwrap_or_default().chunks(PIECE_BYTES);
+        stream::iter(pieces.map(|piece| Ok(Bytes::copy_from_slice(piece))))
+    };
+    let size = remote.client.append(&upload, 0, rest).await?;
+    Ok(json!({ "name": upload.name, "size": size }))
+}

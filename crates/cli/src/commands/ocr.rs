@@ -1,0 +1,54 @@
+//! `althing ocr`: the text of a picture or PDF.
+
+use super::models::upload;
+use crate::{context::Context, exit::Outcome, output::printable, values::Source};
+use althing_capsules::path::SCRATCH;
+use althing_ocr::{OcrOutput, OcrPages, limits::FILE_BYTES_MAX};
+use althing_protocol::Error;
+use serde_json::json;
+
+/// Print the text of a picture or PDF
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Examples:
+  althing ocr receipt.jpg
+  althing ocr invoice.pdf --pages 2-3 --json
+  althing ocr --capsule /receipts/bakery.jpg")]
+pub(crate) struct Args {
+    /// A JPEG, PNG, WebP or PDF, or - for stdin
+    file: String,
+    /// FILE is the path of a capsule in the realm
+    #[arg(long)]
+    capsule: bool,
+    /// Only these pages, like 3, 1-50 or 51- [default: all]
+    #[arg(long, value_name = "RANGE", value_parser = pages)]
+    pages: Option<OcrPages>,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let remote = context.patient_remote().await?;
+    let mut input = json!({ "pages": args.pages });
+    if args.capsule {
+        input["path"] = args.file.as_str().into();
+    } else {
+        let source = if args.file == "-" { Source::Stdin } else { Source::File(args.file.clone()) };
+        input["upload"] = upload(&remote, SCRATCH, &source.read(FILE_BYTES_MAX)?).await?;
+    }
+    // The node has no name for an upload.
+    let named = |error: Error| match error.message.strip_prefix("file") {
+        Some(rest) if !args.capsule => Error { message: format!("{}{rest}", args.file), ..error },
+        _ => error,
+    };
+    let output: OcrOutput = remote.ask("query:ai.ocr.v1", input).await.map_err(named)?;
+    if output.lines.is_empty() {
+        context.out.note("found no text");
+    }
+    context.out.show(&output, || output.text.lines().map(printable).collect::<Vec<_>>().join("\n"))
+}
+
+fn pages(text: &str) -> Result<OcrPages, &'static str> {
+    let (first, last) = text.split_once('-').unwrap_or((text, text));
+    let number = |text: &str| text.trim().parse().map_err(|_| "write 3, 1-50 or 51-");
+    let last = (!last.is_empty()).then(|| number(last)).transpose()?;
+    Ok(OcrPages { first: Some(number(first)?), last })
+}

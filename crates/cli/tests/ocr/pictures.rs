@@ -1,0 +1,69 @@
+//! Pixels, read by the real model.
+
+use crate::{
+    common::User,
+    model_dir,
+    samples::{RECEIPT, Sample, TEXT, scan},
+};
+use image::ImageFormat::{Jpeg, Png, WebP};
+use serde_json::Value;
+
+#[track_caller]
+fn is_receipt(read: &Value, degrees: f64) {
+    assert_eq!([&read["text"], &read["model"]], [TEXT, "PP-OCRv6 small"], "{degrees}");
+    let rotation = read["pages"][0]["rotation"].as_f64().unwrap();
+    assert!((rotation - degrees).abs() < 2.0, "{rotation} for {degrees}");
+}
+
+#[test]
+fn pictures_are_turned_upright_and_read_in_rows() {
+    let user = User::new();
+    let _node = user.up();
+    user.says(&["models", "install", "ocr", "--from", model_dir()]);
+    for (degrees, format) in [(7.0, Jpeg), (90.0, Png), (175.0, WebP), (-90.0, Jpeg)] {
+        is_receipt(&user.ocr(&Sample::turned(degrees).picture(format)), degrees);
+    }
+    // Orientation 2 says that the pixels are mirrored.
+    let exif =
+        b"\xff\xe1\0\x22Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x02\0\0\0\0\0\0";
+    let mirrored = Sample::of(&format!("-1 0 0 1 150 0 cm {RECEIPT}")).picture(Jpeg);
+    is_receipt(&user.ocr(&[&mirrored[..2], exif, &mirrored[2..]].concat()), 0.0);
+    assert_eq!(user.ocr(&Sample::of("").picture(Jpeg))["text"], "");
+
+    // The rows cross the seam between two tiles of the detector.
+    let long = Sample::of(&format!("{RECEIPT} 1 0 0 1 0 45 cm ").repeat(10));
+    let read = user.ocr(&Sample { height: Some(560), ..long }.picture(Png));
+    assert_eq!(read["text"], [TEXT; 10].join("\n"));
+}
+
+#[test]
+fn the_pixels_of_a_pdf_overrule_a_wrong_text_layer_even_in_the_cache() {
+    let user = User::new();
+    let _node = user.up();
+    let shifted = Sample::scrambled(0x22).pdf();
+    assert_ne!(user.ocr(&shifted)["text"], TEXT);
+    user.says(&["models", "install", "ocr", "--from", model_dir()]);
+    is_receipt(&user.ocr(&shifted), 0.0);
+    assert_eq!(user.ocr(&scan())["text"], format!("{TEXT}\nScanned"));
+    assert_eq!(user.ocr(&Sample::turned(90.0).pdf())["pages"][0]["source"], "text");
+    user.says(&["models", "remove", "ocr"]);
+    user.needs_model(&scan());
+}
+
+#[test]
+fn unreadable_pictures_get_a_reason_and_a_remedy() {
+    let user = User::new();
+    let _node = user.up();
+    user.ocr_refuses(b"", "sample: is empty");
+    user.ocr_refuses(b"hello", "no JPEG, PNG, WebP or PDF");
+    user.ocr_refuses(b"\0\0\0\x18ftypheic\0\0\0\0", "export it as JPEG");
+    user.ocr_refuses(b"II*\0\x08\0\0\0", "TIFF");
+    user.ocr_refuses(&Sample::of(RECEIPT).picture(Png)[..500], "damaged");
+    let mut jpeg = Sample::of(RECEIPT).picture(Jpeg);
+    user.ocr_refuses(&jpeg[..jpeg.len() / 2], "cut short");
+    // Phones append a video to a photo.
+    user.needs_model(&[&jpeg[..], b"video"].concat());
+    let frame = jpeg.windows(2).position(|marker| marker == [0xff, 0xc0]).unwrap();
+    jpeg[frame + 5..frame + 9].fill(0xf0);
+    user.ocr_refuses(&jpeg, "61680 x 61680 pixels");
+}

@@ -1,0 +1,109 @@
+//! PDFs and pictures of one small receipt.
+
+use hayro::{
+    PixmapSettings, RenderCache, hayro_syntax::Pdf, vello_cpu::color::palette::css::TRANSPARENT,
+};
+use image::{DynamicImage, ImageFormat, RgbaImage};
+use std::io::Cursor;
+
+pub(crate) const TEXT: &str = "Bäckerei Sonne\nRoggenbrot 3,40\nSUMME 5,85";
+/// The amounts come first, so only the places can make the rows.
+pub(crate) const RECEIPT: &str = r"BT /F 10 Tf 110 60 Td (5,85) Tj 0 15 Td (3,40) Tj
+    -90 15 Td (B\344ckerei Sonne) Tj 0 -15 Td (Roggenbrot) Tj 0 -15 Td (SUMME) Tj ET";
+
+/// A PDF. The fields with the name of a dictionary add entries to that dictionary.
+#[derive(Default)]
+pub(crate) struct Sample {
+    /// The content stream of each page.
+    pub(crate) pages: Vec<String>,
+    /// Objects with the numbers 4, 5 and so on.
+    pub(crate) objects: Vec<String>,
+    pub(crate) height: Option<u32>,
+    pub(crate) catalog: String,
+    pub(crate) font: &'static str,
+    pub(crate) resources: &'static str,
+    pub(crate) trailer: String,
+}
+
+pub(crate) fn stream(entries: &str, data: &str) -> String {
+    format!("<< {entries} /Length {} >>\nstream\n{data}\nendstream", data.len())
+}
+
+impl Sample {
+    pub(crate) fn of(content: &str) -> Self {
+        Self { pages: vec![stream("", content)], ..Self::default() }
+    }
+
+    /// The receipt, turned against the clock around the middle of its page.
+    pub(crate) fn turned(degrees: f64) -> Self {
+        let (sin, cos) = degrees.to_radians().sin_cos();
+        let turn = format!("{cos:.4} {sin:.4} {:.4} {cos:.4} 75 75 cm 1 0 0 1 -75 -75 cm", -sin);
+        Self::of(&format!("{turn} {RECEIPT}"))
+    }
+
+    /// The receipt, with a text layer that has the characters from `first` on in place of ASCII.
+    pub(crate) fn scrambled(first: u16) -> Self {
+        let map = format!(
+            "begincmap 1 begincodespacerange <00> <ff> endcodespacerange \
+             1 beginbfrange <21> <7e> <{first:04x}> endbfrange endcmap"
+        );
+        Self { font: "/ToUnicode 4 0 R", objects: vec![stream("", &map)], ..Self::of(RECEIPT) }
+    }
+
+    pub(crate) fn pdf(self) -> Vec<u8> {
+        let Self { pages, objects, height, catalog, font, resources, trailer } = self;
+        let mut all = vec![
+            format!("<< /Type /Catalog /Pages 2 0 R {catalog} >>"),
+            String::new(),
+            format!("<< /Subtype /Type1 /BaseFont /Helvetica /Encoding /WinAnsiEncoding {font} >>"),
+        ];
+        all.extend(objects);
+        let (count, height, mut kids) = (pages.len(), height.unwrap_or(150), String::new());
+        for content in pages {
+            all.push(content);
+            all.push(format!(
+                "<< /Type /Page /Parent 2 0 R /MediaBox [0 0 150 {height}] /Contents {} 0 R \
+                 /Resources << /Font << /F 3 0 R >> {resources} >> >>",
+                all.len()
+            ));
+            kids += &format!("{} 0 R ", all.len());
+        }
+        all[1] = format!("<< /Type /Pages /Count {count} /Kids [{kids}] >>");
+        let (mut body, mut table) = ("%PDF-1.7\n".to_owned(), "0000000000 65535 f \n".to_owned());
+        for (object, number) in all.iter().zip(1..) {
+            table += &format!("{:010} 00000 n \n", body.len());
+            body += &format!("{number} 0 obj\n{object}\nendobj\n");
+        }
+        let (size, start) = (all.len() + 1, body.len());
+        let trailer = format!("trailer\n<< /Size {size} /Root 1 0 R {trailer} >>");
+        format!("{body}xref\n0 {size}\n{table}{trailer}\nstartxref\n{start}\n%%EOF\n").into()
+    }
+
+    /// The first page at 144 dpi. A JPEG has white paper, the other formats transparent black.
+    pub(crate) fn picture(self, format: ImageFormat) -> Vec<u8> {
+        let pdf = Pdf::new(self.pdf()).unwrap();
+        let settings = PixmapSettings { x_scale: 2.0, y_scale: 2.0, bg_color: TRANSPARENT };
+        let (page, cache) = (&pdf.pages()[0], RenderCache::new());
+        let drawn =
+            hayro::render(page, &cache, &Default::default(), &Default::default(), &settings);
+        let bytes = drawn.data_as_u8_slice().to_vec();
+        let mut pixels =
+            RgbaImage::from_raw(drawn.width().into(), drawn.height().into(), bytes).unwrap();
+        if format == ImageFormat::Jpeg {
+            pixels.pixels_mut().for_each(|pixel| pixel.0 = [255 - pixel[3]; 4]);
+        }
+        let mut file = Cursor::new(Vec::new());
+        DynamicImage::from(pixels).write_to(&mut file, format).unwrap();
+        file.into_inner()
+    }
+}
+
+/// A PDF with a scan of the receipt, and a caption as its only text.
+pub(crate) fn scan() -> Vec<u8> {
+    let jpeg = data_encoding::HEXUPPER.encode(&Sample::of(RECEIPT).picture(ImageFormat::Jpeg));
+    let entries = "/Subtype /Image /Width 300 /Height 300 /ColorSpace /DeviceRGB \
+                   /BitsPerComponent 8 /Filter [/ASCIIHexDecode /DCTDecode]";
+    let page = Sample::of("q 150 0 0 150 0 0 cm /I Do Q BT /F 10 Tf 20 20 Td (Scanned) Tj ET");
+    let objects = vec![stream(entries, &format!("{jpeg}>"))];
+    Sample { objects, resources: "/XObject << /I 4 0 R >>", ..page }.pdf()
+}

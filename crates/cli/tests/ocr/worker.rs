@@ -1,0 +1,79 @@
+//! The worker's process, seen through `/proc`.
+
+use crate::{
+    common::{Ran, Running, User, until},
+    samples::{RECEIPT, Sample, TEXT, stream},
+};
+use rustix::process::{Pid, Resource, Rlimit, Signal, getpriority_process, kill_process, prlimit};
+use std::{fs, process::Child};
+
+/// The fields of `stat` after the name: state, parent, and so on. None if the process has ended.
+fn stat(pid: Pid) -> Option<Vec<String>> {
+    let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
+    let fields = text.split_once("(althing-ocr) ")?.1;
+    (!fields.starts_with('Z')).then(|| fields.split(' ').map(str::to_owned).collect())
+}
+
+fn worker_of(node: &Running) -> Option<Pid> {
+    let names = fs::read_dir("/proc").unwrap().flatten().map(|entry| entry.file_name());
+    let mut pids = names.filter_map(|name| Pid::from_raw(name.to_str()?.parse().ok()?));
+    pids.find(|pid| stat(*pid).is_some_and(|fields| fields[1] == node.id().to_string()))
+}
+
+/// Sends a PDF in which each of ten forms draws the next one twenty times. Waits until the worker
+/// is in the middle of it.
+fn occupy(user: &User, node: &Running) -> (Child, Pid) {
+    let form = |next| {
+        let resources = format!("/Resources << /XObject << /X {next} 0 R >> >>");
+        stream(&format!("/Subtype /Form /BBox [0 0 9 9] {resources}"), &"/X Do ".repeat(20))
+    };
+    let objects = (5..15).map(form).collect();
+    let endless = Sample { objects, resources: "/XObject << /X 4 0 R >>", ..Sample::of("/X Do") };
+    let client = user.command(&["ocr", &user.file(&endless.pdf()), "--json"]).spawn().unwrap();
+    let is_busy =
+        |pid: &Pid| stat(*pid).is_some_and(|fields| fields[11].parse::<u64>().unwrap() > 5);
+    (client, until("a busy worker", || worker_of(node).filter(is_busy)))
+}
+
+#[test]
+fn the_cache_needs_no_worker_and_a_bomb_ends_only_the_worker() {
+    let user = User::new();
+    let node = user.up();
+    let first = user.ocr(&Sample::of(RECEIPT).pdf());
+    let worker = worker_of(&node).unwrap();
+    assert_eq!(getpriority_process(Some(worker)), Ok(19));
+    kill_process(worker, Signal::KILL).unwrap();
+    until("the worker's end", || stat(worker).is_none().then_some(()));
+    assert_eq!(user.ocr(&Sample::of(RECEIPT).pdf()), first);
+    assert_eq!(worker_of(&node), None);
+
+    // Each filter makes 128 bytes 81 out of two: 4 GiB in the end. The rest are end markers.
+    let filters = format!("/Filter [/ASCIIHexDecode {}]", "/RunLengthDecode ".repeat(5));
+    let bomb = Sample {
+        pages: vec![stream(&filters, "81818181 06040200 8080808080>")],
+        ..Sample::default()
+    };
+    user.ocr_refuses(&bomb.pdf(), "memory");
+    assert_eq!(user.ocr(&Sample::turned(90.0).pdf())["text"], TEXT);
+}
+
+#[test]
+fn an_endless_page_ends_at_its_limit_or_with_the_node() {
+    let user = User::new();
+    let node = user.up();
+    let (client, worker) = occupy(&user, &node);
+    user.says(&["kv", "put", "/still", "serving"]);
+    // The test brings the worker's own limit forward, to spare half a minute.
+    let own = prlimit(Some(worker), Resource::Cpu, Rlimit { current: Some(1), maximum: Some(99) });
+    assert_eq!(own.unwrap().current, Some(31));
+    let ran = Ran::from(client.wait_with_output().unwrap());
+    assert!(ran.err.contains("invalid") && ran.err.contains("processor time"), "{ran:?}");
+
+    let (mut client, worker) = occupy(&user, &node);
+    // With a far limit, only the node's end can stop the worker in time.
+    prlimit(Some(worker), Resource::Cpu, Rlimit { current: Some(99), maximum: Some(99) }).unwrap();
+    drop(node);
+    until("the worker's end", || stat(worker).is_none().then_some(()));
+    client.kill().unwrap();
+    client.wait().unwrap();
+}

@@ -1,0 +1,105 @@
+//! Gets the files of the model, on the user's machine. A node never downloads anything.
+
+use crate::model::{FILES, File};
+use althing_protocol::{Error, Result};
+use std::{
+    io, iter,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+use tokio::io::AsyncReadExt;
+
+/// A server may be silent for this long.
+const SILENCE_MAX: Duration = Duration::from_secs(30);
+
+/// A place that has the files of the model.
+#[derive(Debug)]
+pub enum Origin {
+    /// The model hub.
+    Hub,
+    /// The address of a folder on a web server.
+    Mirror(String),
+    /// A folder of this machine.
+    Folder(PathBuf),
+}
+
+impl Origin {
+    /// Takes the address or path of a folder, or of one of the model's files in that folder.
+    ///
+    /// # Errors
+    /// `invalid` for any other file.
+    pub fn parse(from: &str) -> Result<Self> {
+        let folder = FILES.iter().find_map(|file| from.strip_suffix(file.name)).unwrap_or(from);
+        if from.starts_with("http://") || from.starts_with("https://") {
+            Ok(Self::Mirror(folder.trim_end_matches('/').to_owned()))
+        } else if Path::new(folder).is_file() {
+            Err(Error::invalid(format!("{from}: is no file of the model; {}", by_hand())))
+        } else {
+            Ok(Self::Folder(folder.into()))
+        }
+    }
+
+    /// The address or path of `file`.
+    pub fn place(&self, file: &File) -> String {
+        match self {
+            Self::Hub => file.url(),
+            Self::Mirror(folder) => format!("{folder}/{}", file.name),
+            Self::Folder(folder) => folder.join(file.name).display().to_string(),
+        }
+    }
+
+    /// The bytes of `file`. `progress` gets the size of each piece that a server sends.
+    ///
+    /// # Errors
+    /// `not-found` for a folder, `unavailable` for a server; `invalid` for another hash.
+    pub async fn fetch(&self, file: &File, progress: impl Fn(u64)) -> Result<Vec<u8>> {
+        let place = self.place(file);
+        let failure = |error: &dyn std::error::Error| {
+            let cause = iter::successors(Some(error), |&error| error.source()).last();
+            format!("{place}: {}; {}", cause.unwrap_or(error), by_hand())
+        };
+        let bytes = match self {
+            Self::Folder(_) => {
+                read(&place, file.size).await.map_err(|error| Error::not_found(failure(&error)))?
+            }
+            Self::Hub | Self::Mirror(_) => download(&place, file.size, progress)
+                .await
+                .map_err(|error| Error::unavailable(failure(&error.without_url())))?,
+        };
+        file.check(&bytes)?;
+        Ok(bytes)
+    }
+}
+
+/// Stops after `size` is passed, because the hash cannot match then.
+async fn read(path: &str, size: u64) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    tokio::fs::File::open(path).await?.take(size + 1).read_to_end(&mut bytes).await?;
+    Ok(bytes)
+}
+
+/// Stops like [`read`].
+async fn download(url: &str, size: u64, progress: impl Fn(u64)) -> reqwest::Result<Vec<u8>> {
+    // This fails only if the process has a provider already.
+    #[expect(deprecated, reason = "the other provider needs cmake")]
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let client = reqwest::Client::builder()
+        .user_agent(concat!("althing/", env!("CARGO_PKG_VERSION")))
+        .connect_timeout(SILENCE_MAX)
+        .read_timeout(SILENCE_MAX)
+        .build()?;
+    let mut response = client.get(url).send().await?.error_for_status()?;
+    let mut bytes = Vec::new();
+    while bytes.len() as u64 <= size
+        && let Some(piece) = response.chunk().await?
+    {
+        progress(piece.len() as u64);
+        bytes.extend_from_slice(&piece);
+    }
+    Ok(bytes)
+}
+
+fn by_hand() -> String {
+    let urls = FILES.each_ref().map(File::url).join(" and ");
+    format!("put {urls} into one folder, and run `althing models install ocr --from FOLDER`")
+}

@@ -1,0 +1,70 @@
+//! Places on a page. The axis y points down, so positive angles turn clockwise.
+
+use hayro::kurbo::{Affine, Point, Rect, Size, Vec2};
+use std::f64::consts::{PI, TAU};
+
+/// A rectangle around a line of text.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Strip {
+    pub(crate) center: Point,
+    /// The width lies along the text.
+    pub(crate) size: Size,
+    /// The direction of reading, in radians.
+    pub(crate) angle: f64,
+}
+
+impl Strip {
+    /// Maps from the strip, with its top left corner as the origin, to the page.
+    pub(crate) fn to_page(self) -> Affine {
+        Affine::translate(self.center.to_vec2())
+            * Affine::rotate(self.angle)
+            * Affine::translate(-self.size.to_vec2() / 2.0)
+    }
+
+    /// The strip after `map`, which must keep shapes.
+    pub(crate) fn mapped(self, map: Affine) -> Self {
+        let center = map * self.center;
+        let along = map * (self.center + Vec2::from_angle(self.angle)) - center;
+        Self { center, size: self.size * along.hypot(), angle: along.atan2() }
+    }
+
+    /// The same place, read upside down.
+    pub(crate) fn flipped(self) -> Self {
+        Self { angle: wrap(self.angle + PI, TAU), ..self }
+    }
+
+    pub(crate) fn bounds(self) -> Rect {
+        self.to_page().transform_rect_bbox(self.size.to_rect())
+    }
+
+    /// The width in heights, which is about half the number of characters.
+    pub(crate) fn aspect(self) -> f64 {
+        self.size.width / self.size.height
+    }
+}
+
+/// The angle nearest to 0 that differs from `angle` by whole periods.
+pub(crate) fn wrap(angle: f64, period: f64) -> f64 {
+    angle - (angle / period).round() * period
+}
+
+/// The median of pairs of a value and its weight.
+pub(crate) fn median(pairs: impl Iterator<Item = (f64, f64)>) -> Option<f64> {
+    let mut pairs: Vec<_> = pairs.collect();
+    pairs.sort_by(|a, b| a.0.total_cmp(&b.0));
+    let mut rest = pairs.iter().map(|pair| pair.1).sum::<f64>() / 2.0;
+    pairs.into_iter().find_map(|(value, weight)| {
+        rest -= weight;
+        (rest <= 0.0).then_some(value)
+    })
+}
+
+/// The direction of most of the text. Directions that differ by `period` count as one.
+pub(crate) fn direction(strips: impl Iterator<Item = Strip> + Clone, period: f64) -> f64 {
+    let factor = TAU / period;
+    let pulls = strips.clone().map(|strip| Vec2::from_angle(strip.angle * factor) * strip.aspect());
+    let mean = pulls.fold(Vec2::ZERO, |sum, pull| sum + pull).atan2() / factor;
+    // A stamp across the page moves the mean, but not the median.
+    let offsets = strips.map(|strip| (wrap(strip.angle - mean, period), strip.aspect()));
+    mean + median(offsets).unwrap_or(0.0)
+}

@@ -1,0 +1,148 @@
+//! Operations that install, list and remove models.
+
+use crate::{
+    installed::is_installed,
+    model::{FILES, LICENCE, NAME, TITLE},
+    reader::interrupted,
+};
+use althing_capsules::{Capsules, Change, Concluded, Upload, collect, path::RESERVED, write_need};
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_protocol::{Error, Result, SYS};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+use tokio::task::spawn_blocking;
+
+pub(super) fn operations(capsules: &Arc<Capsules>) -> [Operation; 3] {
+    let of_owner = || GrantNeeded::new(SYS, format!("put at {RESERVED}"));
+    let uploads = FILES.each_ref().map(|file| json!({"name": "first", "size": file.size}));
+    [
+        Operation::local_action(
+            "action:models.install.v1",
+            "Keeps a model in the realm. The files must have the pinned hashes.",
+            of_owner(),
+            |input: &InstallModelInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, install),
+        )
+        .example(json!({"name": NAME, "uploads": uploads})),
+        Operation::local_action(
+            "action:models.remove.v1",
+            "Removes a model from the realm.",
+            of_owner(),
+            |input: &RemoveModelInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, remove),
+        )
+        .example(json!({"name": NAME})),
+        Operation::query(
+            "query:models.list.v1",
+            "Lists the models that this node can run, and says whether the realm has them.",
+            GrantNeeded::none(),
+            |_: &ListModelsInput| Ok(None::<Need>),
+            with(capsules, list),
+        )
+        .example(json!({})),
+    ]
+}
+
+/// A model and its files.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct InstallModelInput {
+    /// The name of the model: `ocr`.
+    name: String,
+    /// An upload for each of the `paths` that `query:models.list.v1` gives, in the same order.
+    uploads: Vec<Upload>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn install(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: InstallModelInput,
+) -> Result<Concluded> {
+    check_name(&input.name)?;
+    if input.uploads.len() != FILES.len() {
+        let count = FILES.len();
+        return Err(Error::invalid(format!("uploads: the model has {count} files; send each one")));
+    }
+    let mut change = Change::default();
+    for (file, upload) in FILES.iter().zip(&input.uploads) {
+        let received = capsules.uploaded(&context, &file.path(), upload).await?;
+        let body = capsules.received_bytes(&received);
+        let bytes = collect(file.name, body, file.size as usize).await?;
+        spawn_blocking(move || file.check(&bytes)).await.map_err(interrupted)??;
+        change = change.and(capsules.keep(&received, &file.path())?);
+    }
+    capsules.conclude(&context, change, input.sign).await
+}
+
+/// A model of the realm.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RemoveModelInput {
+    /// The name of the model: `ocr`.
+    name: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn remove(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: RemoveModelInput,
+) -> Result<Concluded> {
+    check_name(&input.name)?;
+    let change = FILES.iter().fold(Change::default(), |change, file| change.delete(&file.path()));
+    capsules.conclude(&context, change, input.sign).await
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ListModelsInput {}
+
+/// The models that this node can run.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Models {
+    /// The models, installed or not.
+    pub models: Vec<ListedModel>,
+}
+
+/// A model that this node can run.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ListedModel {
+    /// The name for `althing models install`.
+    pub name: String,
+    /// The name that the makers gave the model.
+    pub model: String,
+    /// The licence, as an identifier of SPDX.
+    pub licence: String,
+    /// Bytes of all files.
+    pub size: u64,
+    /// The paths of the files in the realm.
+    pub paths: Vec<String>,
+    /// Whether the realm has the files.
+    pub installed: bool,
+}
+
+async fn list(capsules: Arc<Capsules>, context: Context, _: ListModelsInput) -> Result<Models> {
+    let model = ListedModel {
+        name: NAME.into(),
+        model: TITLE.into(),
+        licence: LICENCE.into(),
+        size: FILES.iter().map(|file| file.size).sum(),
+        paths: FILES.iter().map(|file| file.path()).collect(),
+        installed: is_installed(&capsules, context.read).await?,
+    };
+    Ok(Models { models: vec![model] })
+}
+
+fn check_name(name: &str) -> Result<()> {
+    if name == NAME {
+        return Ok(());
+    }
+    Err(Error::not_found(format!("model {name:?}: unknown; the only model is {NAME}")))
+}

@@ -1,0 +1,103 @@
+//! Reads PDFs: the text layer, the pixels and the attachments.
+
+mod attachments;
+mod layer;
+mod rubbish;
+
+pub(crate) use attachments::attachments;
+pub(crate) use layer::text_layer;
+
+use crate::pixels::Picture;
+use althing_protocol::{Error, Result};
+use hayro::{
+    PixmapSettings, RenderCache, RenderSettings,
+    hayro_interpret::{InterpreterSettings, InterpreterWarning},
+    hayro_syntax::{
+        LoadPdfError, Pdf,
+        object::{Array, Stream},
+        page::Page,
+    },
+    kurbo::Size,
+    vello_cpu::color::palette::css::WHITE,
+};
+use image::RgbImage;
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
+};
+
+/// The short side of a drawn page, in pixels: 240 dpi for A4. The size in points is no guide,
+/// since scanners write any size.
+const SHORT_SIDE: f64 = 2000.0;
+const PIXELS_MAX: f64 = 24_000_000.0;
+/// The renderer counts pixels in 16 bits.
+const LONG_SIDE_MAX: f64 = 60_000.0;
+
+/// The pixels of a page.
+pub(crate) struct Drawing {
+    pub(crate) picture: Picture,
+    /// Pixels for each point.
+    pub(crate) scale: f64,
+    /// Whether a picture on the page could not be decoded.
+    pub(crate) has_gap: bool,
+}
+
+pub(crate) fn open(bytes: Vec<u8>) -> Result<Pdf> {
+    // The parser would recover the first pages, and say nothing about the lost ones.
+    if !bytes.windows(5).rev().any(|window| window == b"%%EOF") {
+        return Err(Error::invalid("the PDF is cut short; copy the file again"));
+    }
+    match Pdf::new(bytes) {
+        Ok(pdf) if !pdf.pages().is_empty() => Ok(pdf),
+        Err(LoadPdfError::Decryption(_)) => Err(Error::invalid(
+            "the PDF is locked; open it with its password and save a copy without one",
+        )),
+        _ => Err(Error::invalid("the PDF is damaged or has no pages; export it again")),
+    }
+}
+
+/// The page `number`, from 1.
+pub(crate) fn page(pdf: &Pdf, number: u32) -> Result<&Page<'_>> {
+    let page = number.checked_sub(1).and_then(|at| pdf.pages().get(at as usize));
+    let page = page.ok_or_else(|| Error::internal("the PDF has no such page"))?;
+    let parts: Vec<Stream> = match page.raw().get::<Array>("Contents") {
+        Some(parts) => parts.iter().collect(),
+        None => Vec::from_iter(page.raw().get("Contents")),
+    };
+    // The interpreter would skip such a part silently.
+    if parts.iter().any(|part| !part.raw_data().is_empty() && part.decoded_data().is_err()) {
+        return Err(Error::invalid("is damaged; export the PDF again, or choose other pages"));
+    }
+    Ok(page)
+}
+
+/// The size in points, as a viewer shows the page.
+pub(crate) fn size(page: &Page<'_>) -> Size {
+    let (width, height) = page.render_dimensions();
+    Size::new(width.into(), height.into())
+}
+
+pub(crate) fn draw<'a>(page: &'a Page<'a>) -> Result<Drawing> {
+    let size = size(page);
+    let scale = (SHORT_SIDE / size.min_side())
+        .min((PIXELS_MAX / size.area()).sqrt())
+        .min(LONG_SIDE_MAX / size.max_side());
+    let has_gap = Arc::new(AtomicBool::new(false));
+    let noted = has_gap.clone();
+    let warning_sink = Arc::new(move |warning| {
+        if matches!(warning, InterpreterWarning::ImageDecodeFailure) {
+            noted.store(true, Ordering::Relaxed);
+        }
+    });
+    let pixmap = hayro::render(
+        page,
+        &RenderCache::new(),
+        &InterpreterSettings { warning_sink, ..InterpreterSettings::default() },
+        &RenderSettings { force_image_interpolation: true, ..RenderSettings::default() },
+        &PixmapSettings { x_scale: scale as f32, y_scale: scale as f32, bg_color: WHITE },
+    );
+    let bytes = pixmap.data().iter().flat_map(|pixel| [pixel.r, pixel.g, pixel.b]).collect();
+    let pixels = RgbImage::from_raw(pixmap.width().into(), pixmap.height().into(), bytes);
+    let picture = Picture::new(pixels.unwrap_or_default())?;
+    Ok(Drawing { picture, scale, has_gap: has_gap.load(Ordering::Relaxed) })
+}

@@ -1,0 +1,151 @@
+//! Reads pixels: finds the lines, decides which side is up, and reads each line.
+
+mod detect;
+mod picture;
+mod recognise;
+
+pub(crate) use picture::Picture;
+
+use crate::{
+    geometry::{Strip, direction, median, wrap},
+    layout::{Piece, check_count},
+};
+use althing_protocol::{Error, Result};
+use detect::{Detector, GRID};
+use hayro::kurbo::{Affine, Size};
+use recognise::Recogniser;
+use rten::ModelOptions;
+use std::{f64::consts::TAU, fmt::Display};
+
+/// The detector's time grows with its pixels. This many are enough for most receipts.
+const GLANCE_PIXELS: f64 = 500_000.0;
+/// A long receipt gets more pixels, so that its short side keeps this length.
+const GLANCE_SIDE_MIN: f64 = 448.0;
+/// The most pixels that the detector sees of a page at one look.
+const LOOK_PIXELS_MAX: f64 = 8_000_000.0;
+/// If lines are lower than this many pixels, the detector loses some and joins others.
+const LINE_HEIGHT_MIN: f64 = 16.0;
+/// The height of lines at the second look.
+const LINE_HEIGHT: f64 = 20.0;
+/// Radians. A page that is turned further gets a second look, upright.
+const SKEW_MAX: f64 = 0.15;
+/// A line below this confidence is a logo, a fold or dirt.
+const CONFIDENCE_MIN: f64 = 0.5;
+/// Any speck resembles some character. So a lone character needs more confidence.
+const LONE_CONFIDENCE_MIN: f64 = 0.75;
+/// One way up wins once it leads by so many legible characters.
+const LEAD_MIN: f64 = 12.0;
+/// So many lines stand for a page in a spot check.
+const SAMPLES: usize = 3;
+
+pub(crate) struct Engine {
+    detector: Detector,
+    recogniser: Recogniser,
+}
+
+impl Engine {
+    pub(crate) fn load(detector: Vec<u8>, recogniser: Vec<u8>) -> Result<Self> {
+        let load =
+            |bytes| ModelOptions::with_all_ops().prepack_weights(true).load(bytes).map_err(failed);
+        let recogniser = Recogniser::new(load(recogniser)?)?;
+        Ok(Self { detector: Detector(load(detector)?), recogniser })
+    }
+
+    pub(crate) fn read(&self, picture: &Picture) -> Result<Vec<Piece>> {
+        let strips = self.find(picture)?;
+        check_count(strips.len())?;
+        let pieces = strips.into_iter().map(|strip| self.recogniser.read(picture, strip));
+        let mut pieces = pieces.collect::<Result<Vec<_>>>()?;
+        pieces.retain(|piece| match piece.text.chars().count() {
+            1 => piece.confidence >= LONE_CONFIDENCE_MIN,
+            _ => piece.confidence >= CONFIDENCE_MIN,
+        });
+        Ok(pieces)
+    }
+
+    /// Whether the pixels clearly show other words than most samples of a text layer claim.
+    /// `to_picture` maps the places of the layer to pixels.
+    pub(crate) fn refutes(
+        &self,
+        picture: &Picture,
+        layer: &[Piece],
+        to_picture: Affine,
+    ) -> Result<bool> {
+        let mut fit: Vec<_> = layer.iter().filter(|piece| piece.text.len() >= 4).collect();
+        fit.sort_by_key(|piece| piece.text.len().abs_diff(12));
+        let known = |piece: &&Piece| piece.text.chars().all(|c| self.recogniser.knows(c));
+        let mut votes = 0;
+        for claimed in fit.into_iter().filter(known).take(SAMPLES) {
+            let seen = self.recogniser.read(picture, claimed.strip.mapped(to_picture))?;
+            let is_same = strsim::normalized_levenshtein(&seen.text, &claimed.text) >= 0.5;
+            votes += if is_same { -1 } else { i32::from(seen.confidence > 0.8) };
+        }
+        Ok(votes > 0)
+    }
+
+    /// Takes a glance at the whole page. If the text is small or turned, takes a second look.
+    fn find(&self, picture: &Picture) -> Result<Vec<Strip>> {
+        let size = picture.size();
+        let page = Strip { center: size.to_rect().center(), size, angle: 0.0 };
+        let wanted = (GLANCE_PIXELS / size.area()).sqrt().max(GLANCE_SIDE_MIN / size.min_side());
+        let mut scale = affordable(size, wanted);
+        let mut strips = self.detector.find(picture, page, scale)?;
+        if strips.len() < SAMPLES && scale < 0.5 {
+            scale = affordable(size, 2.0 * scale);
+            strips = self.detector.find(picture, page, scale)?;
+        }
+        let heights = strips.iter().map(|strip| (strip.size.height, strip.aspect()));
+        let Some(height) = median(heights) else { return Ok(strips) };
+        if self.is_upside_down(picture, &strips)? {
+            strips = strips.into_iter().map(Strip::flipped).collect();
+        }
+        let angle = wrap(direction(strips.iter().copied(), TAU), TAU);
+        if height * scale >= LINE_HEIGHT_MIN && angle.abs() <= SKEW_MAX {
+            return Ok(strips);
+        }
+        let area = surroundings(page, &strips, angle, 8.0 * height);
+        self.detector.find(picture, area, affordable(area.size, scale.max(LINE_HEIGHT / height)))
+    }
+
+    /// Reads parts of the longest lines both ways, until one way is clearly better.
+    fn is_upside_down(&self, picture: &Picture, strips: &[Strip]) -> Result<bool> {
+        let mut longest = strips.to_vec();
+        longest.sort_by(|a, b| b.aspect().total_cmp(&a.aspect()));
+        let mut lead = 0.0;
+        for mut strip in longest.into_iter().take(4 * SAMPLES) {
+            strip.size.width = strip.size.width.min(5.0 * strip.size.height);
+            let as_found = self.recogniser.read(picture, strip)?;
+            let flipped = self.recogniser.read(picture, strip.flipped())?;
+            lead += legibility(&flipped) - legibility(&as_found);
+            if lead.abs() > LEAD_MIN {
+                break;
+            }
+        }
+        Ok(lead > 0.0)
+    }
+}
+
+/// About the number of letters and digits that are beyond doubt. Dashes read well both ways.
+fn legibility(piece: &Piece) -> f64 {
+    piece.text.chars().filter(|c| c.is_alphanumeric()).count() as f64 * piece.confidence.powi(4)
+}
+
+/// `scale`, unless the detector would get too many pixels or no more detail.
+fn affordable(size: Size, scale: f64) -> f64 {
+    // However thin the page is, the detector's input has whole cells of the grid.
+    let length_max = LOOK_PIXELS_MAX / (8 * GRID) as f64;
+    scale.min((LOOK_PIXELS_MAX / size.area()).sqrt()).min(length_max / size.max_side()).min(2.0)
+}
+
+/// The part of `page` within `margin` of the text, turned by `angle`.
+fn surroundings(page: Strip, strips: &[Strip], angle: f64, margin: f64) -> Strip {
+    let level = Affine::rotate(-angle);
+    let whole = page.mapped(level).bounds();
+    let text = strips.iter().map(|strip| strip.mapped(level).bounds()).reduce(|a, b| a.union(b));
+    let rect = text.map_or(whole, |text| text.inflate(margin, margin).intersect(whole));
+    Strip { center: level.inverse() * rect.center(), size: rect.size(), angle }
+}
+
+fn failed(reason: impl Display) -> Error {
+    Error::internal(format!("the model failed ({reason}); report this as a bug"))
+}

@@ -1,0 +1,53 @@
+//! Bounds the calls that wait for the worker, and the bytes that these calls hold.
+
+use crate::limits::{FILE_BYTES_MAX, QUEUE_BYTES_MAX, QUEUE_CALLS_MAX};
+use althing_protocol::{Error, Result};
+use std::sync::Arc;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+/// About the time of one page.
+const RETRY_AFTER_MS: u64 = 5_000;
+
+/// Room for one file, until this value is dropped.
+pub(crate) type Place = OwnedSemaphorePermit;
+
+pub(crate) struct Queue(Arc<Semaphore>);
+
+impl Queue {
+    pub(crate) fn new() -> Self {
+        Self(Arc::new(Semaphore::new(QUEUE_BYTES_MAX)))
+    }
+
+    /// Takes room for a file of `size` bytes, before the node loads the file.
+    pub(crate) fn enter(&self, name: &str, size: u64) -> Result<Place> {
+        if size > FILE_BYTES_MAX as u64 {
+            return Err(Error::invalid(format!(
+                "{name}: has more than {} MiB; scan with fewer dpi, or split the file",
+                FILE_BYTES_MAX >> 20
+            )));
+        }
+        // A small file takes a whole share, so one counter bounds both calls and bytes.
+        let room = (size as usize).max(QUEUE_BYTES_MAX / QUEUE_CALLS_MAX);
+        self.0.clone().try_acquire_many_owned(room as u32).map_err(|_| {
+            Error::exhausted(format!("{name}: the queue of OCR is full; try again later"))
+                .retry_after_ms(RETRY_AFTER_MS)
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use althing_protocol::Kind;
+
+    #[test]
+    fn calls_and_bytes_are_bounded_and_room_comes_back() {
+        let queue = Queue::new();
+        let refusal = |size| queue.enter("file", size).err().map(|error| error.kind);
+        for (size, count) in [(0, QUEUE_CALLS_MAX), (FILE_BYTES_MAX as u64, 2)] {
+            let places: Vec<_> = (0..100).map_while(|_| queue.enter("file", size).ok()).collect();
+            assert_eq!((places.len(), refusal(1)), (count, Some(Kind::Exhausted)));
+        }
+        assert_eq!(refusal(FILE_BYTES_MAX as u64 + 1), Some(Kind::Invalid));
+    }
+}

@@ -16,7 +16,10 @@
 //!   drivers    l  plugins: memory, start, polls
 //!   watch      m  a thousand watchers; HTTPS beside HTTP; an observer behind a long log
 //!   capsules   n  puts and gets of files, by stage and whole; transforms; restic and rclone
+//!   extensions o  a call beside Extism; loads and reloads; memory; OCR
 //! ```
+//!
+//! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
 
 mod actors;
 mod capsules;
@@ -24,12 +27,14 @@ mod cluster;
 mod contracts;
 mod drivers;
 mod etcd;
+mod extensions;
 mod ingest;
 mod inside;
 mod load;
 mod node;
 mod process;
 mod raw;
+mod receipts;
 mod restart;
 mod table;
 mod watch;
@@ -55,7 +60,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// Letters and names of the sections.
-const SECTIONS: [(char, &str); 14] = [
+const SECTIONS: [(char, &str); 15] = [
     ('a', "raw"),
     ('b', "puts"),
     ('c', "calls"),
@@ -70,14 +75,18 @@ const SECTIONS: [(char, &str); 14] = [
     ('l', "drivers"),
     ('m', "watch"),
     ('n', "capsules"),
+    ('o', "extensions"),
 ];
 
 /// Measures Althing and prints one table.
 #[derive(Parser)]
 #[command(name = "cargo xtask bench --", version, about)]
 struct Args {
+    #[command(subcommand)]
+    accuracy: Option<Accuracy>,
     /// The sections to run, by name or as letters like `abh`: raw, puts, calls, inside, ingest,
-    /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules [default: all]
+    /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules, extensions
+    /// [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Everything at a tenth of its size: to look at, not to compare
@@ -90,7 +99,7 @@ struct Args {
     #[arg(long, default_value = "target/guests")]
     guests: PathBuf,
     /// The `althing` to measure [default: the one beside this program]
-    #[arg(long)]
+    #[arg(long, global = true)]
     althing: Option<PathBuf>,
     /// The etcd to compare with
     #[arg(long, default_value = "etcd")]
@@ -98,6 +107,12 @@ struct Args {
     /// The NATS server to compare with
     #[arg(long, default_value = "nats-server")]
     nats: PathBuf,
+}
+
+#[derive(clap::Subcommand)]
+enum Accuracy {
+    /// Measures how well the extension `receipts` reads a folder whose values are known
+    Receipts(receipts::Args),
 }
 
 /// What the sections share.
@@ -159,23 +174,31 @@ fn run(args: &Args) -> Result<()> {
     ensure!(scale > 0.0 && scale <= 1.0, "--scale: wants more than 0 and at most 1");
     let here = std::env::current_exe().context("finding this program")?;
     let beside = here.parent().unwrap_or(Path::new("."));
+    let althing = args.althing.clone().unwrap_or_else(|| beside.join("althing"));
+    let dir = TempDir::with_prefix_in("althing-bench-", beside).context("making a directory")?;
+    let runtime = Runtime::new().context("starting threads")?;
+    if let Some(Accuracy::Receipts(folder)) = &args.accuracy {
+        let data = dir.path().join("receipts");
+        println!("{}", runtime.block_on(receipts::run(folder, &althing, &args.guests, &data))?);
+        return Ok(());
+    }
     say("signatures");
     let mut bench = Bench {
-        althing: args.althing.clone().unwrap_or_else(|| beside.join("althing")),
+        althing,
         guests: args.guests.clone(),
         etcd: args.etcd.clone(),
         nats: args.nats.clone(),
-        dir: TempDir::with_prefix_in("althing-bench-", beside).context("making a directory")?,
+        dir,
         scale,
         clients: if scale < GLIMPSE { CLIENTS_FEW } else { CLIENTS },
-        runtime: Runtime::new().context("starting threads")?,
+        runtime,
         crypto: raw::Crypto::measure(scale),
         loads: BTreeMap::new(),
         table: if scale < GLIMPSE { Table::glimpse() } else { Table::default() },
     };
     // What others are compared with comes first; the table is in the order of the letters.
     type Section = fn(&mut Bench) -> Result<()>;
-    let order: [(&str, Section); 13] = [
+    let order: [(&str, Section); 14] = [
         ("a", raw::run),
         ("h", etcd::run),
         ("b", writes::puts),
@@ -190,6 +213,7 @@ fn run(args: &Args) -> Result<()> {
         ("l", drivers::run),
         ("m", watch::run),
         ("n", capsules::run),
+        ("o", extensions::run),
     ];
     for (letters, section) in order {
         if letters.chars().any(|letter| sections.contains(letter)) {

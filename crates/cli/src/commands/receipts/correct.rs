@@ -1,0 +1,135 @@
+//! Writes a person's correction, and waits until the extension has taken it in.
+
+use super::{SUMMARY, currency, day, entry, list};
+use crate::{
+    commands::{rows, text},
+    context::Context,
+    exit::Outcome,
+};
+use althing_protocol::Error;
+use serde_json::{Map, Value, json};
+use std::time::{Duration, Instant};
+
+/// The namespace of corrections.
+const CORRECTION: &str = "receipts_correction";
+const NAME_CHARS_MAX: usize = 120;
+/// An extension that reads a pile of scans comes to the correction later than this.
+const PATIENCE: Duration = Duration::from_secs(5);
+const PAUSE: Duration = Duration::from_millis(50);
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// The path of the receipt, or its name below /receipts
+    file: String,
+    /// The name of the seller
+    #[arg(long, value_name = "NAME", value_parser = name)]
+    merchant: Option<String>,
+    /// The day of the purchase, like 2026-03-24
+    #[arg(long, value_parser = day)]
+    date: Option<String>,
+    /// The total, like 1234.50. A refund is negative
+    #[arg(long, value_name = "AMOUNT", value_parser = amount, allow_hyphen_values = true)]
+    total: Option<String>,
+    /// The tax in the total
+    #[arg(long, value_name = "AMOUNT", value_parser = amount, allow_hyphen_values = true)]
+    tax: Option<String>,
+    /// The currency, like EUR
+    #[arg(long, value_name = "CODE", value_parser = currency)]
+    currency: Option<String>,
+    /// Any name of a category
+    #[arg(long, value_name = "NAME", value_parser = name)]
+    category: Option<String>,
+    /// Accept the likelier reading of each value that needs review
+    #[arg(long)]
+    confirm: bool,
+    /// Count the receipt, although another file looks like the same purchase
+    #[arg(long)]
+    no_duplicate: bool,
+    /// Leave the file out of the totals, for example because it is no receipt
+    #[arg(long)]
+    ignore: bool,
+    /// Drop all earlier corrections of the receipt
+    #[arg(long)]
+    undo: bool,
+}
+
+fn name(text: &str) -> Result<String, String> {
+    let fits = (1..=NAME_CHARS_MAX).contains(&text.trim().chars().count());
+    fits.then(|| text.trim().into())
+        .ok_or_else(|| format!("wants 1 to {NAME_CHARS_MAX} characters"))
+}
+
+/// Takes `12.50` and `12,50`. `1.234` and `1,234` have two readings each.
+fn amount(text: &str) -> Result<String, String> {
+    let digits = text.strip_prefix('-').unwrap_or(text);
+    let (whole, part) = digits.split_once(['.', ',']).unwrap_or((digits, "0"));
+    let are_digits = whole.bytes().chain(part.bytes()).all(|byte| byte.is_ascii_digit());
+    match (are_digits, whole.len(), part.as_bytes()) {
+        (true, 1..=12, [_] | [_, _] | [_, _, _, b'0']) => Ok(text.replace(',', ".")),
+        (true, 1..=12, [_, _, _]) => {
+            Err(format!("has two readings; write {whole}{part} or {whole}.{part}0"))
+        }
+        _ => Err("wants an amount like 1234.50, without currency and groups of thousands".into()),
+    }
+}
+
+impl Args {
+    /// The fields to set, for a receipt with this `summary`.
+    fn fields(&self, summary: &Value) -> Map<String, Value> {
+        let is_confirmed = |name: &str| {
+            self.confirm && rows(summary, "needs_review").iter().any(|doubt| doubt["field"] == name)
+        };
+        let typed = [
+            ("merchant", &self.merchant),
+            ("date", &self.date),
+            ("total", &self.total),
+            ("tax", &self.tax),
+            ("currency", &self.currency),
+            ("category", &self.category),
+        ];
+        let mut fields = Map::new();
+        for (name, typed) in typed {
+            let read =
+                summary[name].as_str().filter(|_| is_confirmed(name) || is_confirmed("file"));
+            fields.extend(typed.as_deref().or(read).map(|value| (name.into(), value.into())));
+        }
+        if self.no_duplicate || is_confirmed("duplicate") {
+            fields.insert("duplicate".into(), (!self.no_duplicate).into());
+        }
+        if self.ignore {
+            fields.insert("ignore".into(), true.into());
+        }
+        fields
+    }
+}
+
+pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
+    let remote = context.remote().await?;
+    let before = entry(&remote, &args.file).await?;
+    let path = text(&before, "path");
+    let mut fields = args.fields(&before["metadata"][SUMMARY]);
+    if !fields.is_empty() || (args.confirm && before["metadata"][CORRECTION].is_object()) {
+        fields.insert("content".into(), before["hash"].clone());
+    } else if !args.undo {
+        let remedy = "give a value, like --total 12.50";
+        return Err(Error::invalid(format!("receipt {path:?}: nothing to change; {remedy}")).into());
+    }
+    let input = json!({
+        "entry": path, "namespace": CORRECTION, "fields": fields, "replace": args.undo,
+        "if_revision": before["revision"],
+    });
+    remote.call("action:vdfs.update_metadata.v1", input).await?;
+    let begun = Instant::now();
+    while begun.elapsed() < PATIENCE {
+        let mut metadata = entry(&remote, &path).await?["metadata"].take();
+        let mut summary = metadata[SUMMARY].take();
+        if summary["correction"] == *metadata.get(CORRECTION).unwrap_or(&json!({})) {
+            summary["path"] = path.into();
+            return context.out.show(&summary, || list::as_table(std::slice::from_ref(&summary)));
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+    context.out.show(&json!({"path": path, "pending": true}), || {
+        "The correction is stored. The extension has not come to it yet.".into()
+    })
+}

@@ -1,0 +1,102 @@
+//! `althing receipts`: the results of the extension `receipts`.
+//!
+//! An extension answers no requests. These commands read the metadata, the sidecars and the report
+//! that the extension keeps in the tree.
+
+mod correct;
+mod list;
+mod samples;
+mod show;
+mod totals;
+
+use super::text;
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+};
+use althing_capsules::operations::bytes::Piece;
+use althing_operations::text::decode_base64;
+use althing_protocol::{Error, Result};
+use serde_json::{Value, json};
+
+const FOLDER: &str = "/receipts/";
+/// The namespace of the extension's summaries.
+const SUMMARY: &str = "receipts";
+
+/// List, sum and correct the receipts below /receipts
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+Examples:
+  althing extension install receipts
+  althing capsule put bakery.jpg /receipts/
+  althing receipts totals
+  althing receipts list --review
+  althing receipts correct bakery.jpg --date 2026-04-03
+  althing receipts csv --from 2026-01 --to 2026-03 > quarter.csv")]
+pub(crate) enum Command {
+    /// List receipts by date
+    List(list::Filter),
+    /// Print the totals of each month and currency
+    Totals(totals::Args),
+    /// Print the receipts that count, as CSV for a spreadsheet
+    Csv(list::Filter),
+    /// Print the values of a receipt, each with its source line
+    Show(show::Args),
+    /// Correct or confirm values of a receipt. A correction outlives every new reading
+    Correct(correct::Args),
+    /// Make a folder of invented receipts, as PDFs and as scans
+    Samples(samples::Args),
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    match command {
+        Command::List(filter) => list::list(context, &filter).await,
+        Command::Totals(args) => totals::run(context, &args).await,
+        Command::Csv(filter) => list::csv(context, &filter).await,
+        Command::Show(args) => show::run(context, &args).await,
+        Command::Correct(args) => correct::run(context, &args).await,
+        Command::Samples(args) => samples::run(context, &args),
+    }
+}
+
+/// The entry of `file`, which is a path or a name in the folder.
+async fn entry(remote: &Remote, file: &str) -> Result<Value> {
+    let name = file.strip_prefix(FOLDER).or(file.strip_prefix(&FOLDER[1..])).unwrap_or(file);
+    if name.starts_with('/') {
+        return Err(Error::invalid(format!(
+            "receipt {file:?}: is not below {FOLDER}; move it there"
+        )));
+    }
+    remote.call("query:vdfs.get_entry.v1", json!({"entry": format!("{FOLDER}{name}")})).await
+}
+
+/// All pieces of a capsule or a sidecar.
+async fn read(remote: &Remote, operation: &str, mut input: Value) -> Result<Vec<u8>> {
+    let (mut bytes, mut hash) = (Vec::new(), None);
+    loop {
+        let piece: Piece = remote.ask(operation, input.clone()).await?;
+        if *hash.get_or_insert_with(|| piece.hash.clone()) != piece.hash {
+            return Err(Error::conflict("receipts: changed during the read; try again"));
+        }
+        bytes.extend(decode_base64("data", &piece.data_base64)?);
+        let Some(next) = piece.next else { return Ok(bytes) };
+        input["offset"] = next.into();
+    }
+}
+
+/// A field for a table, with a dash for a missing value.
+fn cell(object: &Value, field: &str) -> String {
+    if object[field].is_null() { "-".into() } else { text(object, field) }
+}
+
+fn day(text: &str) -> Result<String, String> {
+    let exists = humantime::parse_rfc3339(&format!("{text}T00:00:00Z")).is_ok() && text < "2100";
+    exists
+        .then(|| text.into())
+        .ok_or_else(|| "wants a day from 1970 to 2099, like 2026-03-24".into())
+}
+
+fn currency(text: &str) -> Result<String, String> {
+    let is_code = text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_alphabetic());
+    is_code.then(|| text.to_ascii_uppercase()).ok_or_else(|| "wants a code like EUR".into())
+}

@@ -1,0 +1,89 @@
+//! Makes receipts of invented shops, each with the values that a reader should find.
+//!
+//! ```text
+//!   locale     words, goods and formats of each country
+//!   purchase   draws a purchase
+//!   layout     sets it as a till receipt or as an invoice
+//!   pdf        writes the page, with the fonts that every viewer has
+//!   scan       turns the PDF into a noisy, crooked picture
+//! ```
+
+mod layout;
+mod locale;
+mod pdf;
+mod purchase;
+mod scan;
+
+use purchase::{Purchase, decimal};
+use rand::{RngExt as _, SeedableRng as _, rngs::Xoshiro256PlusPlus as Chance};
+use serde::{Deserialize, Serialize};
+use std::io;
+
+/// The file of a sample folder that maps file names to their [`Truth`]. The extension passes over
+/// hidden files, so the whole folder can go into the realm.
+pub const TRUTH_FILE: &str = ".truth.json";
+
+/// A file of the sample folder.
+pub struct Sample {
+    /// Like `007-de.jpg`.
+    pub name: String,
+    /// A PDF or a JPEG.
+    pub bytes: Vec<u8>,
+    /// The values that are printed.
+    pub truth: Truth,
+}
+
+/// The values of a receipt, spelled as in `receipt.json`.
+#[derive(Debug, PartialEq, Serialize, Deserialize)]
+pub struct Truth {
+    /// The name of the shop.
+    pub merchant: String,
+    /// Like `2025-03-24`.
+    pub date: String,
+    /// Like `1234.50`.
+    pub total: String,
+    /// The tax in the total.
+    pub tax: String,
+    /// A code of ISO 4217.
+    pub currency: String,
+}
+
+/// Sample `number` of the folder that `seed` names. Odd numbers are PDFs, even numbers are scans.
+pub fn sample(seed: u64, number: u32) -> io::Result<Sample> {
+    let base: u64 = Chance::seed_from_u64(seed).random();
+    let chance = &mut Chance::seed_from_u64(base ^ u64::from(number));
+    // The countries take turns, so that a small folder has several currencies.
+    let locale = &locale::ALL[number as usize % locale::ALL.len()];
+    let purchase = Purchase::draw(locale, chance);
+    let pdf = layout::set(&purchase, chance).finish();
+    let (ending, bytes) =
+        if number.is_multiple_of(2) { ("jpg", scan::of(pdf, chance)?) } else { ("pdf", pdf) };
+    let truth = Truth {
+        date: purchase.date("YYYY-MM-DD"),
+        total: decimal(purchase.total()),
+        tax: decimal(purchase.tax()),
+        currency: locale.currency.into(),
+        merchant: purchase.merchant,
+    };
+    Ok(Sample { name: format!("{number:03}-{}.{ending}", locale.country), bytes, truth })
+}
+
+/// One of `choices`, which `|` separates.
+fn pick(choices: &'static str, chance: &mut Chance) -> &'static str {
+    let choices: Vec<_> = choices.split('|').collect();
+    choices[chance.random_range(0..choices.len())]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_seed_decides_the_bytes() {
+        for number in [1, 2] {
+            let [first, again, other] = [7, 7, 8].map(|seed| sample(seed, number).unwrap());
+            assert!(first.bytes == again.bytes);
+            assert_ne!(first.truth, other.truth);
+        }
+    }
+}

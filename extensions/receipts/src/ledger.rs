@@ -1,0 +1,135 @@
+//! The summaries of all receipts, in memory. The ledger decides which receipts count.
+//!
+//! A change looks only at files with the same bytes, or with the same date and total.
+
+use crate::{
+    date::Date,
+    money::Money,
+    read::are_alike,
+    summary::{Status, Summary},
+    totals::Totals,
+};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Receipts with the same date and total that a receipt is compared with.
+const TWINS_MAX: usize = 100;
+
+/// Content, lack of a correction, age, path: of equal bytes, the first file counts.
+type ContentKey = (String, bool, u64, String);
+/// Date and total, age, path.
+type PurchaseKey = ((Date, Money), u64, String);
+
+#[derive(Default)]
+pub(crate) struct Ledger {
+    files: BTreeMap<String, Summary>,
+    by_content: BTreeSet<ContentKey>,
+    /// Without copies and ignored files.
+    by_purchase: BTreeSet<PurchaseKey>,
+    pub(crate) totals: Totals,
+}
+
+impl Ledger {
+    /// Enters the summary of `path`, or removes it. Returns the summary that was there.
+    pub(crate) fn set(&mut self, path: &str, new: Option<Summary>) -> Option<Summary> {
+        let old = self.files.remove(path);
+        if let Some(old) = &old {
+            self.by_content.remove(&content_key(path, old));
+            if let Some(key) = purchase_key(path, old) {
+                self.by_purchase.remove(&key);
+            }
+            self.totals.count(old, -1);
+        }
+        if let Some(new) = new {
+            self.by_content.insert(content_key(path, &new));
+            self.by_purchase.extend(purchase_key(path, &new));
+            self.totals.count(&new, 1);
+            self.files.insert(path.into(), new);
+        }
+        old
+    }
+
+    /// Like `set`. Returns the other files whose verdict the change overturns.
+    pub(crate) fn change(&mut self, path: &str, new: Option<Summary>) -> Vec<String> {
+        let old = self.set(path, new);
+        let mut touched = Vec::new();
+        for summary in old.iter().chain(self.files.get(path)) {
+            if self.original(path, summary).is_none() {
+                touched.extend(self.copies(&summary.content).map(|key| &key.3));
+            }
+            if let Some(own) = purchase_key(path, summary) {
+                let later = self.by_purchase.range(&own..).take_while(|key| key.0 == own.0);
+                touched.extend(later.map(|key| &key.2));
+            }
+        }
+        touched.into_iter().filter(|path| self.is_misjudged(path)).cloned().collect()
+    }
+
+    /// All files whose verdict is out of date.
+    pub(crate) fn misjudged(&self) -> impl Iterator<Item = String> {
+        self.files.keys().filter(|path| self.is_misjudged(path)).cloned()
+    }
+
+    fn is_misjudged(&self, path: &str) -> bool {
+        let file = self.files.get(path);
+        file.is_some_and(|file| self.verdict(path, file) != (file.status, file.same_as.clone()))
+    }
+
+    /// The status that `summary` has at `path`, and the file that counts instead.
+    pub(crate) fn verdict(&self, path: &str, summary: &Summary) -> (Status, Option<String>) {
+        if summary.answer("ignore") == Some(true) {
+            return (Status::Ignored, None);
+        }
+        if let Some(original) = self.original(path, summary) {
+            return (Status::Copy, Some(original.clone()));
+        }
+        match (summary.answer("duplicate"), self.twin(path, summary)) {
+            // If the other photo is deleted, even a confirmed duplicate must count.
+            (None | Some(true), Some(twin)) => (Status::Duplicate, Some(twin.clone())),
+            _ if summary.total.is_some() => (Status::Counted, None),
+            _ if summary.edition.is_none() => (Status::Waiting, None),
+            _ => (Status::Incomplete, None),
+        }
+    }
+
+    fn copies(&self, content: &str) -> impl Iterator<Item = &ContentKey> + use<'_> {
+        let content = content.to_owned();
+        let first = (content.clone(), false, 0, String::new());
+        self.by_content.range(first..).take_while(move |key| key.0 == content)
+    }
+
+    /// Another file with the same bytes that comes first.
+    fn original(&self, path: &str, summary: &Summary) -> Option<&String> {
+        let first = self.copies(&summary.content).find(|key| key.3 != path)?;
+        (*first < content_key(path, summary)).then_some(&first.3)
+    }
+
+    /// An older file of the same purchase.
+    fn twin(&self, path: &str, summary: &Summary) -> Option<&String> {
+        let purchase = summary.date.zip(summary.total)?;
+        let older = (purchase, 0, String::new())..(purchase, summary.since, path.to_owned());
+        let older = self.by_purchase.range(older).take(TWINS_MAX).map(|key| &key.2);
+        older.filter(|other| *other != path).find(|other| {
+            self.files.get(*other).is_some_and(|other| is_same_purchase(summary, other))
+        })
+    }
+}
+
+fn content_key(path: &str, summary: &Summary) -> ContentKey {
+    (summary.content.clone(), summary.corrected.is_empty(), summary.since, path.into())
+}
+
+fn purchase_key(path: &str, summary: &Summary) -> Option<PurchaseKey> {
+    let is_purchase = matches!(summary.status, Status::Counted | Status::Duplicate);
+    Some((summary.date.zip(summary.total).filter(|_| is_purchase)?, summary.since, path.into()))
+}
+
+/// Date and total are equal already. A value that one of the photos lacks tells nothing.
+fn is_same_purchase(a: &Summary, b: &Summary) -> bool {
+    let same = |a: &Option<String>, b: &Option<String>| Some(a.as_ref()? == b.as_ref()?);
+    // OCR misreads a long number more often than a time.
+    let is_same_stamp = same(&a.time, &b.time).or(same(&a.number, &b.number));
+    a.content != b.content
+        && is_same_stamp != Some(false)
+        && same(&a.currency, &b.currency) != Some(false)
+        && a.merchant.as_ref().zip(b.merchant.as_ref()).is_none_or(|(a, b)| are_alike(a, b))
+}

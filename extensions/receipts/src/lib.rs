@@ -1,0 +1,31 @@
+//! The extension `receipts`: reads the pictures and PDFs below `/receipts`, and sums them.
+//!
+//! ```text
+//!   worker       events: which file is next
+//!   file         one file: OCR, sidecars, metadata
+//!   read/        from the output of OCR to a `Receipt`, pure
+//!   correction   a person's values, laid over the reading
+//!   summary      the short form of a receipt, in the file's metadata
+//!   ledger       all summaries in memory: copies, duplicates, `totals`
+//! ```
+//!
+//! The realm has all lasting data. A new instance builds its ledger from the summaries.
+
+mod correction;
+mod date;
+mod file;
+mod ledger;
+mod money;
+mod read;
+mod receipt;
+mod settings;
+mod summary;
+mod totals;
+mod worker;
+
+pub use read::{Attachment, Line, Scan, read};
+pub use receipt::Receipt;
+pub use settings::{Order, Settings};
+pub use worker::Receipts;
+
+althing_sdk::extension!(Receipts);

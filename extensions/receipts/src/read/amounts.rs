@@ -1,0 +1,124 @@
+//! Finds amounts: `1.234,56`, `1,234.56`, `1 234,56`, `1'234.50`, `12,-`, `12€50`, `¥1,200`.
+
+use super::{currency, words::Words};
+use crate::money::Money;
+use std::ops::Range;
+
+/// Amounts of one row that are read.
+const AMOUNTS_MAX: usize = 12;
+
+#[derive(Clone, Debug)]
+pub(super) struct Amount {
+    pub(super) value: Money,
+    /// The place of the digits in the row.
+    pub(super) span: Range<usize>,
+}
+
+pub(super) fn of(text: &str) -> Vec<Amount> {
+    numbers(text).filter_map(|span| amount(text, span)).take(AMOUNTS_MAX).collect()
+}
+
+/// The numbers of `text` that may be a rate of tax, each with whether `%` follows it.
+pub(super) fn rates(text: &str) -> impl Iterator<Item = (f64, bool)> {
+    numbers(text).filter_map(|span| {
+        let rate: f64 = text[span.clone()].replace(',', ".").parse().ok()?;
+        let is_percent = text[span.end..].trim_start().starts_with('%');
+        (rate > 0.0 && rate <= 30.0).then_some((rate / 100.0, is_percent))
+    })
+}
+
+/// Runs of digits, with the separators between the digits.
+fn numbers(text: &str) -> impl Iterator<Item = Range<usize>> {
+    let bytes = text.as_bytes();
+    let digits = move |at| bytes.iter().skip(at).take_while(|byte| byte.is_ascii_digit()).count();
+    let mut end = 0;
+    std::iter::from_fn(move || {
+        let start = end + bytes[end..].iter().position(u8::is_ascii_digit)?;
+        end = start + digits(start);
+        let is_in_word = text[..start].ends_with(|c: char| c.is_alphabetic() || "/:".contains(c));
+        let may_group = end - start <= 3 && bytes[start] != b'0' && !is_in_word;
+        loop {
+            let is_whole = !text[start..end].contains(['.', ',']);
+            end += match bytes[end..] {
+                [b'.' | b',' | b'\'', b'0'..=b'9', ..] => 1,
+                _ if is_whole
+                    && text[end..].starts_with('€')
+                    && digits(end + '€'.len_utf8()) == 2 =>
+                {
+                    '€'.len_utf8()
+                }
+                [b' ', ..] if is_whole && may_group && digits(end + 1) == 3 => 1,
+                // OCR sees a blank beside the narrow point of a till's font.
+                [b'.' | b',', b' ', ..] | [b' ', b'.' | b',', ..]
+                    if is_whole && digits(end + 2) == 2 && digits(end + 5) == 0 =>
+                {
+                    2
+                }
+                [b' ', ..]
+                    if is_whole && digits(end + 1) == 2 && lost_point(text, start..end + 3) =>
+                {
+                    1
+                }
+                _ => return Some(start..end),
+            };
+            end += digits(end);
+        }
+    })
+}
+
+/// Whether `span`, like "7 50", is the last column but for a code of tax. Then its point has faded.
+fn lost_point(text: &str, span: Range<usize>) -> bool {
+    let rest = text[span.end..].trim();
+    text[..span.start].ends_with("  ") && rest.len() <= 2 && rest.chars().all(char::is_alphabetic)
+}
+
+fn amount(text: &str, span: Range<usize>) -> Option<Amount> {
+    let (before, number, after) = (&text[..span.start], &text[span.clone()], &text[span.end..]);
+    let unit = after.strip_prefix(' ').unwrap_or(after);
+    if ["%", "kg", "Uhr"].iter().any(|name| unit.starts_with(name)) {
+        return None;
+    }
+    let mark = currency::mark_beside(before, after);
+    let has_mils = mark.is_some_and(currency::has_three_decimals);
+    let (whole, part) = match number
+        .rsplit_once(['.', ',', '€'])
+        .or_else(|| number.rsplit_once(' '))
+        .map(|(a, b)| (a.trim(), b.trim()))
+    {
+        Some((whole, part)) if part.len() == 2 || (part.len() == 3 && has_mils) => (whole, part),
+        Some((whole, part)) if part.len() == 1 && mark.is_some() => (whole, part),
+        None if number.len() == 2 && before.ends_with(" .") => ("0", number),
+        _ if after.starts_with(",-") || after.starts_with(".-") => (number, ""),
+        // Without decimals, only a currency or the label makes a number an amount.
+        _ if mark.is_some() && !has_mils && !after.starts_with(['/', '-', ':']) => (number, ""),
+        _ if after.is_empty() && is_bare_total(before) => (number, ""),
+        _ => return None,
+    };
+    let value: Money = format!("{}.{part}", ungrouped(whole)?).parse().ok()?;
+    let lead = mark.and_then(|mark| before.trim_end().strip_suffix(mark)).unwrap_or(before);
+    let is_negative = (lead.ends_with('-') && !lead.ends_with("--"))
+        || after.split(' ').next() == Some("-")
+        || (lead.ends_with('(') && after.starts_with(')'));
+    Some(Amount { value: if is_negative { -value } else { value }, span })
+}
+
+fn is_bare_total(label: &str) -> bool {
+    !label.contains(char::is_numeric)
+        && ["total", "totale", "grandtotal", "summe", "合計"].contains(&Words::of(label).letters())
+}
+
+/// The digits of a whole number, if its groups are thousands or the lakhs of India.
+fn ungrouped(whole: &str) -> Option<String> {
+    let groups: Vec<_> = whole.split(['.', ',', '\'', ' ']).collect();
+    let is_grouped = match groups[..] {
+        [first, ref middle @ .., last] => {
+            let fits = |group: &&str| group.len() == 3 || (group.len() == 2 && whole.contains(','));
+            first.len() <= 3
+                && !first.starts_with('0')
+                && last.len() == 3
+                && middle.iter().all(fits)
+        }
+        _ => whole.len() <= 9,
+    };
+    is_grouped.then(|| groups.concat())
+}

@@ -1,0 +1,218 @@
+//! Finds the day of the purchase among the dates of a receipt.
+
+use super::{region::Leaning, rows::Row, stamp, words::Words};
+use crate::{
+    date::Date,
+    receipt::{Doubt, Field, Subject},
+    settings::Order,
+};
+use std::cmp::Reverse;
+
+/// The names of the months. The first three or more letters of a name stand for the name.
+const MONTHS: [&str; 12] = [
+    "january januari janner janvier enero gennaio janeiro",
+    "february februari fevrier febrero febbraio fevereiro",
+    "march marz maerz mrz mars maart mrt marzo marco mac",
+    "april avril abril aprile",
+    "may mei mayo maggio maio maj",
+    "june juni juin junio giugno junho",
+    "july juli juillet julio luglio julho",
+    "augustus augusti aout agosto ogos",
+    "september septembre septiembre settembre setembro",
+    "october oktober octobre octubre ottobre outubro",
+    "november novembre noviembre novembro",
+    "december dezember decembre diciembre dicembre dezembro",
+];
+
+const ISSUED: &str = "invoice date|date of issue|issue*|bill date|receipt date|rechnungsdatum|\
+    belegdatum|factuurdatum|date de factur*|date de la facture|date factur*|emission|emision|\
+    data fattura|wystawienia";
+const DATED: &str = "date*|datum|fecha|data|dato|tarikh|invoice|rechnung|facture|factuur";
+const OTHER: &str = "due|valid*|expir*|exp|until|before|by|from|period*|deliver*|ship*|order date|\
+    return*|check in|check out|fallig*|zahlbar|bis|*liefer*|leistung*|bestell*|*zeitraum|echeance|\
+    limite|livraison|commande|avant|jusqu*|au|verval*|orderdatum|lever*|vencimiento|scadenza";
+
+/// A date with a lower score has the label of another day, or stands inside a code.
+const SCORE_MIN: i32 = -1;
+
+/// A printed date. If the print leaves no choice, both readings are the same or one is missing.
+struct Printed<'a> {
+    row: &'a Row,
+    day_first: Option<Date>,
+    month_first: Option<Date>,
+    score: i32,
+}
+
+impl Printed<'_> {
+    fn readings(&self, order: Order) -> Vec<Date> {
+        let mut readings: Vec<_> = self.day_first.into_iter().chain(self.month_first).collect();
+        readings.dedup();
+        if order == Order::MonthFirst {
+            readings.reverse();
+        }
+        readings
+    }
+}
+
+pub(super) fn find(rows: &[Row], leaning: Leaning, doubts: &mut Vec<Doubt>) -> Option<Field<Date>> {
+    let mut dates: Vec<_> =
+        rows.iter().enumerate().flat_map(|(at, row)| of_row(row, rows[..at].last())).collect();
+    dates.sort_by_key(|date| Reverse(date.score));
+    let Some((best, others)) = dates.split_first() else {
+        doubts.push(Doubt::new(Subject::Date, "the receipt shows no date"));
+        return None;
+    };
+    let Leaning { order, is_sure } =
+        shown_order(&dates).filter(|_| !leaning.is_sure).unwrap_or(leaning);
+    let mut readings = best.readings(order);
+    let date = *readings.first()?;
+    let agrees = |other: &&Printed| other.readings(order).contains(&date);
+    let is_repeated = others.iter().any(|other| agrees(&other));
+    let rival = others.iter().find(|other| other.score == best.score && !agrees(other));
+    let reason = if readings.len() > 1 && !is_sure {
+        Some("nothing on the receipt decides the order of day and month")
+    } else if let Some(rival) = rival.filter(|_| !is_repeated) {
+        readings.splice(1.., rival.readings(order).into_iter().take(1));
+        Some("the receipt shows several dates")
+    } else if best.score < SCORE_MIN {
+        Some("the date may not be the day of the purchase")
+    } else {
+        (best.row.is_faint && !is_repeated).then_some("the date is hard to read")
+    };
+    doubts.extend(reason.map(|reason| Doubt::new(Subject::Date, reason).between(readings)));
+    Some(best.row.field(date))
+}
+
+/// The order that a date like 24/03/2026 shows for the other dates of the receipt.
+fn shown_order(dates: &[Printed]) -> Option<Leaning> {
+    let is_day_first = dates.iter().any(|date| date.month_first.is_none());
+    let is_month_first = dates.iter().any(|date| date.day_first.is_none());
+    let order = if is_day_first { Order::DayFirst } else { Order::MonthFirst };
+    (is_day_first != is_month_first).then_some(Leaning { order, is_sure: true })
+}
+
+fn of_row<'a>(row: &'a Row, above: Option<&Row>) -> Vec<Printed<'a>> {
+    let text = &row.text;
+    let mut dates = Vec::new();
+    let mut from = 0;
+    for three in tokens(text).windows(3) {
+        let [a, b, c] = three else { continue };
+        let (day_first, month_first) = parse(text, [a, b, c]).unwrap_or_default();
+        if a.start < from || day_first.or(month_first).is_none() {
+            continue;
+        }
+        let (before, after) = (&text[from..a.start], &text[c.end()..]);
+        let column = text[..a.start].matches("  ").count();
+        let heading = above.filter(|above| !above.text.contains(char::is_numeric));
+        let heading = heading.and_then(|above| above.cells().nth(column));
+        let beside = before.rsplit("  ").find(|cell| cell.contains(char::is_alphabetic));
+        let label = [beside, heading].into_iter().flatten().map(label_score).find(|s| *s != 0);
+        let is_in_code = before.ends_with(['/', '-']) || after.starts_with('/');
+        let is_short = [a, b, c].iter().map(|token| token.text.len()).sum::<usize>() < 6;
+        let is_split = a.text.len() == 1 && before.trim_end().ends_with(char::is_numeric);
+        let score = label.unwrap_or(0) + 2 * i32::from(stamp::clock(text).is_some())
+            - 3 * i32::from(is_in_code)
+            - i32::from(is_short || is_split);
+        dates.push(Printed { row, day_first, month_first, score });
+        from = c.end();
+    }
+    dates
+}
+
+fn label_score(label: &str) -> i32 {
+    let words = Words::of(label);
+    let scores = [(ISSUED, 6), (OTHER, -3), (DATED, 3)];
+    scores.into_iter().find(|(phrases, _)| words.has(phrases)).map_or(0, |(_, score)| score)
+}
+
+/// A run of digits or of letters.
+struct Token<'a> {
+    start: usize,
+    text: &'a str,
+}
+
+impl Token<'_> {
+    fn end(&self) -> usize {
+        self.start + self.text.len()
+    }
+}
+
+fn tokens(text: &str) -> Vec<Token<'_>> {
+    let kind = |c: char| (c.is_ascii_digit(), c.is_alphabetic());
+    let mut tokens = Vec::new();
+    let mut start = 0;
+    while let Some(first) = text[start..].chars().next() {
+        let run = text[start..].split(|c| kind(c) != kind(first)).next().unwrap_or_default();
+        let is_filler = ["st", "nd", "rd", "th", "er", "of", "de", "年", "月"].contains(&run);
+        if is_compact(&text[..start], run) {
+            let parts = [0..4, 4..6, 6..8];
+            tokens.extend(parts.map(|part| Token { start: start + part.start, text: &run[part] }));
+        } else if first.is_alphanumeric() && !is_filler {
+            tokens.push(Token { start, text: run });
+        }
+        start += run.len();
+    }
+    tokens
+}
+
+/// Whether `run` is a date like 20260324. Without a label, such a run is any number.
+fn is_compact(before: &str, run: &str) -> bool {
+    run.len() == 8 && run.starts_with("20") && Words::of(before).letters().ends_with("date")
+}
+
+/// Three tokens as a date: with the day first, and with the month first.
+fn parse(text: &str, [a, b, c]: [&Token; 3]) -> Option<(Option<Date>, Option<Date>)> {
+    let gaps = [text[a.end()..b.start].trim(), text[b.end()..c.start].trim()];
+    let after = &text[c.end()..];
+    // OCR may join the hour to the date.
+    let last = match c.text.len() {
+        length @ (4 | 6) if stamp::is_minutes(after) => c.text.get(..length - 2)?,
+        length @ (3 | 5) if stamp::is_minutes(after) => c.text.get(..length - 1)?,
+        _ if stamp::is_minutes(after) => return None,
+        _ => c.text,
+    };
+    let small = |text: &str| text.parse::<u32>().ok().filter(|_| text.len() <= 2);
+    let only = |date| Some((date, date));
+    if let Some((day, month)) = [(a, b), (b, a)]
+        .into_iter()
+        .find_map(|(day, name)| Some((small(day.text)?, month(name.text)?)))
+    {
+        // "2 Mars 12.50" and "Mayo 2.19" are items.
+        let has_cents = matches!(after.as_bytes(), [b'.' | b',', b'0'..=b'9', ..]);
+        let is_price = last.len() == 2 && (has_cents || (b.text.len() <= 2 && gaps[1] != "'"));
+        return only(Date::new(year(last)?, month, day).filter(|_| !is_price));
+    }
+    if !matches!(gaps, ["/", "/"] | ["-", "-"] | [".", "." | ","] | ["", ""] | ["年", "月"]) {
+        return None;
+    }
+    // Numbers with only blanks between them are columns.
+    if gaps[0].is_empty() && a.end() != b.start {
+        return None;
+    }
+    if a.text.len() == 4 {
+        let month = small(b.text).or_else(|| month(b.text))?;
+        return only(Date::new(year(a.text)?, month, small(last)?));
+    }
+    // Telephone numbers and versions go on with the same separator.
+    let is_chained =
+        text[..a.start].strip_suffix(gaps[0]).is_some_and(|t| t.ends_with(char::is_numeric))
+            || after.strip_prefix(gaps[0]).is_some_and(|t| t.starts_with(char::is_numeric));
+    let (first, second, year) = (small(a.text)?, small(b.text)?, year(last)?);
+    (last.len() == 4 || !is_chained)
+        .then(|| (Date::new(year, second, first), Date::new(year, first, second)))
+}
+
+fn year(text: &str) -> Option<u32> {
+    match (text.len(), text.parse().ok()?) {
+        (2, year @ 0..50) => Some(2000 + year),
+        (4, year @ 1990..2060) => Some(year),
+        _ => None,
+    }
+}
+
+fn month(word: &str) -> Option<u32> {
+    let words = Words::of(word);
+    let start = Some(words.letters()).filter(|letters| letters.len() >= 3)?;
+    let is_named = |names: &str| names.split(' ').any(|name| name.starts_with(start));
+    (1..).zip(MONTHS).find_map(|(month, names)| is_named(names).then_some(month))
+}

@@ -1,0 +1,207 @@
+//! Gives each amount the role that its label names.
+
+use super::{currency, rows::Row, words::Words};
+use crate::money::Money;
+
+/// Figures of one receipt that are compared. Of more, the first and the last ones count.
+const FIGURES_MAX: usize = 600;
+/// Rows below its heading that a table of taxes may have.
+const TAX_TABLE_ROWS_MAX: usize = 5;
+
+const TOTAL: &str = "*total*|tota|tot|ttl|totaal*|*summe|*gesamt*|betrag|bedrag|montant|\
+    importe|importo|suma|summa|sum|razem|celkem|i alt|yhteensa|osszesen|toplam|jumlah|brutto*|\
+    合計|合计";
+const FINAL: &str = "grand total*|net total*|nett|total rounded*|rounded total*|payable|to pay|\
+    invoice total|invoice amount|final total|ttc|a payer|zu zahlen*|endbetrag|endsumme|\
+    rechnungsbetrag|gesamtbetrag|te betalen|factuurbedrag|factuur totaal|a pagar|da pagare|\
+    complessivo|do zaplaty|att betala|a betale|k uhrade";
+const DUE: &str = "due|balance|zahlbetrag|restbetrag|solde|amount|amt";
+const NET: &str = "sub tota*|sub ttl|zwischensumme|zw summe|sous total|ht|hors tax*|\
+    *netto|nettobetrag|nettosumme|nettowert|nettoumsatz|nettopreis|\
+    *excl*|exkl*|ex vat|ex btw|before|ohne|imponib*|untaxed|taxable|net amount|net|小計";
+pub(super) const TAX: &str = "tax|taxe|taxes|vat|*gst|gst*|gsi|sst|hst|pst|qst|mwst*|ust|*steuer|\
+    steuerbetrag|tva|btw|iva|moms|mva|alv|ptu|dph|afa|kdv|*消費税*";
+const WITH: &str = "*incl*|inc|inci|inkl*|with|after|mit|compris*";
+const CASH: &str = "cash*|tender*|bar|bargeld|barzahlung|gegeben|geg|especes|contant*|efectivo|\
+    entregado|dinheiro|kontant*|gotowka|hotovost|tunai|received";
+const PAID: &str = "paid|payment|pay|card|visa*|master*|amex|maestro|debit|credit|girocard|ec|\
+    *karte|kartenzahlung|bezahlt|carte|cb|pin|pinnen|betaald|tarjeta|carta|pagamento|pagato|\
+    bancomat|kort|karta|paypal|twint|contactless";
+const CHANGE: &str = "change*|ruckgeld|rueckgeld|zuruck|wechselgeld|retourgeld|rendu|monnaie|\
+    wisselgeld|terug|cambio|resto|troco|reszta|tillbaka|baki";
+const ROUNDING: &str = "round*|rnd|adj|adjustment|rundung*|arrondi|afronding|arrotond*|*avrund*";
+const DISCOUNT: &str = "disc|discount*|saving*|saved|*rabatt*|nachlass|skonto|gespart|remise*|\
+    abschlage|korting|descuento|sconto|coupon|voucher";
+const ASIDE: &str = "points|punkte|capital|previous|suggested|voordeel|weight|*gewicht";
+const EXTRA: &str = "deposit|*pfand*|leergut|consigne|statiegeld|tip|gratuity|\
+    zuschlage|trinkgeld";
+const COUNT: &str = "qty|quantity|item|items|artikel|article|articles";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Role {
+    /// A total whose label says that nothing is added to it.
+    Final,
+    Total,
+    /// Often the total, but a prepayment or a count may hide behind the label.
+    Due,
+    /// A sum before tax or discount.
+    Net,
+    Tax,
+    /// An amount in the table that lists the tax by rate.
+    TaxTable,
+    /// Money that was handed over; there may be change.
+    Cash,
+    Paid,
+    Change,
+    Rounding,
+    Discount,
+    /// A number that is no part of the purchase.
+    Aside,
+    Plain,
+}
+
+impl Role {
+    pub(super) fn is_total(self) -> bool {
+        matches!(self, Self::Final | Self::Total)
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Figure<'a> {
+    pub(super) row: &'a Row,
+    pub(super) role: Role,
+    /// Without the sign: tills print change and discounts with either sign.
+    pub(super) value: Money,
+    pub(super) is_negative: bool,
+}
+
+/// The values of the figures that have `role`.
+pub(super) fn values(figures: &[Figure], role: Role) -> impl Iterator<Item = Money> {
+    figures.iter().filter(move |figure| figure.role == role).map(|figure| figure.value)
+}
+
+pub(super) fn of(rows: &[Row]) -> Vec<Figure<'_>> {
+    let mut figures: Vec<Figure> = Vec::new();
+    let (mut has_total, mut table_end, mut greatest) = (false, 0, None);
+    for (at, row) in rows.iter().enumerate() {
+        if has_total && is_tax_heading(row) {
+            table_end = at + 1 + TAX_TABLE_ROWS_MAX;
+        }
+        let is_in_table = at < table_end && row.amounts.len() > 1;
+        for (amount, role) in row.amounts.iter().zip(roles(row, rows[..at].last())) {
+            // "Total (VAT included)" reads like a tax, but no tax is the greatest amount so far.
+            let is_greatest = greatest.is_some_and(|greatest| amount.value >= greatest);
+            greatest = greatest.max(Some(amount.value));
+            let role = match role {
+                _ if is_in_table => Role::TaxTable,
+                Role::Tax if is_greatest && row.words.position(TOTAL) == Some(0) => Role::Total,
+                Role::Due if row.words.has("balance") && is_overpaid(&figures) => Role::Change,
+                role => role,
+            };
+            has_total |= role.is_total() || matches!(role, Role::Due | Role::Change);
+            let is_negative = amount.value < Money::ZERO;
+            figures.push(Figure { row, role, value: amount.value.abs(), is_negative });
+        }
+    }
+    if figures.len() > FIGURES_MAX {
+        figures.drain(FIGURES_MAX / 2..figures.len() - FIGURES_MAX / 2);
+    }
+    figures
+}
+
+/// Whether the last figure is a payment of more than the total. Then a "balance" is the change.
+fn is_overpaid(figures: &[Figure]) -> bool {
+    let total = figures.iter().rfind(|figure| figure.role.is_total());
+    total.zip(figures.last()).is_some_and(|(total, last)| {
+        matches!(last.role, Role::Cash | Role::Paid) && last.value > total.value
+    })
+}
+
+fn is_tax_heading(row: &Row) -> bool {
+    row.amounts.is_empty()
+        && row.words.has(TAX)
+        && row.words.has("*summary|analysis|amount|amt|net*|brut*|ht|base|rate|taux|excl*|over")
+}
+
+/// The role of each amount of `row`.
+fn roles(row: &Row, above: Option<&Row>) -> Vec<Role> {
+    let mut roles: Vec<Role> = Vec::new();
+    let mut from = 0;
+    for (at, amount) in row.amounts.iter().enumerate() {
+        let label = &row.text[from..amount.span.start];
+        from = amount.span.end;
+        roles.push(if has_words(label) {
+            of_label(label)
+        } else if has_words(&row.text) {
+            roles.last().copied().unwrap_or(Role::Plain)
+        } else {
+            // The labels stand above their amounts.
+            let heading = above.filter(|above| above.amounts.is_empty());
+            let cells: Vec<_> = heading.into_iter().flat_map(Row::cells).collect();
+            if cells.len() == row.amounts.len() { of_label(cells[at]) } else { Role::Plain }
+        });
+    }
+    // A row that sums several columns has the total in the greatest column.
+    if roles.len() > 1 && from_one_label(row) {
+        let greatest = row.amounts.iter().map(|amount| amount.value.abs()).max();
+        for (role, amount) in roles.iter_mut().zip(&row.amounts) {
+            if role.is_total() && Some(amount.value.abs()) != greatest {
+                *role = Role::Plain;
+            }
+        }
+    }
+    roles
+}
+
+/// Whether no words stand between the amounts of `row`.
+pub(super) fn from_one_label(row: &Row) -> bool {
+    row.amounts.windows(2).all(|pair| !has_words(&row.text[pair[0].span.end..pair[1].span.start]))
+}
+
+/// Whether `text` has a word that is neither a currency nor the letter of a tax rate.
+pub(super) fn has_words(text: &str) -> bool {
+    text.split(|c: char| !c.is_alphabetic()).any(|word| word.len() > 1 && !currency::is_mark(word))
+}
+
+fn of_label(label: &str) -> Role {
+    // Another column of the page may stand to the left, so the nearest cell speaks first.
+    let nearest = label.rsplit("  ").find(|cell| has_words(cell)).unwrap_or(label);
+    let (near, all) = (Words::of(nearest), Words::of(label));
+    match of_words(&near) {
+        Role::Plain | Role::Tax | Role::Due if all.count() <= 6 => of_words(&all),
+        Role::Total if all.has("sub total") => Role::Net,
+        role => role,
+    }
+}
+
+fn of_words(label: &Words) -> Role {
+    let is_final = label.has(FINAL);
+    let is_total = is_final || label.has(TOTAL);
+    if label.has(TAX) && !label.has(NET) {
+        // "Total incl. VAT" is a total. "VAT included in total" and "Total includes VAT" are taxes.
+        let with = label.position(WITH).filter(|with| Some(*with) < label.position(TAX));
+        let is_sum = with.is_some_and(|with| with > 0) && !label.has("includes|included");
+        let is_sum =
+            is_sum || (label.is_titled(TOTAL) && label.has("incl|inclusive|incluido|inclusa"));
+        return if is_sum { Role::Total } else { Role::Tax };
+    }
+    let rules = [
+        (label.count() > 9, Role::Plain),
+        (label.has(ASIDE), Role::Aside),
+        (is_total && label.has("after|nach|apres|rounded"), Role::Final),
+        (is_total && label.has(WITH) && !label.has(NET), Role::Total),
+        (label.has(DISCOUNT), Role::Discount),
+        (label.has(EXTRA), Role::Plain),
+        (label.has(CHANGE), Role::Change),
+        (label.has(ROUNDING), if is_total { Role::Total } else { Role::Rounding }),
+        (label.has("reste a payer|nog te betalen"), Role::Due),
+        (label.has(NET) && !(is_final && label.has("net")), Role::Net),
+        (is_final, Role::Final),
+        (label.is_titled(CASH) || label.has("cash|tender*|gegeben|contant*"), Role::Cash),
+        (label.has(PAID), Role::Paid),
+        (is_total && label.has(COUNT), Role::Due),
+        (is_total, Role::Total),
+        (label.has(DUE), Role::Due),
+    ];
+    rules.into_iter().find(|(holds, _)| *holds).map_or(Role::Plain, |(_, role)| role)
+}

@@ -1,0 +1,128 @@
+//! The reader: a pure function from the output of OCR to a receipt.
+//!
+//! ```text
+//!   rows, words, amounts   the text, taken apart
+//!   figures                each amount with the role that its label gives it
+//!   total, checks, tax     the amounts that labels and arithmetic agree on
+//!   region, currency       where the receipt is from
+//!   dates, stamp           when it was printed, and its number
+//!   merchant, items, category
+//!   xml                    ZUGFeRD and Factur-X, which need none of the above
+//! ```
+//!
+//! No rule names a shop.
+
+mod amounts;
+mod category;
+mod checks;
+mod currency;
+mod dates;
+mod figures;
+mod items;
+mod merchant;
+mod region;
+mod rows;
+mod stamp;
+mod tax;
+mod total;
+mod words;
+mod xml;
+
+pub(crate) use merchant::are_alike;
+
+use crate::{
+    money::Money,
+    receipt::{Doubt, Receipt, Subject, value},
+    settings::Settings,
+};
+use rows::{ROWS_MAX, Row};
+use serde::Deserialize;
+
+/// The part of the output of `query:ai.ocr.v1` that the reader uses.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct Scan {
+    pub text: String,
+    pub lines: Vec<Line>,
+    pub attachments: Vec<Attachment>,
+}
+
+/// A piece of a row.
+#[derive(Debug, Deserialize)]
+pub struct Line {
+    pub text: String,
+    pub row: usize,
+    pub confidence: f32,
+}
+
+/// An XML file inside a PDF.
+#[derive(Debug, Deserialize)]
+pub struct Attachment {
+    pub name: String,
+    pub text: String,
+}
+
+const CREDIT_NOTES: &str = "credit note|credit memo|refund receipt|gutschrift|stornorechnung|\
+    avoir|facture d avoir|note de credit|creditnota|creditfactuur|nota di credito|nota de credito";
+
+/// Reads a receipt. Each value that is not sure has an entry in `needs_review`.
+pub fn read(scan: &Scan, settings: &Settings) -> Receipt {
+    let rows = rows::of(scan);
+    let mut faults = Vec::new();
+    let invoice = scan.attachments.iter().find_map(|file| {
+        xml::read(file).unwrap_or_else(|fault| {
+            faults.push(format!("the embedded XML {fault}; the values are from the pages"));
+            None
+        })
+    });
+    let mut receipt = invoice.unwrap_or_else(|| {
+        if scan.text.lines().count() > ROWS_MAX {
+            faults.push(format!("the file has more than {ROWS_MAX} lines; the rest is not read"));
+        }
+        let mut receipt = printed(&rows, settings);
+        receipt.needs_review.extend(faults.pop().map(|fault| Doubt::new(Subject::File, fault)));
+        receipt
+    });
+    receipt.category = category::find(&receipt, &rows);
+    receipt
+}
+
+fn printed(rows: &[Row], settings: &Settings) -> Receipt {
+    let figures = figures::of(rows);
+    let mut doubts = Vec::new();
+    let items = items::find(rows, &figures);
+    let Some(mut total) = total::find(&figures, &items, &mut doubts) else {
+        return Receipt::unread("the file shows no amount of money; it may be no receipt");
+    };
+    let mut tax = tax::find(rows, &figures, total.value.abs(), &mut doubts);
+    let is_title =
+        |row: &Row| row.cells().any(|cell| words::Words::of(cell).is_titled(CREDIT_NOTES));
+    if total.value > Money::ZERO && rows.iter().take(25).any(is_title) {
+        total.value = -total.value;
+        let doubt = Doubt::new(Subject::Total, "the title says credit note, the total has no sign");
+        doubts.push(doubt.between([total.value, -total.value]));
+    }
+    if let Some(tax) = tax.as_mut().filter(|_| total.value < Money::ZERO) {
+        tax.value = -tax.value;
+    }
+    let country = region::country(rows);
+    let currency = currency::find(rows, &total.source, country, settings, &mut doubts);
+    // A currency that is a guess or a setting says nothing about this receipt's dates.
+    let is_printed = doubts.iter().all(|doubt| doubt.field != Subject::Currency)
+        && currency.as_ref().is_some_and(|currency| currency.source.line.is_some());
+    let code = value(&currency);
+    let order = region::order(rows, country, code.as_deref(), is_printed, settings);
+    let date = dates::find(rows, order, &mut doubts);
+    Receipt {
+        merchant: merchant::find(rows, &mut doubts),
+        time: stamp::time(rows, date.as_ref().and_then(|date| date.source.line)),
+        number: stamp::number(rows),
+        date,
+        total: Some(total),
+        tax,
+        currency,
+        category: None,
+        items: items.list,
+        needs_review: doubts,
+    }
+}

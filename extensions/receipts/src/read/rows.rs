@@ -1,0 +1,73 @@
+//! The rows of a receipt, as printed.
+
+use super::{
+    Scan,
+    amounts::{self, Amount},
+    words::Words,
+};
+use crate::receipt::{Field, Source};
+
+/// Rows that are read: about 80 pages.
+pub(super) const ROWS_MAX: usize = 4_000;
+const ROW_CHARS_MAX: usize = 300;
+/// Below this confidence, OCR has often misread a character.
+const CONFIDENCE_MIN: f32 = 0.8;
+
+#[derive(Debug)]
+pub(super) struct Row {
+    /// The line of `ocr.txt`, from 1.
+    pub(super) line: usize,
+    /// Two blanks separate the cells.
+    pub(super) text: String,
+    pub(super) words: Words,
+    pub(super) amounts: Vec<Amount>,
+    /// OCR is unsure of a number in this row.
+    pub(super) is_faint: bool,
+}
+
+impl Row {
+    pub(super) fn cells(&self) -> impl Iterator<Item = &str> {
+        self.text.split("  ").map(str::trim).filter(|cell| !cell.is_empty())
+    }
+
+    pub(super) fn source(&self) -> Source {
+        Source { line: Some(self.line), text: self.text.clone() }
+    }
+
+    pub(super) fn field<T>(&self, value: T) -> Field<T> {
+        Field { value, source: self.source() }
+    }
+}
+
+/// The rows that are not empty.
+pub(super) fn of(scan: &Scan) -> Vec<Row> {
+    let mut rows: Vec<_> = scan.text.lines().take(ROWS_MAX).map(|text| (text, vec![])).collect();
+    for line in &scan.lines {
+        if let Some((_, cells)) = rows.get_mut(line.row) {
+            cells.push(line);
+        }
+    }
+    let rows = rows.into_iter().zip(1..).map(|((text, cells), line)| {
+        let joined = cells.iter().map(|cell| cell.text.as_str()).collect::<Vec<_>>().join("  ");
+        let text = if cells.is_empty() { text } else { &joined };
+        let text: String = text.trim().chars().take(ROW_CHARS_MAX).map(plain).collect();
+        let is_faint = cells.iter().any(|cell| {
+            cell.confidence < CONFIDENCE_MIN && cell.text.matches(char::is_numeric).count() > 2
+        });
+        Row { line, words: Words::of(&text), amounts: amounts::of(&text), text, is_faint }
+    });
+    rows.filter(|row| !row.text.is_empty()).collect()
+}
+
+fn plain(c: char) -> char {
+    match c {
+        '−' | '–' | '‐' | '‑' => '-',
+        '’' => '\'',
+        '：' => ':',
+        '，' => ',',
+        '％' => '%',
+        '￥' => '¥',
+        _ if c.is_whitespace() => ' ',
+        _ => c,
+    }
+}

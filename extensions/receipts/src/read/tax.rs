@@ -1,0 +1,77 @@
+//! Finds the tax, summed over all rates.
+
+use super::{
+    amounts,
+    figures::{Figure, Role},
+    rows::Row,
+};
+use crate::{
+    money::Money,
+    receipt::{Doubt, Field, Subject},
+};
+
+/// No sales tax is a greater share of the total.
+const SHARE_MAX: f64 = 0.3;
+const RATES_MAX: usize = 16;
+
+pub(super) fn find(
+    rows: &[Row],
+    figures: &[Figure],
+    total: Money,
+    doubts: &mut Vec<Doubt>,
+) -> Option<Field<Money>> {
+    let rates = rows.iter().rev().flat_map(|row| amounts::rates(&row.text));
+    let rates = rates.filter_map(|(rate, is_percent)| is_percent.then_some(rate));
+    let rates: Vec<_> = rates.take(RATES_MAX).collect();
+    let (mut labelled, mut tabled) = (Vec::new(), Vec::new());
+    for row in figures.chunk_by(|a, b| a.row.line == b.row.line) {
+        let least = |role| row.iter().filter(|f| f.role == role).min_by_key(|f| f.value);
+        if let Some(least) = least(Role::Tax) {
+            labelled.push(by_rate(row, &rates).unwrap_or(least));
+        } else if let Some(least) = least(Role::TaxTable) {
+            tabled.push(by_rate(row, &rates).unwrap_or(least));
+        } else if let [.., net, tax, gross] = row
+            && gross.role.is_total()
+            && net.value + tax.value == gross.value
+        {
+            tabled.extend(by_rate(row, &rates));
+        }
+    }
+    let mut readings: Vec<_> = [&labelled, &tabled].into_iter().flat_map(|of| sums(of)).collect();
+    let first = readings.first()?.value;
+    readings.retain(|tax| tax.value <= total.times(SHARE_MAX));
+    if readings.is_empty() && first != total {
+        let doubt = Doubt::new(Subject::Tax, "the tax is too high for the total");
+        doubts.push(doubt.between([first]));
+    }
+    let leaves_net = |tax: &&Field<Money>| {
+        tax.value != Money::ZERO && figures.iter().any(|net| net.value + tax.value == total)
+    };
+    readings.iter().find(leaves_net).or(readings.first()).cloned()
+}
+
+/// The figure of a row that is the tax on another figure of the row, or the tax in it.
+fn by_rate<'a>(row: &'a [Figure<'a>], rates: &[f64]) -> Option<&'a Figure<'a>> {
+    let own = amounts::rates(&row.first()?.row.text).map(|(rate, _)| rate).take(1);
+    own.chain(rates.iter().copied()).find_map(|rate| {
+        row.iter().rev().find(|tax| {
+            let is_share = |base: &Figure, share| base.value.times(share).is_near(tax.value, 1);
+            let mut bases = row.iter().filter(|base| base.value > tax.value);
+            bases.any(|base| is_share(base, rate) || is_share(base, rate / (1.0 + rate)))
+        })
+    })
+}
+
+/// The ways to sum `taxes`, the likeliest first. A row may repeat another row, or sum the others.
+fn sums(taxes: &[&Figure]) -> Vec<Field<Money>> {
+    let Some(greatest) = taxes.iter().max_by_key(|tax| tax.value) else { return Vec::new() };
+    let mut values: Vec<_> = taxes.iter().map(|tax| tax.value).collect();
+    let all = values.iter().copied().sum();
+    values.sort();
+    values.dedup();
+    let distinct: Money = values.into_iter().sum();
+    let has_sum = distinct - greatest.value == greatest.value;
+    let likeliest = if has_sum { greatest.value } else { distinct };
+    let sums = [likeliest, all].map(|sum| greatest.row.field(sum));
+    sums.into_iter().chain(taxes.iter().map(|tax| tax.row.field(tax.value))).collect()
+}

@@ -1,0 +1,45 @@
+//! The owner's settings. They decide only where the receipt does not.
+
+use std::collections::BTreeMap;
+
+#[derive(Clone, Debug, Default)]
+pub struct Settings {
+    pub date_order: Order,
+    /// The code of the currency at home.
+    pub currency: Option<String>,
+}
+
+/// The order of day and month in a date like 03/04/2026.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Order {
+    #[default]
+    Unknown,
+    DayFirst,
+    MonthFirst,
+}
+
+impl Settings {
+    pub(crate) fn parse(table: &BTreeMap<String, String>) -> Result<Self, String> {
+        let given = |name| table.get(name).map(String::as_str).filter(|text| !text.is_empty());
+        let date_order = match given("date_order") {
+            None | Some("unknown") => Order::Unknown,
+            Some("day-first") => Order::DayFirst,
+            Some("month-first") => Order::MonthFirst,
+            Some(_) => Err("setting date_order: wants day-first, month-first or unknown")?,
+        };
+        let currency = given("currency").map(currency_code).transpose();
+        Ok(Self { date_order, currency: currency.map_err(|e| format!("setting currency: {e}"))? })
+    }
+
+    /// Names the reader with its settings. If the name changes, all files are read again.
+    pub(crate) fn edition(&self) -> String {
+        let currency = self.currency.as_deref().unwrap_or("-");
+        format!("{} {:?} {currency}", env!("CARGO_PKG_VERSION"), self.date_order)
+    }
+}
+
+/// `text` as a code of ISO 4217.
+pub(crate) fn currency_code(text: &str) -> Result<String, String> {
+    let is_code = text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_alphabetic());
+    is_code.then(|| text.to_ascii_uppercase()).ok_or_else(|| "wants a code like EUR".into())
+}

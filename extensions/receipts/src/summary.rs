@@ -1,0 +1,97 @@
+//! The short form of a receipt, in the metadata of its file. Searches see it, and a new instance
+//! builds its ledger from it.
+
+use crate::{
+    date::Date,
+    money::Money,
+    receipt::{Doubt, Receipt, Subject, value},
+};
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Status {
+    /// Only these receipts are in the totals.
+    Counted,
+    /// The receipt has no total.
+    #[default]
+    Incomplete,
+    /// Another file has the same bytes.
+    Copy,
+    /// Another file shows the same purchase.
+    Duplicate,
+    /// A person has said that the file is no receipt.
+    Ignored,
+    /// OCR cannot run now, for example without its model.
+    Waiting,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Summary {
+    pub(crate) status: Status,
+    /// The path of the file that counts instead.
+    pub(crate) same_as: Option<String>,
+    pub(crate) merchant: Option<String>,
+    pub(crate) date: Option<Date>,
+    /// A search compares whole fields. So `month` and `review` repeat other fields.
+    pub(crate) month: Option<String>,
+    pub(crate) time: Option<String>,
+    pub(crate) number: Option<String>,
+    pub(crate) total: Option<Money>,
+    pub(crate) tax: Option<Money>,
+    pub(crate) currency: Option<String>,
+    pub(crate) category: String,
+    pub(crate) review: bool,
+    pub(crate) needs_review: Vec<Doubt>,
+    pub(crate) corrected: Vec<Subject>,
+    /// The correction that the values include.
+    pub(crate) correction: serde_json::Map<String, serde_json::Value>,
+    /// The hash of the bytes.
+    pub(crate) content: String,
+    /// The revision at which the bytes came. Of two equal receipts, the older one counts.
+    pub(crate) since: u64,
+    /// Version and settings of the reader. None while the file waits for OCR.
+    pub(crate) edition: Option<String>,
+}
+
+impl Summary {
+    /// The values of `receipt`, and defaults for the facts of its file.
+    pub(crate) fn of(receipt: &Receipt) -> Self {
+        Self {
+            merchant: value(&receipt.merchant),
+            date: value(&receipt.date),
+            month: value(&receipt.date).map(Date::month),
+            time: value(&receipt.time),
+            number: value(&receipt.number),
+            total: value(&receipt.total),
+            tax: value(&receipt.tax),
+            currency: value(&receipt.currency),
+            category: value(&receipt.category).unwrap_or_else(|| "other".into()),
+            needs_review: receipt.needs_review.clone(),
+            ..Self::default()
+        }
+    }
+
+    /// A person's answer to `ignore` or `duplicate`.
+    pub(crate) fn answer(&self, question: &str) -> Option<bool> {
+        self.correction.get(question)?.as_bool()
+    }
+
+    /// Takes the ledger's verdict. A file that does not count has no doubts about its values.
+    pub(crate) fn settle(&mut self, (status, same_as): (Status, Option<String>)) {
+        if matches!(status, Status::Copy | Status::Duplicate | Status::Ignored) {
+            self.needs_review.retain(|doubt| doubt.field == Subject::Correction);
+        }
+        let other = same_as.as_deref().unwrap_or_default();
+        if status == Status::Duplicate && self.answer("duplicate").is_none() {
+            let reason = format!("{other} seems to show the same purchase, and counts instead");
+            self.needs_review.push(Doubt::new(Subject::Duplicate, reason));
+        }
+        if status == Status::Copy && !self.corrected.is_empty() {
+            let reason = format!("{other} has the same bytes, and its correction counts instead");
+            self.needs_review.push(Doubt::new(Subject::Correction, reason));
+        }
+        self.review = !self.needs_review.is_empty();
+        (self.status, self.same_as) = (status, same_as);
+    }
+}

@@ -1,0 +1,130 @@
+//! Turns events into steps. A step lists one page of the folder, or updates one file.
+
+use crate::{file::File, ledger::Ledger, settings::Settings, summary::Summary};
+use althing_sdk::{
+    extension::{ChangeKind, Client, Event, Extension, Kind, Optional as _, Progress, Result},
+    warn,
+};
+use std::collections::BTreeSet;
+
+const FOLDER: &str = "/receipts/";
+/// Outside the folder, so that a sync of the folder does not meet the report.
+const REPORT: &str = "/reports/receipts/totals.json";
+/// Notes, and files that systems and unfinished downloads leave in folders.
+const OTHER_ENDINGS: [&str; 9] =
+    ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
+/// After so many tries, a file no longer holds up the other files.
+const TRIES_MAX: u32 = 3;
+
+#[derive(Default)]
+pub struct Receipts {
+    settings: Settings,
+    ledger: Ledger,
+    /// The ledger has the whole folder.
+    is_listed: bool,
+    /// The end of the last page that the ledger has.
+    after: Option<String>,
+    /// Paths to update before the event is done.
+    queue: BTreeSet<String>,
+    /// Tries at the first path of the queue.
+    tries: u32,
+    /// The next call brings the same event again.
+    is_in_event: bool,
+    /// The report that this instance wrote last.
+    report: Vec<u8>,
+}
+
+impl Extension for Receipts {
+    /// In a reload, the old instance still writes. So the listing waits for the first event.
+    fn init(client: &Client) -> Result<Self> {
+        Ok(Self { settings: Settings::parse(&client.config().settings)?, ..Self::default() })
+    }
+
+    fn on_event(&mut self, client: &Client, event: Event) -> Result<Progress> {
+        if !self.is_in_event {
+            match event {
+                Event::Resync { .. } => *self = Self::init(client)?,
+                Event::Entry(change) if change.kind != ChangeKind::Sidecar => {
+                    self.queue.extend(Some(change.path).filter(|path| is_receipt(path)));
+                }
+                _ => return Ok(Progress::Done),
+            }
+            self.is_in_event = true;
+        }
+        if self.is_listed {
+            self.update_next(client)?
+        } else {
+            self.list_page(client)?
+        }
+        if self.is_listed {
+            self.write_report(client)?;
+        }
+        self.is_in_event = !self.is_listed || !self.queue.is_empty();
+        Ok(if self.is_in_event { Progress::More } else { Progress::Done })
+    }
+}
+
+impl Receipts {
+    fn list_page(&mut self, client: &Client) -> Result<()> {
+        let page = client.list_entries(FOLDER, self.after.as_deref())?;
+        for entry in page.entries.iter().filter(|entry| is_receipt(&entry.path)) {
+            let file = File { client, settings: &self.settings, entry };
+            let summary = file.summary();
+            if !summary.as_ref().is_some_and(|summary| file.is_current(summary)) {
+                self.queue.insert(entry.path.clone());
+            }
+            self.ledger.set(&entry.path, summary);
+        }
+        self.is_listed = page.next.is_none();
+        self.after = page.next;
+        if self.is_listed {
+            self.queue.extend(self.ledger.misjudged());
+        }
+        Ok(())
+    }
+
+    fn update_next(&mut self, client: &Client) -> Result<()> {
+        let Some(path) = self.queue.first().cloned() else { return Ok(()) };
+        self.tries = (self.tries + 1).min(TRIES_MAX);
+        match self.update(client, &path) {
+            Ok(summary) => self.queue.extend(self.ledger.change(&path, summary)),
+            // The file has changed meanwhile, or it has no room for more metadata or sidecars.
+            Err(error)
+                if matches!(error.kind(), Kind::Conflict | Kind::NotFound | Kind::Invalid) =>
+            {
+                if self.tries < TRIES_MAX {
+                    return Ok(());
+                }
+                warn!("{path}: is passed over until it changes: {error}");
+            }
+            Err(error) => return Err(error),
+        }
+        self.queue.remove(&path);
+        self.tries = 0;
+        Ok(())
+    }
+
+    /// The new summary of `path`. None if the file is gone.
+    fn update(&self, client: &Client, path: &str) -> Result<Option<Summary>> {
+        let Some(entry) = &client.get_entry(path).optional()? else { return Ok(None) };
+        let file = File { client, settings: &self.settings, entry };
+        file.update(&self.ledger, self.tries == TRIES_MAX).map(Some)
+    }
+
+    fn write_report(&mut self, client: &Client) -> Result<()> {
+        let report = serde_json::to_vec(&self.ledger.totals.report())?;
+        if report != self.report {
+            client.put_capsule(REPORT, &report)?;
+            self.report = report;
+        }
+        Ok(())
+    }
+}
+
+/// An unknown ending counts: a photo in a format that OCR lacks must not vanish in silence.
+fn is_receipt(path: &str) -> bool {
+    let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
+    // Clients of S3 make an empty object with a slash at its end for each folder.
+    let is_file = path.starts_with(FOLDER) && !path.ends_with('/');
+    is_file && !path.contains("/.") && !OTHER_ENDINGS.contains(&ending.as_str())
+}

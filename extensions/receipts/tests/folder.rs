@@ -1,0 +1,215 @@
+//! The extension against a tree in memory. OCR gives the text of a file, with a row for each `|`.
+#![allow(clippy::unwrap_used)]
+
+use althing_sdk::extension::{
+    Client, Event, Extension as _, Kind,
+    testing::{MockHost, error},
+};
+use proptest::{prelude::*, test_runner::RngSeed};
+use receipts::Receipts;
+use serde_json::{Value, json};
+
+const OCR: &str = "query:ai.ocr.v1";
+const BREAD: &str = "Bäckerei Kern|24.03.2025 08:15|Summe 4,50 €";
+const BREAD_AGAIN: &str = "Backerei Kem|24.03.2025 08:15|Summe 4,50 €";
+const BREAD_AT_NOON: &str = "Bäckerei Kern|24.03.2025 12:01|Summe 4,50 €";
+const UNDECIDED: &str = "Corner Shop|03/04/2025|Total 2.00";
+
+struct Folder {
+    host: MockHost,
+    owner: Client,
+    extension: Receipts,
+}
+
+fn path(name: &str) -> String {
+    format!("/receipts/{name}")
+}
+
+impl Folder {
+    fn new() -> Self {
+        let folder = Self::start(MockHost::new());
+        folder.provide_ocr();
+        folder
+    }
+
+    fn start(host: MockHost) -> Self {
+        let mut folder = Self { owner: host.owner(), extension: host.start().unwrap(), host };
+        folder.settle();
+        folder
+    }
+
+    fn provide_ocr(&self) {
+        let owner = self.owner.clone();
+        self.host.answer(OCR, move |input| {
+            let bytes = owner.read_capsule(input["path"].as_str().unwrap())?;
+            Ok(json!({"text": String::from_utf8_lossy(&bytes).replace('|', "\n")}))
+        });
+    }
+
+    fn settle(&mut self) {
+        self.host.settle(&mut self.extension).unwrap();
+    }
+
+    fn put(&mut self, name: &str, text: &str) -> Value {
+        self.owner.put_capsule(&path(name), text.as_bytes()).unwrap();
+        self.summary(name)
+    }
+
+    fn correct(&mut self, name: &str, mut fields: Value) -> Value {
+        fields["content"] = self.summary(name)["content"].take();
+        self.owner.update_metadata(path(name), "receipts_correction", &fields).unwrap();
+        self.summary(name)
+    }
+
+    fn summary(&mut self, name: &str) -> Value {
+        self.settle();
+        json!(self.owner.get_entry(path(name)).unwrap().metadata.get("receipts"))
+    }
+
+    fn report(&mut self) -> Value {
+        self.settle();
+        let report = self.owner.read_capsule("/reports/receipts/totals.json").unwrap();
+        serde_json::from_slice(&report).unwrap()
+    }
+
+    fn total(&mut self) -> Value {
+        self.report()["months"][0]["total"].take()
+    }
+}
+
+#[test]
+fn the_same_bytes_are_one_receipt() {
+    let mut folder = Folder::new();
+    folder.put("b", BREAD);
+    assert_eq!(folder.put("a", BREAD)["same_as"], path("b"));
+    assert_eq!(folder.total(), "4.50");
+    folder.correct("a", json!({"total": "5"}));
+    assert_eq!(folder.total(), "5.00", "the corrected copy counts");
+    folder.owner.delete_entry(path("a")).unwrap();
+    assert_eq!(folder.total(), "4.50");
+}
+
+#[test]
+fn a_second_photo_is_marked_until_a_person_decides() {
+    let mut folder = Folder::new();
+    folder.put("a", BREAD);
+    assert_eq!(folder.put("b", BREAD_AGAIN)["needs_review"][0]["field"], "duplicate");
+    assert_eq!(folder.put("c", BREAD_AT_NOON)["review"], false);
+    assert_eq!(folder.total(), "9.00");
+    folder.correct("b", json!({"duplicate": false}));
+    assert_eq!(folder.total(), "13.50");
+    assert_eq!(folder.correct("b", json!({"duplicate": true}))["review"], false);
+    folder.owner.delete_entry(path("a")).unwrap();
+    assert_eq!(folder.summary("b")["status"], "counted");
+}
+
+#[test]
+fn a_correction_outlives_a_move_new_settings_and_new_bytes() {
+    let mut folder = Folder::new();
+    folder.put("a", UNDECIDED);
+    folder.correct("a", json!({"date": "2025-03-04"}));
+    folder.owner.move_entry(path("a"), &path("b")).unwrap();
+    let mut folder = Folder::start(folder.host.setting("currency", "gbp"));
+    let values = |of: Value| json!([of["date"], of["currency"], of["needs_review"][0]["field"]]);
+    assert_eq!(values(folder.summary("b")), json!(["2025-03-04", "GBP", null]));
+    assert_eq!(values(folder.put("b", BREAD)), json!(["2025-03-04", "EUR", "correction"]));
+}
+
+#[test]
+fn a_wrong_correction_changes_nothing_and_needs_review() {
+    let mut folder = Folder::new();
+    folder.put("a", BREAD);
+    let wrong =
+        json!({"total": "4,5", "date": "2025-02-30", "tax": 1, "totl": "1", "ignore": "yes"});
+    assert_eq!(folder.correct("a", wrong)["needs_review"].as_array().unwrap().len(), 5);
+    assert_eq!(folder.total(), "4.50");
+}
+
+#[test]
+fn an_unreadable_file_needs_review_until_a_person_types_its_values() {
+    let mut folder = Folder::new();
+    folder.host.answer(OCR, |_| Err(error(Kind::Invalid, "is locked")));
+    assert_eq!(folder.put("a", "")["needs_review"][0]["reason"], "is locked");
+    assert_eq!(folder.correct("a", json!({"total": "3"}))["review"], true);
+    let rest = json!({"date": "2025-01-02", "currency": "EUR"});
+    assert_eq!(folder.correct("a", rest)["review"], false);
+    assert_eq!(folder.total(), "3.00");
+    assert_eq!(
+        [folder.put(".DS_Store", ""), folder.put("notes.TXT", "")],
+        [Value::Null, Value::Null]
+    );
+}
+
+#[test]
+fn a_file_waits_for_the_model_and_keeps_its_values_when_the_model_goes() {
+    let mut folder = Folder::new();
+    let missing = |_: &Value| Err(error(Kind::Conflict, "no model"));
+    folder.host.answer(OCR, missing);
+    folder.put("a", BREAD);
+    assert_eq!(folder.report()["waiting"], "no model");
+    folder.provide_ocr();
+    folder.host.emit(Event::Resync { reason: "model".into() });
+    assert_eq!(folder.report()["waiting"], Value::Null);
+    folder.host.answer(OCR, missing);
+    assert_eq!(Folder::start(folder.host.setting("currency", "EUR")).total(), "4.50");
+}
+
+#[test]
+fn a_file_at_which_ocr_fails_holds_up_no_other_file() {
+    let mut folder = Folder::new();
+    folder.host.answer(OCR, |_| Err(error(Kind::Internal, "crashed")));
+    folder.owner.put_capsule(&path("a"), b"").unwrap();
+    let tries = [(); 3].map(|()| folder.host.settle(&mut folder.extension).is_ok());
+    assert_eq!(tries, [false, false, true]);
+    assert_eq!(folder.summary("a")["status"], "waiting");
+}
+
+#[test]
+fn the_calls_for_a_receipt_do_not_grow_with_the_folder() {
+    let mut folder = Folder::new();
+    let mut calls_for = |numbers: std::ops::Range<u32>| {
+        let before = folder.host.calls().len();
+        for number in numbers {
+            folder.put(&number.to_string(), &format!("Total {number}.00"));
+        }
+        folder.host.calls().len() - before
+    };
+    assert_eq!(calls_for(1..2) * 250, calls_for(2..252));
+    assert_eq!(Folder::start(folder.host).report()["receipts"], 251);
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig {
+        rng_seed: RngSeed::Fixed(1),
+        ..ProptestConfig::with_cases(64)
+    })]
+
+    #[test]
+    fn after_any_changes_a_new_instance_finds_nothing_to_mend(
+        steps in prop::collection::vec((0..11_usize, "[a-d]", "[a-d]", any::<bool>()), 0..30)
+    ) {
+        let mut folder = Folder::new();
+        for (step, name, other, settles) in steps {
+            let (owner, file) = (&folder.owner, path(&name));
+            let correct = |fields| owner.update_metadata(&file, "receipts_correction", &fields);
+            let text = [BREAD, BREAD_AGAIN, BREAD_AT_NOON][step % 3];
+            // A step on a missing file fails, and changes nothing.
+            let _ = match step {
+                0..6 => owner.put_capsule(&file, text.as_bytes()),
+                6 => owner.delete_entry(&file),
+                7 => owner.move_entry(&file, &path(&other)),
+                8 => correct(json!({"total": "1"})),
+                9 => correct(json!({"ignore": true})),
+                _ => Receipts::init(&folder.host.client()).map(|new| folder.extension = new),
+            };
+            if settles {
+                folder.settle();
+            }
+        }
+        let (report, before) = (folder.report(), folder.host.calls().len());
+        let mut folder = Folder::start(folder.host);
+        prop_assert_eq!(folder.report(), report);
+        let calls = folder.host.calls();
+        prop_assert!(calls[before..].iter().all(|(name, _)| !name.contains("sidecar")));
+    }
+}

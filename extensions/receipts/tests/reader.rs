@@ -1,0 +1,243 @@
+//! The reader, on invented receipts. In their texts, `|` ends a row.
+
+use proptest::{prelude::*, test_runner::RngSeed};
+use receipts::{Attachment, Order, Scan, Settings, read};
+use serde_json::{Value, json};
+
+fn read_with(text: &str, settings: &Settings) -> Value {
+    json!(read(&Scan { text: text.replace('|', "\n"), ..Scan::default() }, settings))
+}
+
+fn receipt(text: &str) -> Value {
+    read_with(text, &Settings::default())
+}
+
+/// The values of `fields`. A value that needs review has a question mark.
+fn values(receipt: &Value, fields: &str) -> String {
+    let value = |field| {
+        let mut doubts = receipt["needs_review"].as_array().into_iter().flatten();
+        let mark = if doubts.any(|doubt| doubt["field"] == field) { "?" } else { "" };
+        format!("{}{mark}", receipt[field]["value"].as_str().unwrap_or("-"))
+    };
+    fields.split(' ').map(value).collect::<Vec<_>>().join(" ")
+}
+
+#[track_caller]
+fn check(fields: &str, cases: &[(&str, &str)]) {
+    let read = cases.iter().map(|(text, wanted)| (text, wanted, values(&receipt(text), fields)));
+    let wrong: Vec<_> = read.filter(|(_, wanted, read)| read != *wanted).collect();
+    assert!(wrong.is_empty(), "text, wanted, read: {wrong:#?}");
+}
+
+const GROCER: &str = "Frischmarkt Ost GmbH|Ahornstraße 3|EUR|Vollmilch  1,19 B|Bananen  1,53 B|\
+    0,768 kg x 1,99 EUR/kg|Wasser  2,94 A|6 Stk x 0,49|Pfand  1,50 A|Leergut  -0,75 A|\
+    SUMME  EUR  6,41|Geg. BAR  EUR  10,00|Rückgeld BAR  EUR  3,59|Steuer %  Netto  Steuer  Brutto|\
+    A= 19,0%  3,10  0,59  3,69|B= 7,0%  2,54  0,18  2,72|Gesamtbetrag  5,64  0,77  6,41|\
+    03.04.2025  17:42  Bon-Nr.:4711|Mo-Sa 7.00 - 22.00 Uhr";
+
+#[test]
+fn each_field_has_its_source_line() {
+    let receipt = receipt(GROCER);
+    assert_eq!(
+        values(&receipt, "merchant date time total tax currency category"),
+        "Frischmarkt Ost GmbH 2025-04-03 17:42 6.41 0.77 EUR groceries"
+    );
+    assert_eq!(receipt["total"]["source"], json!({"line": 11, "text": "SUMME  EUR  6,41"}));
+    let source = json!({"line": 10, "text": "Leergut  -0,75 A"});
+    assert_eq!(
+        receipt["items"][4],
+        json!({"name": "Leergut", "amount": "-0.75", "source": source})
+    );
+}
+
+#[test]
+fn amounts_are_read_in_every_spelling() {
+    check(
+        "total currency",
+        &[
+            ("Summe 1.234,56 €", "1234.56 EUR"),
+            ("Total £1,234.56", "1234.56 GBP"),
+            ("Total 1\u{202f}234,56 EUR", "1234.56 EUR"),
+            ("Total CHF 1’234.50", "1234.50 CHF"),
+            ("Total Rs. 1,23,456.00", "123456.00 INR"),
+            ("Grand Total  Rs 1840", "1840.00 INR"),
+            ("Summe 12,- €", "12.00 EUR"),
+            ("Total 12€50", "12.50 EUR"),
+            ("Summe EUR 0,00", "0.00 EUR"),
+            ("Summe -3,25 €", "-3.25 EUR"),
+            ("Total KWD 1.234", "1.234 KWD"),
+            ("Tokyo|合計 ¥1,200", "1200.00 JPY"),
+            ("Toronto|T0TAL $9. 50", "9.50 CAD"),
+            ("Total $9.50", "9.50 USD?"),
+            ("Berlin|Summe 9,50", "9.50 EUR?"),
+            ("Total 9.50", "9.50 -?"),
+        ],
+    );
+}
+
+#[test]
+fn other_amounts_are_not_the_total() {
+    check(
+        "total tax",
+        &[
+            ("Tea 9.00|Subtotal 9.00|Tax 0.72|Total 9.72|Cash 20.00|Change 10.28", "9.72 0.72"),
+            ("Total 9.72|Rounding -0.02|Total 9.70|Cash 10.00|Change 0.30", "9.70 -"),
+            ("Total 9.72|Rounding -0.02|Cash 10.00|Change 0.30", "9.72 -"),
+            ("Total 9.00|Paid 50.00|Balance 41.00", "9.00 -"),
+            ("Gift card 9.00|Soap 2.00|Jam 1.50|Total 12.50", "12.50 -"),
+            ("Total 10.00|VAT 20% 2.00|Total 12.00", "12.00 2.00"),
+            ("Soup 40.00|Total 40.00|Tip 6.00|Total 46.00|Visa 46.00", "46.00 -"),
+            ("Pan 11,00|TOTAL (IVA incluido) 11,00|IVA 10% 1,00", "11.00 1.00"),
+            ("Brot 5,35|Summe 5,35|inkl. 7% MwSt 0,35|Sie haben gespart 9,00", "5.35 0.35"),
+            ("Buch 9,00|Gutschein -9,00|Summe 0,00", "0.00 -"),
+            ("Buch 9,00|Zwischensumme 9,00|Rabatt -9,00|Summe 0,00|Bar 0,00", "0.00 -"),
+            ("Total HT  TVA  Total TTC|100,00  20,00  120,00", "120.00 20.00"),
+            ("Totaal € 60,50|Betaald € 60,50|Te betalen € 0,00", "60.50 -"),
+            ("TOTALE COMPLESSIVO 7,70|di cui IVA 0,70|Contante 10,00|Resto 2,30", "7.70 0.70"),
+            ("Chleb 6,15|SUMA PTU 1,15|SUMA PLN 6,15", "6.15 1.15"),
+            ("Sub total 100.00|CGST 9% 9.00|SGST 9% 9.00|Total 118.00", "118.00 18.00"),
+            ("Total Care Paste 3.00|Soap 2.00|Total 5.00|Card 5.00", "5.00 -"),
+            ("Pizza Base 3.00|Soap 2.00|Jam 1.50|Total 6.50", "6.50 -"),
+            ("Summe netto 100,00|zzgl. 19% USt 19,00|Rechnungsbetrag 119,00", "119.00 19.00"),
+        ],
+    );
+}
+
+#[test]
+fn sums_that_do_not_add_up_need_review() {
+    check(
+        "total",
+        &[
+            ("Tea 3.00|Cake 4.00|Total 9.00|Card 9.00", "9.00?"),
+            ("Tea 3.00|Cake 4.00|Subtotal 7.00|Tax 0.50|Total 9.50", "9.50?"),
+            ("Total 9.00|Cash 20.00|Change 12.00", "9.00?"),
+            ("Tea 3.00|Cake 4.00", "4.00?"),
+            ("Credit note|Total 9.00", "-9.00?"),
+        ],
+    );
+}
+
+#[test]
+fn two_receipts_in_one_picture_need_review() {
+    for text in [
+        "Tea 3.00|Total 3.00|Cash 3.00|Brot 4,50|Summe 4,50|Bar 5,00|Rückgeld 0,50",
+        "Tea 3.00|Total 3.00|Nails 4.50|Total 4.50",
+        "Tea  3.00  Brot  4,50|Total  3.00  Summe  4,50",
+        "Tea  3.00  Brot  4,50|Total  3.00  Eier  2,00|Cash  3.00  Summe  6,50",
+    ] {
+        assert!(values(&receipt(text), "total").ends_with('?'), "{text}");
+    }
+}
+
+#[test]
+fn a_picture_without_amounts_is_no_receipt() {
+    check("file total", &[("", "-? -"), ("Our cat, 3 years old", "-? -")]);
+}
+
+#[test]
+fn currency_language_and_address_decide_the_order_of_day_and_month() {
+    check(
+        "date",
+        &[
+            ("03/04/2025|Total £1.00", "2025-04-03"),
+            ("03/04/2025|Total USD 1.00", "2025-03-04"),
+            ("03/04/2025|Total 1.00|Merci", "2025-04-03"),
+            ("Salem, OR 97301|03/04/25|Total 1.00", "2025-03-04"),
+            ("Sydney NSW|03/04/25|Total $1.00", "2025-04-03"),
+            ("Date 03/04/2025|Due 03/18/2025|Total 1.00", "2025-03-04"),
+            ("03/04/2025|Total $1.00", "2025-03-04?"),
+            ("03/04/2025|Summe USD 1.00", "2025-04-03?"),
+            ("04/04/2025|Total 1.00", "2025-04-04"),
+        ],
+    );
+}
+
+#[test]
+fn the_owners_settings_decide_last() {
+    let open = "Corner Shop|03/04/2025|Total 1.00";
+    assert_eq!(receipt(open)["needs_review"][1]["candidates"], json!(["2025-04-03", "2025-03-04"]));
+    let settings = Settings { date_order: Order::MonthFirst, currency: Some("CAD".into()) };
+    assert_eq!(values(&read_with(open, &settings), "date currency"), "2025-03-04 CAD");
+    assert_eq!(values(&read_with(GROCER, &settings), "date currency"), "2025-04-03 EUR");
+}
+
+#[test]
+fn dates_are_read_in_every_spelling() {
+    for text in [
+        "2025-03-24T10:15:00",
+        "24. März 2025",
+        "March 24th, 2025",
+        "24-MAR-25",
+        "24MAR2025",
+        "24 de marzo de 2025",
+        "24/03/202510:15",
+        "2025年3月24日",
+        "Date: 20250324",
+        "24 Mar 25, 10:15",
+        "Due date 30/04/2025|Date 24/03/2025",
+        "Tel 01.02.03.04.05|24.03.25",
+        "Mar 24 '25",
+        "24.03,2025",
+        "Vervaldatum  Factuurdatum|23-04-2025  24-03-2025",
+    ] {
+        assert_eq!(values(&receipt(&format!("{text}|Total 1.00")), "date"), "2025-03-24", "{text}");
+    }
+    check("date", &[("30.02.2025|Total 1.00", "-?"), ("Mayo 2.19|Total 2.19", "-?")]);
+}
+
+const INVOICE: &str = include_str!("invoice.xml");
+
+fn with_xml(xml: &str) -> String {
+    let attachments = vec![Attachment { name: "factur-x.xml".into(), text: xml.into() }];
+    let scan = Scan { text: "Page\nTotal 1.00".into(), attachments, ..Scan::default() };
+    values(&json!(read(&scan, &Settings::default())), "file merchant date total tax currency")
+}
+
+#[test]
+fn embedded_xml_comes_before_the_pages() {
+    assert_eq!(with_xml(INVOICE), "- Holz & Leim 2025-03-04 119.00 19.00 CHF");
+    let first_version = INVOICE
+        .replace("ExchangedDocument", "HeaderExchangedDocument")
+        .replace("HeaderTrade", "SupplyChainTrade");
+    assert_eq!(with_xml(&first_version), with_xml(INVOICE));
+    assert!(with_xml(&INVOICE.replace(">380<", ">381<")).contains(" -119.00 -19.00 "));
+    assert!(with_xml(&INVOICE.replace(">119.00<", ">191.00<")).contains(" 191.00? "));
+}
+
+#[test]
+fn the_pages_stand_in_for_broken_xml() {
+    let deep = "<CrossIndustryInvoice>".repeat(100_000);
+    for xml in [&INVOICE[..400], &INVOICE.replace("119.00", "119,00"), &deep] {
+        assert_eq!(with_xml(xml), "-? -? -? 1.00 - -?");
+    }
+}
+
+#[test]
+fn a_file_with_too_many_lines_needs_review() {
+    let receipt = receipt(&"Nail 1.00|".repeat(4_001));
+    assert_eq!(values(&receipt, "file"), "-?");
+    assert_eq!(receipt["items"].as_array().map(Vec::len), Some(500));
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+    #[test]
+    fn a_source_is_a_line_of_any_text(
+        text in "(Total|VAT|Cash|Change|Mär|sold by|€|RM|[0-9]{1,4}|[0-9],[0-9]{2}|\
+            [-.,:/'%( |]|\\PC){0,80}"
+    ) {
+        let line = receipt(&text)["total"]["source"]["line"].as_u64().unwrap_or(1);
+        prop_assert!((1..=text.split('|').count() as u64).contains(&line));
+    }
+
+    #[test]
+    fn a_printed_amount_is_read_exactly(
+        (thousands, rest, cents) in (1..1000, 0..1000, 0..100),
+        [group, point] in prop::sample::select(&[[".", ","], [",", "."], [" ", ","], ["'", "."]]),
+    ) {
+        let text = format!("Total {thousands}{group}{rest:03}{point}{cents:02}");
+        let wanted = format!("{thousands}{rest:03}.{cents:02}");
+        prop_assert_eq!(values(&receipt(&text), "total"), wanted);
+    }
+}

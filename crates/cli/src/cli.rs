@@ -2,10 +2,11 @@
 
 use crate::{
     commands::{
-        actor, board, build, capsule, completions, deploy, describe, explain, grant, ingest, init,
-        inspect, invite, join, key, keys, kv, leave, lifecycle, log, members, new, observe, ops,
-        packages, page, plugins, policy, program, programs, readings, repair, role, sign, snapshot,
-        status, test, token, transform, trust, up,
+        actor, board, build, capsule, completions, deploy, describe, entry, explain, extension,
+        grant, ingest, init, inspect, invite, join, key, keys, kv, leave, lifecycle, log, members,
+        models, new, observe, ocr, ops, packages, page, plugins, policy, program, programs,
+        readings, receipts, repair, role, sidecar, sign, snapshot, status, test, token, transform,
+        trust, up,
     },
     context::{Context, Globals},
     exit::{self, Outcome, Stop},
@@ -23,6 +24,7 @@ Examples:
   althing up                              make a realm here and run its node
   althing kv put /notes/first hello       write a key
   althing capsule put photo.jpg /photos/  keep a file of any size
+  althing extension install receipts      read the receipts that you put below /receipts
   althing new contract shop --lang python a project of your own: build, test, deploy it
   althing deploy counter.wasm             upload, stage and activate a program
   althing actor spawn bank/alice ledger   an actor of a program that is deployed
@@ -55,6 +57,17 @@ enum Command {
     Policy(policy::Command),
     #[command(subcommand)]
     Trust(trust::Command),
+    #[command(subcommand)]
+    Entry(entry::Command),
+    #[command(subcommand)]
+    Sidecar(sidecar::Command),
+    #[command(subcommand)]
+    Extension(extension::Command),
+    #[command(subcommand)]
+    Receipts(receipts::Command),
+    Ocr(ocr::Args),
+    #[command(subcommand)]
+    Models(models::Command),
     #[command(subcommand)]
     Readings(readings::Command),
     Plugins(plugins::Args),
@@ -145,6 +158,12 @@ async fn run(cli: Cli) -> Outcome {
         Command::Capsule(command) => capsule::run(&context, command).await,
         Command::Policy(command) => policy::run(&context, command).await,
         Command::Trust(command) => trust::run(&context, command).await,
+        Command::Entry(command) => entry::run(&context, command).await,
+        Command::Sidecar(command) => sidecar::run(&context, command).await,
+        Command::Extension(command) => extension::run(&context, command).await,
+        Command::Receipts(command) => receipts::run(&context, command).await,
+        Command::Ocr(args) => ocr::run(&context, args).await,
+        Command::Models(command) => models::run(&context, command).await,
         Command::Readings(command) => readings::run(&context, command).await,
         Command::Plugins(args) => plugins::run(&context, args).await,
         Command::Board(args) => board::run(&context, args).await,

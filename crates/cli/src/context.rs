@@ -99,6 +99,17 @@ impl Context {
         self.globals.key.as_deref().map(|name| self.keystore()?.load(name)).transpose()
     }
 
+    /// Refuses `--key` for `things` that only the node can sign.
+    pub(crate) fn refuse_key(&self, things: &str) -> Result<()> {
+        if self.globals.key.is_none() {
+            return Ok(());
+        }
+        Err(Error::invalid(format!(
+            "--key: cannot sign {things}, because the node signs them for the caller of your token; \
+             leave out --key and ALTHING_KEY"
+        )))
+    }
+
     /// A public key by the name it has in the keystore, or as it is.
     pub(crate) fn public_key(&self, name: &str) -> Result<PublicKey> {
         if name.len() == 64 && name.bytes().all(|b| b.is_ascii_hexdigit()) {

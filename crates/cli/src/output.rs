@@ -138,6 +138,11 @@ pub(crate) fn printable(text: &str) -> Cow<'_, str> {
     Cow::Owned(shown.collect())
 }
 
+/// As [`printable`], but the line ends stay.
+pub(crate) fn printable_lines(text: &str) -> String {
+    Vec::from_iter(text.lines().map(printable)).join("\n")
+}
+
 /// A value on one line: as text where it is text, cut to `width` characters.
 pub(crate) fn preview(bytes: &[u8], width: usize) -> String {
     let Ok(text) = std::str::from_utf8(bytes) else {

@@ -1,10 +1,10 @@
 //! A package on disk: a component and its manifest.
 
-use crate::{
-    signature::{self, Signature},
-    values::file_error,
-};
-use althing_packaging::Manifest as Written;
+pub(crate) mod extension;
+
+use crate::{signature::Signature, values::file_error};
+use althing_client::shell_word;
+use althing_packaging::{Manifest as Written, is_extension};
 use althing_protocol::{Error, Hash, ImageClaim, ProgramId, Result, limits};
 use serde::Serialize;
 use std::{
@@ -48,10 +48,7 @@ impl Package {
         signature: Option<&Path>,
     ) -> Result<Self> {
         let mut package = Self::unsigned(file, manifest, program)?;
-        let beside = signature::beside(file);
-        if let Some(path) = signature.or_else(|| beside.exists().then_some(beside.as_path())) {
-            package.signature = Some(Signature::read(path, package.claim())?);
-        }
+        package.signature = Signature::find(file, signature, package.claim())?;
         Ok(package)
     }
 
@@ -70,6 +67,7 @@ impl Package {
             None => Written::beside(file)?,
         };
         let written = Written::read(&path)?;
+        written.check_is_for_program()?;
         Ok(Self {
             program: program.map_or(Ok(written.name), ProgramId::new)?,
             manifest: Manifest {
@@ -136,6 +134,12 @@ fn image(file: &Path) -> Result<Vec<u8>> {
     }
     if !image.starts_with(b"\0asm") {
         return Err(Error::invalid(format!("{}: is not a WebAssembly component", file.display())));
+    }
+    if is_extension(&image) {
+        let file = shell_word(&file.to_string_lossy());
+        return Err(Error::invalid(format!(
+            "{file}: is an extension, and no program; run: althing extension install {file}"
+        )));
     }
     Ok(image)
 }

@@ -1,4 +1,4 @@
-//! The packages that we ship: sample programs and transforms, as sources in this binary.
+//! The packages that we ship: sample programs, transforms and extensions, as sources in this binary.
 
 use crate::{
     template::{self, File, SKIPPED, gather},
@@ -13,6 +13,10 @@ use std::{fs, path::Path};
 
 static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../guests");
 static TRANSFORMS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../transforms");
+static EXTENSION_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../extensions");
+
+/// The extensions for users. The other folders among their sources serve tests.
+pub(crate) const EXTENSIONS: [&str; 1] = ["receipts"];
 
 /// A shipped package.
 #[derive(Clone, Debug)]
@@ -59,6 +63,12 @@ fn packages_in(sources: &'static Dir<'static>) -> Result<Vec<Shipped>> {
 pub(crate) fn open(package: &Shipped, dir: &Path) -> Result<Project> {
     lay_out(&SOURCES, "guests", &SKIPPED, dir)?;
     Project::open(&dir.join("guests").join(package.name))
+}
+
+/// As [`open`], for the shipped extension `name`.
+pub(crate) fn open_extension(name: &str, dir: &Path) -> Result<Project> {
+    lay_out(&EXTENSION_SOURCES, "extensions", &SKIPPED, dir)?;
+    Project::open(&dir.join("extensions").join(name))
 }
 
 /// Builds the shipped transform `name` below `dir`, and gives its image. Blocks.
@@ -109,6 +119,9 @@ mod tests {
             let project = open(&package, dir.path()).unwrap();
             assert_eq!(project.name(), package.name);
             assert_eq!(project.manifest(), &package.manifest);
+        }
+        for name in EXTENSIONS {
+            assert_eq!(open_extension(name, dir.path()).unwrap().name(), name);
         }
         let sdk = fs::read_to_string(dir.path().join("sdk/rust/Cargo.toml")).unwrap();
         assert!(!sdk.contains("workspace"), "inherits from a workspace that is not there: {sdk}");

@@ -40,6 +40,20 @@ pub(crate) fn beside(file: &Path) -> PathBuf {
 }
 
 impl Signature {
+    /// Reads the signature that is `named`, else the signature beside the component `file`, if there is one.
+    ///
+    /// # Errors
+    /// As [`Signature::read`].
+    pub(crate) fn find(
+        file: &Path,
+        named: Option<&Path>,
+        claim: ImageClaim<'_>,
+    ) -> Result<Option<Self>> {
+        let beside = beside(file);
+        let path = named.or_else(|| beside.exists().then_some(beside.as_path()));
+        path.map(|path| Self::read(path, claim)).transpose()
+    }
+
     /// Reads the signature at `path`, which must be one of `claim`.
     ///
     /// # Errors

@@ -2,8 +2,9 @@
 //! page in a realm of its own.
 //!
 //! A page is a shell script, and its comments count. A command ends with the exit code that its comment
-//! names, and its output contains what stands behind `# prints`. `# press Ctrl-C` ends the command that was
-//! started last. `manual.sh` comes first.
+//! names, and its output contains what stands behind `# prints`. With `# soon prints`, the command is repeated
+//! until then. A command gets the words behind `# answer` as lines on stdin. `# press Ctrl-C` ends the command
+//! that was started last. `manual.sh` comes first.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
 mod common;
@@ -39,19 +40,24 @@ pages! {
     capsules: "docs/capsules.md",
     cluster: "docs/cluster.md",
     configuration: "docs/configuration.md",
+    entries: "docs/entries.md",
+    extensions: "docs/extensions.md",
     ingest: "docs/ingest.md",
     install: "docs/install.md",
     keys_and_values: "docs/keys-and-values.md",
     log: "docs/log.md",
     observer: "docs/observer.md",
+    ocr: "docs/ocr.md",
     page: "docs/page.md",
     policies: "docs/policies.md",
     programs: "docs/programs.md",
     readings: "docs/readings.md",
+    receipts: "docs/receipts.md",
     remote: "docs/remote.md",
     s3: "docs/s3.md",
     storage: "docs/storage.md",
     transforms: "docs/transforms.md",
+    writing_extensions: "docs/writing-extensions.md",
     writing_programs: "docs/writing-programs.md",
 }
 
@@ -77,7 +83,7 @@ fn read(page: &str) -> String {
 fn follow(page: &str) {
     let user = User::new();
     fs::create_dir(user.path("target")).unwrap();
-    for built in ["target/guests", "target/transforms"] {
+    for built in ["target/extensions", "target/guests", "target/models", "target/transforms"] {
         symlink(root().join(built), user.path(built)).unwrap();
     }
     fs::copy(root().join("docs/house.png"), user.path("photo.jpg")).unwrap();
@@ -120,6 +126,12 @@ fn command(line: &str) -> String {
     }
     if let Some((_, text)) = line.split_once("# prints ") {
         return format!("out=$({line}\n); has \"$out\" '{text}'");
+    }
+    if let Some((_, text)) = line.split_once("# soon prints ") {
+        return format!("attempt() {{ {line}\n}}; soon '{text}'");
+    }
+    if let Some((_, words)) = line.split_once("# answer ") {
+        return format!("answers='{}'; {line}\nanswers=", words.replace(", then", ""));
     }
     if let Some((_, rest)) = line.split_once("exit code ") {
         let code: String = rest.chars().take_while(char::is_ascii_digit).collect();

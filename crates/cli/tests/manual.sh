@@ -1,15 +1,22 @@
 # Stands before the commands of a page when the test `manual` runs them. `althing` does what it does for a
-# reader, but for two things: a command that waits for Ctrl-C runs in the background, and a sample program
-# or transform comes from target/, where the test suite has built it.
+# reader, but for three things. A command that waits for Ctrl-C runs in the background. A shipped package and
+# the model come from target/, where the test suite has put them. Questions get the page's answers, else yes.
 
 set -e
 running=
+answers=
 trap 'kill $running 2>/dev/null; wait' EXIT
 
 althing() {
     case " $* " in
     *" packages install "*) deploy "$@" ;;
     *" packages build "*) copy_built "$@" ;;
+    *" models install "*) timeout 300 althing models install "$3" --from "$HOME/target/models/$3" ;;
+    *" extension install receipts "*)
+        shift 3
+        answered extension install "$HOME/target/extensions/receipts.wasm" "$@"
+        ;;
+    *" extension install "* | *" extension grant "*) answered "$@" ;;
     # No key changes while it runs, so it prints earlier changes.
     *" kv watch "*) in_background althing "$@" --from 1 ;;
     *" up "* | *" join "* | *" observe "* | *" --follow "* | *" --watch "*) in_background althing "$@" ;;
@@ -29,6 +36,20 @@ copy_built() {
     for transform; do
         cp "target/transforms/$transform.wasm" .
     done
+}
+
+answered() {
+    if [ "$answers" ]; then printf '%s\n' $answers; else yes; fi | timeout 300 althing "$@"
+}
+
+# Repeats the function `attempt` until its output contains a text.
+soon() {
+    deadline=$(($(date +%s) + 600))
+    until out=$(attempt 2>&1) && has "$out" "$1" >/dev/null; do
+        [ "$(date +%s)" -lt $deadline ] || break
+        sleep 0.3
+    done
+    has "$out" "$1"
 }
 
 # The page goes on once the command has printed something, as a node does when it is ready. A command that

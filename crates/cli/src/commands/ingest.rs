@@ -1,10 +1,10 @@
 //! `althing ingest`.
 
-use super::{rows, text};
+use super::{rows, text, up::Signals};
 use crate::{
     context::{Context, Remote},
-    exit::Outcome,
-    ingest::{Ingest, Options, Prefix, Summary, TAGGER, Touched, Watch},
+    exit::{Outcome, Stop},
+    ingest::{Contents, Ingest, Options, Prefix, Summary, TAGGER, Touched, Watch},
     values::file_error,
 };
 use althing_protocol::{Error, Kind, Result};
@@ -14,24 +14,33 @@ use std::{path::PathBuf, sync::Arc, time::Duration};
 /// How long a node that does not answer is left alone.
 const PAUSE: Duration = Duration::from_secs(5);
 
-/// Record the metadata of all files in a directory tree in the realm
+/// Put the metadata of all files in a directory tree into the realm, or their contents
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Records path, kind, size, time and mode of every file, but no contents. Does not follow symlinks. A
 second run writes only what changed, and deletes the records of files that are gone. If the program
 tagger is deployed, it gets the files too. Then you can query files by tag.
 
+With --contents, each file becomes a capsule at the prefix plus its path below the directory. The
+command replaces and deletes only the capsules that it has put from this directory. If it skips a
+file, the exit code is 1.
+
 Examples:
   althing ingest /usr/share/doc
   althing ingest ~/photos --prefix /desktop/files --watch
+  althing ingest ~/Scans --contents --prefix /receipts --watch
   althing ingest . --dry-run -v")]
 #[command(after_long_help = "\
 Records path, kind, size, time and mode of every file, but no contents. Does not follow symlinks. A
 second run writes only what changed, and deletes the records of files that are gone. If the program
 tagger is deployed, it gets the files too. Then you can query files by tag.
 
-The key of a file is the prefix plus the absolute path. The key of a directory ends with a slash. In
-names, a backslash becomes \\\\. A control character, or a byte that is not UTF-8, becomes \\xNN.
+With --contents, each file becomes a capsule at the prefix plus its path below the directory. The
+command replaces and deletes only the capsules that it has put from this directory. If it skips a
+file, the exit code is 1.
+
+The key of a record is the prefix plus the absolute path. The key of a directory ends with a slash.
+In names, a backslash becomes \\\\. A control character, or a byte that is not UTF-8, becomes \\xNN.
 
 Without --key, the node signs the records for the caller of your token. With --key, this command
 signs the records and streams them to the node.
@@ -39,6 +48,7 @@ signs the records and streams them to the node.
 Examples:
   althing ingest /usr/share/doc
   althing ingest ~/photos --prefix /desktop/files --watch
+  althing ingest ~/Scans --contents --prefix /receipts --watch
   althing ingest . --dry-run -v
   althing query tagger by_tag '{\"tag\": \"image\"}'")]
 pub(crate) struct Args {
@@ -59,6 +69,15 @@ pub(crate) struct Args {
     /// Send tagger all files, also unchanged ones; needed after a deployment or new rules of tagger
     #[arg(long)]
     retag: bool,
+    /// Put the files themselves, as capsules; a file that is gone stays in the realm
+    #[arg(long, conflicts_with = "retag")]
+    contents: bool,
+    /// With --contents: if a file is gone, delete its capsule with the sidecars
+    #[arg(long, requires = "contents")]
+    delete: bool,
+    /// With --contents: let a file replace a capsule that came from elsewhere
+    #[arg(long, requires = "contents")]
+    replace: bool,
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
@@ -75,18 +94,24 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         retag: args.retag,
         dry_run: args.dry_run,
         list: context.verbose(),
+        delete: args.delete,
+        replace: args.replace,
         root,
     };
-    if args.watch {
-        return watch(context, options, remote).await;
+    // The watch begins before the walk, so that nothing is missed in between.
+    let watch =
+        args.watch.then(|| Watch::start(&options.root, options.without.clone())).transpose()?;
+    if args.contents {
+        let contents = Contents::new(&options, &remote, context.out);
+        return drive(context, &args, watch, async |touched| contents.touched(touched).await).await;
     }
-    let summary = Ingest::new(options, remote, context.out).everything().await?;
-    context.out.show(&summary, || summary.text())
+    let mut ingest = Ingest::new(options, remote, context.out);
+    drive(context, &args, watch, async |touched| ingest.touched(touched).await).await
 }
 
 /// Whether tagger gets its batches: it does where it runs, and what it misses is said.
 async fn tags(context: &Context, args: &Args, remote: &Remote) -> Result<bool> {
-    if args.no_tag {
+    if args.no_tag || args.contents {
         return Ok(false);
     }
     let output = remote.call("query:program.list.v1", json!({})).await?;
@@ -105,11 +130,20 @@ async fn tags(context: &Context, args: &Args, remote: &Remote) -> Result<bool> {
     Ok(runs)
 }
 
-/// Follows before it walks, so that nothing is missed in between.
-async fn watch(context: &Context, options: Options, remote: Arc<Remote>) -> Outcome {
-    let watch = Watch::start(&options.root, options.without.clone())?;
-    let mut ingest = Ingest::new(options, remote, context.out);
-    let first = ingest.everything().await?;
+/// Runs `pass` over the whole tree. With a watch, also over each later change.
+async fn drive(
+    context: &Context,
+    args: &Args,
+    watch: Option<Watch>,
+    mut pass: impl AsyncFnMut(Touched) -> Result<Summary>,
+) -> Outcome {
+    let first = pass(Touched::Everything).await?;
+    let Some(watch) = watch else {
+        context.out.show(&first, || first.text())?;
+        // After a success, a script may delete the files.
+        return if args.contents && first.errors > 0 { Err(Stop::Refuted) } else { Ok(()) };
+    };
+    let mut signals = Signals::new()?;
     context
         .out
         .item(&first, || format!("{}\n\nwatching {}; Ctrl-C stops", first.text(), first.root))?;
@@ -117,7 +151,7 @@ async fn watch(context: &Context, options: Options, remote: Arc<Remote>) -> Outc
         let mut missed = false;
         loop {
             let touched = if missed { Touched::Everything } else { watch.next().await };
-            match ingest.touched(touched).await {
+            match pass(touched).await {
                 Ok(summary) => {
                     missed = false;
                     say(context, &summary)?;
@@ -133,7 +167,7 @@ async fn watch(context: &Context, options: Options, remote: Arc<Remote>) -> Outc
     };
     tokio::select! {
         ended = follow => ended,
-        _ = tokio::signal::ctrl_c() => Ok(()),
+        () = signals.any() => Ok(()),
     }
 }
 

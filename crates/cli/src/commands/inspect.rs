@@ -6,6 +6,7 @@ use crate::{
     output::{self, fields},
     values::file_error,
 };
+use althing_client::shell_word;
 use althing_packaging::Plugin;
 use althing_protocol::{Hash, Result, limits};
 use althing_sandbox::{Import, Report};
@@ -32,7 +33,12 @@ pub(crate) struct Args {
 pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     let inspected = read(&args.file)?;
     context.out.show(&inspected.document(), || {
-        let mut text = fields(&inspected.summary());
+        let mut pairs = inspected.summary();
+        if inspected.is_extension() && inspected.is_accepted() {
+            let file = shell_word(&args.file.to_string_lossy());
+            pairs.push(("next", format!("althing extension install {file}")));
+        }
+        let mut text = fields(&pairs);
         text.push_str(&inspected.refusals());
         text
     })?;
@@ -47,7 +53,7 @@ pub(super) fn read(file: &Path) -> Result<Inspected> {
         // What a realm would say of it does not matter: it runs on a machine.
         report.refusals.clone_from(&plugin.refusals);
         for import in &mut report.imports {
-            import.offered = Plugin::is_offered(&import.name);
+            import.offered = plugin.offers(&import.name);
         }
     }
     Ok(Inspected { report, hash: Hash::of(&image), plugin })
@@ -78,6 +84,10 @@ impl Inspected {
         self.plugin.is_some()
     }
 
+    fn is_extension(&self) -> bool {
+        self.plugin.as_ref().is_some_and(Plugin::is_extension)
+    }
+
     /// Whether it is a plain module. The report counts the parts of components, so it has none of these.
     pub(super) fn is_transform(&self) -> bool {
         self.plugin.as_ref().is_some_and(|plugin| plugin.kind == "transform")
@@ -94,7 +104,8 @@ impl Inspected {
         }
         let imports = report.imports.iter();
         let imports = imports.map(|i| json!({ "name": i.name, "offered": i.offered }));
-        let kind = report.kind.map(|kind| kind.to_string());
+        let kind =
+            self.is_extension().then(|| self.kind()).or(report.kind.map(|kind| kind.to_string()));
         // The report counts the memory of programs only.
         let memory = (!self.is_plugin()).then_some(report.memory_bytes_min);
         json!({
@@ -119,6 +130,7 @@ impl Inspected {
 
     fn kind(&self) -> String {
         match (&self.plugin, self.report.kind) {
+            (Some(plugin), _) if plugin.is_extension() => plugin.kind.clone(),
             (Some(plugin), _) => format!("plugin: {}", plugin.kind),
             (None, Some(kind)) => kind.to_string(),
             (None, None) => "none that a realm runs".to_owned(),

@@ -8,7 +8,8 @@ use crate::{
 };
 use althing_capsules::operations::keys::Export;
 use althing_client::write_secret;
-use althing_protocol::{Error, Result};
+use althing_extensions::ExtensionList;
+use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -51,8 +52,12 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             (remote.change("action:keys.import.v1", input).await?, "imported and rotated")
         }
     };
-    context.out.show(&json!({ "index": index }), || match index {
-        Some(index) => changed(done, index),
+    let (mut document, failure) = (json!({ "index": index }), rekey(&remote).await);
+    if let Some(failure) = &failure {
+        document["note"] = failure.as_str().into();
+    }
+    context.out.show(&document, || match index {
+        Some(index) => changed(done, index, failure),
         None => "realm keys: there are none yet; the first capsule makes them".to_owned(),
     })
 }
@@ -61,15 +66,33 @@ async fn rotate(remote: &Remote) -> Result<Option<u64>> {
     remote.change("action:keys.rotate.v1", json!({})).await
 }
 
-fn changed(done: &str, index: u64) -> String {
-    format!("realm keys: {done}, by entry {index}\n{EXPORT_IS_DUE}")
+/// If the node signs a rotation, the node moves the grants of extensions. With `--key`, the client must ask for that.
+/// Gives a note if grants stay behind.
+async fn rekey(remote: &Remote) -> Option<String> {
+    if !remote.signs() {
+        return None;
+    }
+    let error = remote.call("action:extension.rekey.v1", json!({})).await.err()?;
+    let list = remote.ask::<ExtensionList>("query:extension.list.v1", json!({})).await;
+    let is_needless = list.is_ok_and(|list| !list.extensions.iter().any(|each| each.needs_rekey));
+    // An older node does not know the operation, and has no extensions.
+    (error.kind != Kind::NotFound && !is_needless).then(|| {
+        let remedy = "If the realm has extensions, its owner must run: althing extension rekey";
+        format!("grants of extensions: not moved ({})\n{remedy}", error.message)
+    })
+}
+
+fn changed(done: &str, index: u64, failure: Option<String>) -> String {
+    let failure = failure.map(|note| format!("\n{note}")).unwrap_or_default();
+    format!("realm keys: {done}, by entry {index}\n{EXPORT_IS_DUE}{failure}")
 }
 
 /// Rotates the keys after a member was removed. Gives whether that happened, and a note for the user. The removal
 /// stands in any case, so a failure is only a note.
 pub(super) async fn rotate_after_removal(remote: &Remote) -> (bool, Option<String>) {
     match rotate(remote).await {
-        Ok(index) => (index.is_some(), index.map(|index| changed("rotated", index))),
+        Ok(Some(index)) => (true, Some(changed("rotated", index, rekey(remote).await))),
+        Ok(None) => (false, None),
         Err(error) => {
             let remedy = "If the realm has capsules, its owner must run: althing keys rotate";
             (false, Some(format!("realm keys: not rotated ({})\n{remedy}", error.message)))

@@ -10,7 +10,7 @@ use crate::{
     pages::Pages,
     values::{self, Source},
 };
-use althing_capsules::path::RESERVED;
+use althing_capsules::{attached, path::RESERVED};
 use althing_client::shell_word;
 use althing_operations::text;
 use althing_protocol::{Error, is_prefix, limits};
@@ -98,6 +98,9 @@ pub(crate) struct List {
     /// The most keys to list
     #[arg(long, default_value_t = 1_000)]
     limit: u64,
+    /// Include the metadata and sidecars of entries, which lie below PATH/.vdfs/
+    #[arg(long)]
+    all: bool,
 }
 
 /// Run several reads and writes as one transaction: all of them, or none
@@ -271,9 +274,17 @@ fn key_of(pair: &Value) -> Value {
 async fn list(context: &Context, args: List) -> Outcome {
     let remote = context.remote().await?;
     let mut pages = Pages::new(&remote, args.prefix.as_bytes()).after(args.after).limit(args.limit);
-    let mut items = Vec::new();
+    let is_attached = |key: &[u8]| attached::split(&String::from_utf8_lossy(key)).is_some();
+    let shows_all = args.all || is_attached(args.prefix.as_bytes());
+    let (mut items, mut hidden) = (Vec::new(), 0);
     while let Some(page) = pages.next().await? {
-        items.extend(page);
+        for pair in page {
+            match values::extract(&pair, "key") {
+                Some(key) if !shows_all && is_attached(&key) => hidden += 1,
+                _ => items.push(pair),
+            }
+        }
+        pages = pages.limit(args.limit.saturating_sub(items.len() as u64));
     }
     let more = pages.more();
     context.out.show(&json!({ "items": items, "more": more }), || {
@@ -284,6 +295,9 @@ async fn list(context: &Context, args: List) -> Outcome {
             vec![preview(&key, usize::MAX), number(pair, "modify").to_string(), value]
         };
         let mut text = table(&["KEY", "CHANGED", "VALUE"], items.iter().map(row), "no keys");
+        if hidden > 0 {
+            text += &format!("\n(without {} of metadata and sidecars: --all)", counted(hidden));
+        }
         if more {
             text.push_str("\n(there are more: --limit, --after)");
         }

@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use std::{collections::BTreeMap, fs, path::PathBuf};
 
 /// The folder among the user's tools in which all packages are built, so that they share the compiled SDK.
-const FOLDER: &str = "packages";
+pub(super) const FOLDER: &str = "packages";
 
 /// Install the sample programs and build the transforms that althing brings along
 #[derive(Debug, clap::Args)]
@@ -152,9 +152,10 @@ fn chosen(offered: Vec<Shipped>, wanted: &[String], all: bool) -> Result<Vec<Shi
         offered.iter().find(|package| package.name == name).cloned().ok_or_else(|| {
             Error::not_found(format!(
                 "package {name:?}: is unknown to this command; `althing packages install` takes the \
-                 programs {}; `althing packages build` takes the transforms {}",
+                 programs {}; `althing packages build` takes the transforms {}; `althing extension \
+                 install` takes {}",
                 programs.join(", "),
-                transforms.join(", ")
+                transforms.join(", "), shipped::EXTENSIONS.join(", ")
             ))
         })
     };

@@ -14,7 +14,7 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-mod csv;
+pub(super) mod csv;
 
 /// How often `watch` asks.
 const WATCH_PAUSE: Duration = Duration::from_secs(1);

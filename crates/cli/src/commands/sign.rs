@@ -5,12 +5,12 @@ use crate::{
     context::Context,
     exit::Outcome,
     output::fields,
-    package::Package,
+    package::{Package, extension},
     signature::{Signature, beside},
     values::file_error,
 };
-use althing_packaging::Plugin;
-use althing_protocol::{Error, Result, SecretKey};
+use althing_packaging::{Plugin, is_extension};
+use althing_protocol::{Error, ImageClaim, Result, SecretKey};
 use althing_transforms::Verification;
 use serde_json::json;
 use std::{
@@ -23,7 +23,8 @@ use std::{
 #[command(after_help = "\
 The signature covers the program's name, the component and the version. If a program has publishers
 (see `althing rules`), it accepts only images that one of them signed. `deploy` and `upgrade` find
-the signature by themselves if it lies beside the component.
+the signature by themselves if it lies beside the component. So does `extension install`; an
+upgrade of an extension by another publisher waits for the owner.
 
 For a transform, the command prints the lines `verification:` for a policy, and writes a file only
 with --out. A realm accepts the signature if it trusts the publisher (see `althing trust`).
@@ -52,7 +53,7 @@ pub(crate) fn run(context: &Context, args: &Sign) -> Outcome {
     let image = inspect::image(&args.file)?;
     let names_program = args.manifest.is_some() || args.program.is_some();
     let transform = Plugin::read(&image).filter(|plugin| plugin.is_transform() && !names_program);
-    let Some(transform) = transform else { return sign_program(context, args) };
+    let Some(transform) = transform else { return sign_package(context, args, &image) };
     if let Some(refusal) = transform.refusals.first() {
         return Err(Error::invalid(format!("{}: {refusal}", args.file.display())).into());
     }
@@ -82,14 +83,22 @@ fn sign_transform(context: &Context, image: &[u8], out: Option<&Path>) -> Outcom
     context.out.show(&document, || lines.clone())
 }
 
-fn sign_program(context: &Context, args: &Sign) -> Outcome {
-    let manifest = args.manifest.as_deref();
-    let package = Package::unsigned(&args.file, manifest, args.program.as_deref())?;
+fn sign_package(context: &Context, args: &Sign, image: &[u8]) -> Outcome {
+    let (file, manifest, name) = (&args.file, args.manifest.as_deref(), args.program.as_deref());
+    match is_extension(image) {
+        true => {
+            sign_claim(context, args, extension::Package::unsigned(file, manifest, name)?.claim())
+        }
+        false => sign_claim(context, args, Package::unsigned(file, manifest, name)?.claim()),
+    }
+}
+
+fn sign_claim(context: &Context, args: &Sign, claim: ImageClaim<'_>) -> Outcome {
     let key = key(context)?;
     let out = args.out.clone().unwrap_or_else(|| beside(&args.file));
-    let signature = Signature::write(&out, &key, package.claim())?;
-    let (program, version) = (package.program.to_string(), package.manifest.version.clone());
-    let image = package.hash.to_string();
+    let signature = Signature::write(&out, &key, claim)?;
+    let (program, version) = (claim.program.to_owned(), claim.version.to_owned());
+    let image = claim.image.to_string();
     let document = json!({
         "file": out, "program": program, "version": version, "image": image,
         "publisher": signature.publisher, "signature": signature.signature,

@@ -2,7 +2,7 @@
 //! which holds one item of each.
 
 use super::walk::{Problem, Record, Walked};
-use althing_capsules::claimed_size;
+use althing_capsules::{claimed_size, path::is_reserved};
 use althing_protocol::{Error, Result};
 use futures::{Stream, StreamExt as _, stream::Peekable};
 use std::{cmp::Ordering, pin::Pin};
@@ -32,7 +32,7 @@ pub(crate) enum Change {
     Deleted(Vec<u8>),
     /// In both, and the same.
     Unchanged(Record),
-    /// Left as it is in the realm: a capsule, or a key about which the tree could not be asked.
+    /// Left as it is in the realm: a capsule, an attached key, or a key about which the tree could not be asked.
     Withheld,
     /// A file that could not be taken.
     Problem(Problem),
@@ -132,6 +132,7 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
     async fn only_kept(&mut self) -> Result<Option<Change>> {
         let Some(kept) = self.next_kept().await? else { return Ok(None) };
         let withheld = kept.is_capsule()
+            || is_reserved(&String::from_utf8_lossy(&kept.key))
             || self.unreadable.as_deref().is_some_and(|known| covers(known, &kept.key));
         Ok(Some(if withheld { Change::Withheld } else { Change::Deleted(kept.key) }))
     }

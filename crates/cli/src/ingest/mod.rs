@@ -2,7 +2,9 @@
 //!
 //! [`walk`] gives the tree and [`kept`] what the realm has of it, both in key order; [`diff`] merges
 //! them; [`send`] takes what differs to tagger and `sys`. [`watch`] says which parts to do again.
+//! [`contents`] sends the files themselves instead.
 
+mod contents;
 mod diff;
 mod kept;
 mod name;
@@ -11,6 +13,7 @@ mod summary;
 mod walk;
 mod watch;
 
+pub(crate) use contents::Contents;
 pub(crate) use name::Prefix;
 pub(crate) use send::TAGGER;
 pub(crate) use summary::Summary;
@@ -45,6 +48,22 @@ pub(crate) struct Options {
     pub dry_run: bool,
     /// Name every change.
     pub list: bool,
+    /// With contents: the capsules of files that are gone are deleted.
+    pub delete: bool,
+    /// With contents: a file replaces a capsule that came from elsewhere.
+    pub replace: bool,
+}
+
+impl Options {
+    fn summary(&self) -> Summary {
+        Summary {
+            root: name::path(&self.root),
+            prefix: self.prefix.to_string(),
+            dry_run: self.dry_run,
+            tagged: self.tags,
+            ..Summary::default()
+        }
+    }
 }
 
 /// An ingest under way.
@@ -65,8 +84,8 @@ impl Ingest {
     }
 
     /// Makes the realm's records those of the whole tree.
-    pub(crate) async fn everything(&mut self) -> Result<Summary> {
-        let mut summary = self.summary();
+    async fn everything(&mut self) -> Result<Summary> {
+        let mut summary = self.options.summary();
         let start = Instant::now();
         // After an error the comparison below finds what was not done.
         self.sender.forget();
@@ -87,7 +106,7 @@ impl Ingest {
     /// Does what was touched once more.
     pub(crate) async fn touched(&mut self, touched: Touched) -> Result<Summary> {
         let Touched::Paths(paths) = touched else { return self.everything().await };
-        let mut summary = self.summary();
+        let mut summary = self.options.summary();
         let start = Instant::now();
         for (path, reach) in paths {
             self.path(&path, reach, &mut summary).await?;
@@ -95,16 +114,6 @@ impl Ingest {
         self.settle(&mut summary).await?;
         summary.took(start.elapsed());
         Ok(summary)
-    }
-
-    fn summary(&self) -> Summary {
-        Summary {
-            root: name::path(&self.options.root),
-            prefix: self.options.prefix.to_string(),
-            dry_run: self.options.dry_run,
-            tagged: self.options.tags,
-            ..Summary::default()
-        }
     }
 
     /// Compares what is at `path` with what the realm has of it, and sends what differs.

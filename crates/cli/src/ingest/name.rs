@@ -4,7 +4,7 @@
 //! byte order exactly when it is walked in depth, siblings ordered by [`segment`]: what is below
 //! `a/` stays together, and `a.b`, which sorts before `a/`, comes before all of it.
 
-use althing_capsules::path::RESERVED;
+use althing_capsules::path::{RESERVED, check_is_free};
 use althing_protocol::{Error, Result, is_prefix};
 use std::{
     ffi::OsStr,
@@ -77,6 +77,7 @@ impl Prefix {
                 "prefix {prefix:?}: {RESERVED} holds the policies and keys of the realm; use another, like /files"
             )));
         }
+        check_is_free(trimmed)?;
         Ok(Self(trimmed.to_owned()))
     }
 
@@ -141,7 +142,7 @@ mod tests {
             let key = prefix.key(Path::new("/usr/share"), directory);
             assert_eq!(prefix.path_of(key.as_bytes()), path(Path::new("/usr/share")));
         }
-        for bad in ["", "/", "files", "/a//b"] {
+        for bad in ["", "/", "files", "/a//b", "/a/.vdfs"] {
             assert!(Prefix::new(bad).is_err(), "{bad}");
         }
     }

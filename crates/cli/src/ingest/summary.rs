@@ -38,16 +38,17 @@ impl Summary {
                 return;
             }
             Change::Withheld => return,
-            Change::Problem(problem) => {
-                self.errors += 1;
-                if self.problems.len() < PROBLEMS_NAMED_MAX {
-                    self.problems.push(problem.clone());
-                }
-                return;
-            }
+            Change::Problem(problem) => return self.problem(problem.clone()),
         };
         *counter += 1;
         self.scanned += 1;
+    }
+
+    pub(crate) fn problem(&mut self, problem: Problem) {
+        self.errors += 1;
+        if self.problems.len() < PROBLEMS_NAMED_MAX {
+            self.problems.push(problem);
+        }
     }
 
     pub(crate) fn took(&mut self, time: Duration) {

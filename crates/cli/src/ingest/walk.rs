@@ -1,6 +1,7 @@
 //! A directory tree as records in the order of their keys.
 
 use super::name::{self, Prefix};
+use althing_capsules::{attached::PART, path::is_reserved};
 use althing_protocol::limits;
 use futures::{Stream, StreamExt as _, stream};
 use serde::Serialize;
@@ -119,12 +120,10 @@ impl Walk {
         let directory = entry.file_type().is_dir();
         let key = self.prefix.key(entry.path(), directory);
         let path = name::path(entry.path());
-        if key.len() > limits::KEY_BYTES_MAX {
+        if let Some(reason) = refusal(&key) {
             if directory {
                 self.entries.skip_current_dir();
             }
-            let reason =
-                format!("its key has {} bytes, the limit is {}", key.len(), limits::KEY_BYTES_MAX);
             return Some(Walked::Skipped(Problem { path, reason }));
         }
         match entry.metadata() {
@@ -166,6 +165,18 @@ impl Iterator for Walk {
             }
         }
     }
+}
+
+/// The reason why no record may have `key`.
+fn refusal(key: &str) -> Option<String> {
+    if key.len() > limits::KEY_BYTES_MAX {
+        return Some(format!(
+            "its key has {} bytes, the limit is {}",
+            key.len(),
+            limits::KEY_BYTES_MAX
+        ));
+    }
+    is_reserved(key).then(|| format!("the realm keeps sidecars under the name {PART}; rename it"))
 }
 
 fn segment(entry: &DirEntry) -> String {

@@ -1,12 +1,15 @@
-//! Capsules, policies and realm keys by the command line, against a real node.
+//! Capsules, policies, realm keys, sidecars and extensions by the command line, against a real node.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
 #[path = "../common/mod.rs"]
 mod common;
+mod contents;
+mod extensions;
 mod files;
 mod keys;
 mod policies;
 mod resume;
+mod sidecars;
 
 use common::{Ran, Running, User};
 use serde_json::Value;

@@ -190,6 +190,12 @@ pub(crate) struct Running {
 }
 
 impl Running {
+    /// The id of its process.
+    #[allow(dead_code)]
+    pub(crate) fn id(&self) -> u32 {
+        self.child.id()
+    }
+
     /// The next line it prints.
     pub(crate) fn line(&mut self) -> Value {
         serde_json::from_str(&self.text()).unwrap()

@@ -13,7 +13,7 @@ mod source;
 mod store;
 
 pub(super) use departure::check_may_depart;
-pub(super) use source::send_part;
+pub(crate) use source::{send_file, send_part};
 
 use crate::{context::Context, exit::Outcome};
 

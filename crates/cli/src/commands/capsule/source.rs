@@ -66,6 +66,11 @@ pub(super) async fn send(
     client.append(upload, offset, |offset| stream::try_unfold(offset, read)).await
 }
 
+/// As [`send`], without a progress bar.
+pub(crate) async fn send_file(client: &Client, upload: &mut Upload, path: &Path) -> Result<u64> {
+    send(client, upload, path, &Progress::hidden()).await
+}
+
 /// A file that must stay as it was when it was opened.
 struct Unchanged {
     file: File,

@@ -13,7 +13,7 @@ pub(super) fn line(time_us: u64, series: &str, values: [f64; 3], unit: &str) -> 
 }
 
 /// A text as a cell. One that looks like a formula gets a sign before it, so that no spreadsheet runs it.
-fn cell(text: &str) -> String {
+pub(crate) fn cell(text: &str) -> String {
     let is_formula =
         text.trim_start().starts_with(['=', '+', '-', '@']) || text.starts_with(['\t', '\r']);
     let guard = if is_formula { "'" } else { "" };

@@ -1,0 +1,163 @@
+//! The questions to the owner, and the answers by flags or from stdin.
+
+use super::named;
+use crate::{output::preview, output::printable, values::file_error};
+use althing_extensions::{Extension, Permit, RequestShown, VersionShown};
+use althing_protocol::{Error, Result};
+use std::io::{IsTerminal as _, stdin};
+
+/// An author's text must not push the node's words off the screen.
+const AUTHOR_CHARS_MAX: usize = 300;
+/// A sentence of `waits_for` that begins so repeats a request.
+const REPEATS_A_REQUEST: &str = "It asks to ";
+
+/// The answers of a script.
+#[derive(Clone, Debug, Default, PartialEq, clap::Args)]
+pub(super) struct Answers {
+    /// Do not ask; allow all requests, none, or the requests with these numbers, like 1,3
+    #[arg(long, value_name = "all|none|N", value_parser = choice)]
+    grant: Option<Choice>,
+    /// With --grant: run an upgrade despite another publisher, higher limits or a refused request
+    #[arg(long, requires = "grant")]
+    yes: bool,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Choice {
+    All,
+    Numbers(Vec<usize>),
+}
+
+fn choice(text: &str) -> Result<Choice, &'static str> {
+    match text {
+        "all" => Ok(Choice::All),
+        "none" => Ok(Choice::Numbers(Vec::new())),
+        _ => {
+            let numbers: Result<_, _> =
+                text.split(',').map(|number| number.trim().parse()).collect();
+            numbers.map(Choice::Numbers).map_err(|_| "wants all, none, or numbers like 1,3")
+        }
+    }
+}
+
+impl Answers {
+    /// These answers without a prompt: a request that no flag allows is refused.
+    pub(super) fn unattended(&self) -> Self {
+        Self { grant: self.grant.clone().or(Some(Choice::Numbers(Vec::new()))), yes: self.yes }
+    }
+
+    /// The grants with which the `staged` version may run. None if the version must wait.
+    pub(super) fn to_version(
+        &self,
+        extension: &Extension,
+        staged: &VersionShown,
+    ) -> Result<Option<Vec<Permit>>> {
+        let is_asked = self.grant.is_none();
+        if extension.waits_for.is_empty() {
+            return self.unattended().to_requests(staged);
+        }
+        let mut changes = extension.waits_for.clone();
+        changes.retain(|sentence| !sentence.starts_with(REPEATS_A_REQUEST));
+        if is_asked {
+            introduce(&extension.name, staged, &changes);
+        }
+        let Some(grants) = self.to_requests(staged)? else { return Ok(None) };
+        let is_doubtful = extension
+            .active
+            .as_ref()
+            .is_some_and(|active| !changes.is_empty() || lacks_new_grant(active, staged, &grants));
+        let may_run = match is_asked {
+            // The owner gets at least one question.
+            true if is_doubtful || open(staged).next().is_none() => {
+                ask("\nRun this version?")? == Some(true)
+            }
+            _ => !is_doubtful || self.yes,
+        };
+        Ok(may_run.then_some(grants))
+    }
+
+    /// The grants of the open requests that the owner allows. None if stdin ends before the last answer.
+    pub(super) fn to_requests(&self, version: &VersionShown) -> Result<Option<Vec<Permit>>> {
+        let (count, mut grants) = (version.requests.len(), Vec::new());
+        if let Some(Choice::Numbers(numbers)) = &self.grant
+            && let Some(wrong) = numbers.iter().find(|number| !(1..=count).contains(number))
+        {
+            return Err(Error::invalid(format!(
+                "--grant {wrong}: is no request; this version has {count}, counted from 1"
+            )));
+        }
+        for (number, request) in open(version) {
+            let is_allowed = match &self.grant {
+                Some(Choice::All) => Some(true),
+                Some(Choice::Numbers(numbers)) => Some(numbers.contains(&number)),
+                None => ask(&question(number, count, request))?,
+            };
+            match is_allowed {
+                Some(true) => grants.extend_from_slice(&request.grants),
+                Some(false) => {}
+                None => return Ok(None),
+            }
+        }
+        Ok(Some(grants))
+    }
+}
+
+/// The requests that are not granted, with their numbers.
+fn open(version: &VersionShown) -> impl Iterator<Item = (usize, &RequestShown)> {
+    (1..).zip(&version.requests).filter(|(_, request)| !request.granted)
+}
+
+/// Whether the owner refuses a grant for which the active version did not ask.
+fn lacks_new_grant(active: &VersionShown, staged: &VersionShown, allowed: &[Permit]) -> bool {
+    let was_asked = |permit| active.requests.iter().any(|old| old.grants.contains(permit));
+    let mut wanted = open(staged).flat_map(|(_, request)| &request.grants);
+    wanted.any(|permit| !allowed.contains(permit) && !was_asked(permit))
+}
+
+fn introduce(name: &str, version: &VersionShown, changes: &[String]) {
+    eprintln!("{name} {}: {}", named(version), quoted(&version.description));
+    match &version.publisher {
+        Some(publisher) => eprintln!("It is signed by {publisher}."),
+        None => eprintln!("It is not signed."),
+    }
+    for sentence in changes {
+        eprintln!("{}", printable(sentence));
+    }
+}
+
+fn question(number: usize, count: usize, request: &RequestShown) -> String {
+    let deeds = Vec::from_iter(request.words.iter().map(|words| printable(words)));
+    format!(
+        "\nRequest {number} of {count}. The author's reason: {}\n  It may {}.\nAllow?",
+        quoted(&request.reason),
+        deeds.join(".\n  It may ")
+    )
+}
+
+fn quoted(text: &str) -> String {
+    format!("\"{}\"", preview(text.as_bytes(), AUTHOR_CHARS_MAX))
+}
+
+/// None at the end of stdin.
+fn ask(question: &str) -> Result<Option<bool>> {
+    eprint!("{question} [y/N] ");
+    loop {
+        let mut line = String::new();
+        let bytes = stdin().read_line(&mut line).map_err(|error| file_error("stdin", &error))?;
+        let answer = line.trim_start_matches('\u{feff}').trim().to_lowercase();
+        if bytes == 0 {
+            eprintln!("\nThere is no answer. A script answers with --grant.");
+            return Ok(None);
+        }
+        if !stdin().is_terminal() {
+            eprintln!("{}", printable(&answer));
+        }
+        match answer.as_str() {
+            "y" | "yes" => return Ok(Some(true)),
+            "n" | "no" | "" => return Ok(Some(false)),
+            _ if stdin().is_terminal() => eprint!("Answer y or n: "),
+            // The next line of a pipe is meant for the next question.
+            _ => return Err(Error::invalid(format!("answer {answer:?}: wants y or n"))),
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! `althing extension grant`, `revoke` and `rekey`.
+
+use super::{
+    connect, find,
+    install::{Choices, conclude, decide},
+    list::grants,
+};
+use crate::{
+    commands::grant::split,
+    context::Context,
+    exit::{Outcome, Stop},
+};
+use althing_extensions::{Extension, Permit};
+use althing_protocol::{Error, Result};
+use clap::builder::NonEmptyStringValueParser;
+use serde_json::json;
+
+/// Give an extension a grant, or answer its requests
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+With only a name, the command asks about the version that waits. If no version waits, it asks about
+the open requests of the active version.
+
+Examples:
+  althing extension grant notes
+  althing extension grant notes --grant 2
+  althing extension grant notes sys/put --prefix /notes")]
+pub(crate) struct Grant {
+    /// The extension
+    name: String,
+    /// One grant, as a denial names it
+    #[arg(value_name = "PROGRAM/METHOD", conflicts_with_all = ["grant", "yes", "set", "unset"])]
+    method: Option<String>,
+    /// Only at this path and below it [default: everywhere]
+    #[arg(long, value_name = "PATH", value_parser = NonEmptyStringValueParser::new())]
+    #[arg(requires = "method", conflicts_with_all = ["grant", "yes", "set", "unset"])]
+    prefix: Option<String>,
+    #[command(flatten)]
+    choices: Choices,
+}
+
+/// Take grants away from an extension
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Examples:
+  althing extension revoke notes sys/put --prefix /notes
+  althing extension revoke notes --all")]
+pub(crate) struct Revoke {
+    /// The extension
+    name: String,
+    /// PROGRAM/METHOD; each may be *
+    #[arg(value_name = "PROGRAM/METHOD", required_unless_present = "all")]
+    method: Option<String>,
+    /// Only the grants for this path, and for paths below it
+    #[arg(long, value_name = "PATH")]
+    prefix: Option<String>,
+    /// The grants for all methods
+    #[arg(long, conflicts_with = "method")]
+    all: bool,
+}
+
+pub(super) async fn grant(context: &Context, args: &Grant) -> Outcome {
+    let Grant { name, method, prefix, choices } = args;
+    let remote = connect(context).await?;
+    let permits = match method {
+        Some(method) => vec![permit(method, prefix.as_deref())?],
+        None => match find(&remote, name).await? {
+            Extension { staged: None, .. } if !choices.settings().is_empty() => {
+                let remedy = format!("change them with `althing extension reload {name}`");
+                return Err(Error::invalid(format!("settings: no version waits; {remedy}")).into());
+            }
+            Extension { staged: None, active: Some(active), .. } => {
+                choices.answers.to_requests(&active)?.ok_or(Stop::Refuted)?
+            }
+            waiting => {
+                return conclude(context, &decide(context, &remote, waiting, choices).await?);
+            }
+        },
+    };
+    let input = json!({ "name": name, "grants": permits });
+    let extension: Extension = remote.ask("action:extension.grant.v1", input).await?;
+    context.out.show(&extension, || grants(&extension))
+}
+
+pub(super) async fn revoke(context: &Context, args: &Revoke) -> Outcome {
+    let permit = permit(args.method.as_deref().unwrap_or("*/*"), args.prefix.as_deref())?;
+    let input = json!({ "name": args.name, "grants": [permit] });
+    let extension: Extension =
+        connect(context).await?.ask("action:extension.revoke.v1", input).await?;
+    context.out.show(&extension, || grants(&extension))
+}
+
+fn permit(method: &str, prefix: Option<&str>) -> Result<Permit> {
+    let ((program, method), prefix) = (split(method)?, prefix.unwrap_or_default());
+    Ok(Permit { program: program.into(), method: method.into(), prefix: prefix.into() })
+}
+
+pub(super) async fn rekey(context: &Context) -> Outcome {
+    let output = connect(context).await?.call("action:extension.rekey.v1", json!({})).await?;
+    context.out.show(&output, || "extensions: only their newest keys have grants".to_owned())
+}

@@ -1,0 +1,174 @@
+//! `althing extension install`: stage a package, ask the owner, activate.
+
+use super::{connect, consent::Answers, source::Files, status};
+use crate::{
+    commands::{deploy::named, models::upload},
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{printable, size, table},
+    package::extension::Package,
+};
+use althing_extensions::{Extension, FOLDER, Manifest, Request};
+use althing_ocr::Models;
+use althing_protocol::{Error, Kind, Result};
+use serde_json::json;
+use std::{collections::BTreeMap, path::PathBuf};
+
+/// Install or upgrade an extension, and answer its requests for grants
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The command asks about each request, and reads the answers from stdin. An upgrade that wants nothing
+new runs without a question. If an answer is missing, the version waits, and the exit code is 1.
+`althing extension grant NAME` then asks again.
+
+A build runs the code of a project outside the sandbox. From a stranger, take only a package.
+
+Examples:
+  althing extension install receipts
+  althing extension install ./notes --grant all
+  althing extension install notes.wasm --grant 1,3")]
+pub(crate) struct Args {
+    /// A shipped extension like receipts, the folder of a project, or a .wasm file
+    #[arg(default_value = ".", value_name = "NAME|DIR|FILE")]
+    source: PathBuf,
+    #[command(flatten)]
+    choices: Choices,
+    #[command(flatten)]
+    files: Files,
+    /// Only read the package, and list the requests of its manifest; no node is needed
+    #[arg(long)]
+    dry_run: bool,
+}
+
+/// The owner's decisions about a version.
+#[derive(Clone, Debug, clap::Args)]
+pub(super) struct Choices {
+    #[command(flatten)]
+    pub answers: Answers,
+    /// Change a setting of the extension; may be repeated
+    #[arg(long, value_name = "KEY=VALUE", value_parser = setting)]
+    set: Vec<(String, String)>,
+    /// Bring back the default of a setting; may be repeated
+    #[arg(long, value_name = "KEY")]
+    unset: Vec<String>,
+}
+
+fn setting(text: &str) -> Result<(String, String), &'static str> {
+    let (key, value) = text.split_once('=').ok_or("wants KEY=VALUE, like currency=EUR")?;
+    Ok((key.to_owned(), value.to_owned()))
+}
+
+impl Choices {
+    /// The changes, as operations take them.
+    pub(super) fn settings(&self) -> BTreeMap<&String, Option<&String>> {
+        let unset = self.unset.iter().map(|key| (key, None));
+        unset.chain(self.set.iter().map(|(key, value)| (key, Some(value)))).collect()
+    }
+
+    /// The node checks this too, but only after the owner has answered all questions.
+    fn check(&self, manifest: &Manifest) -> Result<()> {
+        match self.settings().keys().find(|key| !manifest.settings.contains_key(**key)) {
+            Some(key) => Err(Error::invalid(format!(
+                "setting {key:?}: is not in the manifest, which has {:?}",
+                manifest.settings.keys()
+            ))),
+            None => Ok(()),
+        }
+    }
+}
+
+pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
+    if args.dry_run {
+        let package = args.files.package(context, &args.source).await?;
+        args.choices.check(&package.manifest)?;
+        return describe(context, &package);
+    }
+    let remote = connect(context).await?;
+    let package = args.files.package(context, &args.source).await?;
+    conclude(context, &bring(context, &remote, &package, &args.choices).await?)
+}
+
+fn describe(context: &Context, package: &Package) -> Outcome {
+    let Package { manifest, image, hash, signature } = package;
+    let (hash, publisher) = (hash.to_string(), signature.as_ref().map(|signed| &signed.publisher));
+    let document =
+        json!({ "dry_run": true, "manifest": manifest, "image": hash, "publisher": publisher });
+    let row = |(number, request): (u32, &Request)| {
+        let Request { operations, path, program, reason, .. } = request.clone();
+        vec![number.to_string(), operations.join(" "), path.or(program).unwrap_or_default(), reason]
+    };
+    let rows = (1..).zip(&manifest.grants).map(row);
+    context.out.show(&document, || {
+        format!(
+            "{}: would install {}, {}\n{}",
+            manifest.name,
+            named(&printable(&manifest.version), &hash),
+            size(image.len() as u64),
+            table(&["REQUEST", "OPERATIONS", "AT", "REASON"], rows, "")
+        )
+    })
+}
+
+/// Stages `package`. If the owner agrees, the package runs.
+pub(super) async fn bring(
+    context: &Context,
+    remote: &Remote,
+    package: &Package,
+    choices: &Choices,
+) -> Result<Extension> {
+    let Package { manifest, image, signature, .. } = package;
+    choices.check(manifest)?;
+    let upload = upload(remote, FOLDER, image).await?;
+    context.out.note(&format!("{}: the node compiles {}", manifest.name, size(image.len() as u64)));
+    let input = json!({ "manifest": manifest, "upload": upload, "signature": signature });
+    let staged = remote.ask("action:extension.stage.v1", input).await?;
+    let decided = decide(context, remote, staged, choices).await;
+    // A version that failed must not go on asking for its owner. After a conflict, another version may be staged.
+    if decided
+        .as_ref()
+        .is_err_and(|error| !matches!(error.kind, Kind::Unavailable | Kind::Conflict))
+        && let Err(error) =
+            remote.call("action:extension.discard.v1", json!({ "name": manifest.name })).await
+    {
+        context.out.note(&format!("the version stays staged: {}", error.message));
+    }
+    decided
+}
+
+/// Asks about the staged version. If the owner agrees, the version runs.
+pub(super) async fn decide(
+    context: &Context,
+    remote: &Remote,
+    extension: Extension,
+    choices: &Choices,
+) -> Result<Extension> {
+    let Some(staged) = &extension.staged else { return Ok(extension) };
+    let settings = choices.settings();
+    let Some(grants) = choices.answers.to_version(&extension, staged)? else {
+        extension.waits_for.iter().for_each(|sentence| context.out.note(sentence));
+        if !settings.is_empty() {
+            context.out.note("the settings are not changed; give them again with your answer");
+        }
+        return Ok(extension);
+    };
+    let input = json!({
+        "name": extension.name, "accept": staged.id, "grants": grants, "settings": settings,
+    });
+    let activated = remote.ask("action:extension.activate.v1", input).await?;
+    let mut wanted = staged.requests.iter().flat_map(|request| &request.grants);
+    if wanted.any(|permit| permit.program == "node" && permit.method == "ocr")
+        && let Ok(Models { models }) = remote.ask("query:models.list.v1", json!({})).await
+        && !models.iter().any(|model| model.name == althing_ocr::model::NAME && model.installed)
+    {
+        context
+            .out
+            .note("the model that reads pictures is missing; run: althing models install ocr");
+    }
+    Ok(activated)
+}
+
+/// Prints the result. If a version still waits, the answer of the command is no.
+pub(super) fn conclude(context: &Context, extension: &Extension) -> Outcome {
+    context.out.show(extension, || status(extension))?;
+    if extension.staged.is_some() { Err(Stop::Refuted) } else { Ok(()) }
+}

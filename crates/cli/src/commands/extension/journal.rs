@@ -1,0 +1,118 @@
+//! `althing extension audit` and `logs`.
+
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{printable, table, time},
+};
+use althing_extensions::{Audit, Called, LogLine, Logs};
+use althing_protocol::{Kind, Result};
+use serde_json::json;
+use std::time::Duration;
+
+const ASK_EVERY: Duration = Duration::from_millis(300);
+
+/// Show the last calls of an extension, also the denied ones
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The leader keeps this journal in memory. The extension's changes are in the realm's log too, at the
+index in the column ENTRY.")]
+pub(crate) struct AuditArgs {
+    /// The extension
+    name: String,
+    /// The number of last lines to show
+    #[arg(short = 'n', long, default_value_t = 100, value_name = "LINES")]
+    lines: usize,
+}
+
+/// Print the last lines that an extension has logged
+#[derive(Debug, clap::Args)]
+pub(crate) struct LogsArgs {
+    /// The extension
+    name: String,
+    /// Wait for more
+    #[arg(short, long)]
+    follow: bool,
+    /// The number of last lines to show
+    #[arg(short = 'n', long, default_value_t = 100, value_name = "LINES")]
+    lines: usize,
+}
+
+pub(super) async fn audit(context: &Context, args: &AuditArgs) -> Outcome {
+    let input = json!({ "name": args.name });
+    let mut audit: Audit = context.remote().await?.ask("query:extension.audit.v1", input).await?;
+    audit.calls.drain(..audit.calls.len().saturating_sub(args.lines));
+    let row = |call: Called| {
+        vec![
+            time(call.time_us),
+            call.operation,
+            call.target.unwrap_or_default(),
+            call.count.to_string(),
+            call.index.map(|index| index.to_string()).unwrap_or_default(),
+            call.error.unwrap_or_else(|| "ok".to_owned()),
+        ]
+    };
+    let titles = ["TIME", "OPERATION", "TARGET", "CALLS", "ENTRY", "RESULT"];
+    context.out.show(&audit, || {
+        table(&titles, audit.calls.iter().cloned().map(row), "no calls on this leader")
+    })
+}
+
+pub(super) async fn logs(context: &Context, args: &LogsArgs) -> Outcome {
+    let remote = context.remote().await?;
+    let mut tail = Tail::new(&remote, &args.name);
+    let lines = tail.news().await?;
+    if lines.is_empty() {
+        context.out.note("no lines on this leader");
+    }
+    print(context, &lines[lines.len().saturating_sub(args.lines)..])?;
+    if !args.follow {
+        return Ok(());
+    }
+    tokio::select! {
+        ended = tail.follow(context) => ended,
+        Ok(()) = tokio::signal::ctrl_c() => Ok(()),
+    }
+}
+
+fn print(context: &Context, lines: &[LogLine]) -> Outcome {
+    lines.iter().try_for_each(|line| {
+        let LogLine { time_us, level, text } = line;
+        context.out.item(line, || format!("{}  {level:5}  {}", time(*time_us), printable(text)))
+    })
+}
+
+/// Reads the lines of an extension, each line once.
+pub(super) struct Tail<'a> {
+    remote: &'a Remote,
+    name: &'a str,
+    last: Option<LogLine>,
+}
+
+impl<'a> Tail<'a> {
+    pub(super) fn new(remote: &'a Remote, name: &'a str) -> Self {
+        Self { remote, name, last: None }
+    }
+
+    /// The lines since the last call. Their times cannot tell, because the next leader has another clock.
+    pub(super) async fn news(&mut self) -> Result<Vec<LogLine>> {
+        let Logs { mut lines } =
+            self.remote.ask("query:extension.logs.v1", json!({ "name": self.name })).await?;
+        let seen = lines.iter().rposition(|line| Some(line) == self.last.as_ref());
+        self.last = lines.last().cloned();
+        Ok(lines.split_off(seen.map_or(0, |at| at + 1)))
+    }
+
+    /// Prints new lines, also across elections and restarts.
+    pub(super) async fn follow(&mut self, context: &Context) -> Outcome {
+        loop {
+            tokio::time::sleep(ASK_EVERY).await;
+            match self.news().await {
+                Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {
+                    tracing::warn!("{error}; trying again");
+                }
+                lines => print(context, &lines?)?,
+            }
+        }
+    }
+}

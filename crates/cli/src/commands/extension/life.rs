@@ -1,0 +1,116 @@
+//! `althing extension rollback`, `disable`, `enable`, `remove` and `discard`.
+
+use super::{connect, find, named, status};
+use crate::{commands::confirm, context::Context, exit::Outcome, output::counted};
+use althing_extensions::{Extension, State, VersionShown};
+use althing_protocol::{Error, Result};
+use serde_json::json;
+
+/// Digits of an id that name a version.
+const ID_DIGITS_MIN: usize = 6;
+
+/// Go back to an earlier version of an extension; its grants stay as they are
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Without --to, the extension goes back to the version before the current one. The current version is
+kept, so the same command goes forward again.")]
+pub(crate) struct Rollback {
+    /// The extension
+    name: String,
+    /// A kept version, or the start of its id
+    #[arg(long, value_name = "ID|VERSION")]
+    to: Option<String>,
+    /// Only name the version
+    #[arg(long)]
+    dry_run: bool,
+}
+
+/// Delete a disabled extension with its versions and grants; its entries and sidecars stay
+#[derive(Debug, clap::Args)]
+pub(crate) struct Remove {
+    /// The extension
+    name: String,
+    /// Do not ask
+    #[arg(long)]
+    yes: bool,
+    /// Only count the versions and grants
+    #[arg(long)]
+    dry_run: bool,
+}
+
+pub(super) async fn rollback(context: &Context, args: &Rollback) -> Outcome {
+    let (remote, name) = (connect(context).await?, &args.name);
+    let before = find(&remote, name).await?;
+    let to = target(&before, args.to.as_deref())?;
+    if args.dry_run {
+        let document = json!({ "name": name, "dry_run": true, "from": before.active, "to": to });
+        return context.out.show(&document, || format!("{name}: would go back to {}", named(to)));
+    }
+    let input = json!({ "name": name, "to": to.id });
+    let extension: Extension = remote.ask("action:extension.rollback.v1", input).await?;
+    context.out.show(&extension, || status(&extension))
+}
+
+fn target<'a>(extension: &'a Extension, to: Option<&str>) -> Result<&'a VersionShown> {
+    let Extension { name, earlier, .. } = extension;
+    let Some(to) = to else {
+        return earlier.first().ok_or_else(|| {
+            Error::conflict(format!("extension {name}: has no earlier version to go back to"))
+        });
+    };
+    let mut found = earlier.iter().filter(|kept| {
+        kept.version == to || (to.len() >= ID_DIGITS_MIN && kept.id.starts_with(to))
+    });
+    match (found.next(), found.next()) {
+        (Some(one), None) => Ok(one),
+        (Some(one), Some(other)) => Err(Error::invalid(format!(
+            "--to {to}: fits {} and {}; give one of these ids",
+            named(one),
+            named(other)
+        ))),
+        (None, _) => Err(Error::not_found(format!(
+            "--to {to}: fits no earlier version; `althing extension list {name}` shows them"
+        ))),
+    }
+}
+
+pub(super) async fn switch(context: &Context, operation: &str, name: &str) -> Outcome {
+    let extension: Extension =
+        connect(context).await?.ask(operation, json!({ "name": name })).await?;
+    context.out.show(&extension, || status(&extension))
+}
+
+pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
+    let (remote, name) = (connect(context).await?, &args.name);
+    let Extension { state, active, staged, earlier, grants, .. } = find(&remote, name).await?;
+    let (versions, grants) = (earlier.iter().chain(&active).chain(&staged).count(), grants.len());
+    let parts =
+        format!("{} and {}", counted(versions as u64, "version"), counted(grants as u64, "grant"));
+    let document =
+        json!({ "name": name, "dry_run": args.dry_run, "versions": versions, "grants": grants });
+    let is_enabled = !matches!(state, State::Disabled | State::Waiting);
+    if args.dry_run {
+        let when = if is_enabled { ", once it is disabled" } else { "" };
+        return context
+            .out
+            .show(&document, || format!("would delete extension {name} with {parts}{when}"));
+    }
+    // The node refuses an enabled extension, and names the remedy.
+    if !is_enabled && !args.yes {
+        confirm(&format!("Delete extension {name} with {parts}?"), "--yes")?;
+    }
+    remote.call("action:extension.remove.v1", json!({ "name": name })).await?;
+    context.out.show(&document, || format!("{name}: deleted, with {parts}"))
+}
+
+pub(super) async fn discard(context: &Context, name: &str) -> Outcome {
+    let remote = connect(context).await?;
+    let staged = find(&remote, name).await?.staged;
+    if staged.is_some() {
+        remote.call("action:extension.discard.v1", json!({ "name": name })).await?;
+    }
+    context.out.show(&json!({ "name": name, "discarded": staged }), || match &staged {
+        Some(staged) => format!("{name}: {} is discarded", named(staged)),
+        None => format!("{name}: no version waits"),
+    })
+}

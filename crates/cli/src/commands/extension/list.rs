@@ -1,0 +1,130 @@
+//! `althing extension list`.
+
+use super::{find, named, needs, state};
+use crate::{
+    context::Context,
+    exit::Outcome,
+    output::{counted, fields, number, preview, printable, size, table},
+    shipped,
+};
+use althing_extensions::{Extension, ExtensionList, Granted, Limits, RequestShown, VersionShown};
+use serde_json::json;
+
+/// Characters of an author's text in a table.
+const CELL_CHARS_MAX: usize = 80;
+
+pub(super) async fn all(context: &Context) -> Outcome {
+    let list: ExtensionList =
+        context.remote().await?.ask("query:extension.list.v1", json!({})).await?;
+    let row = |extension: &Extension| {
+        let version = extension.active.as_ref().or(extension.staged.as_ref())?;
+        let granted = version.requests.iter().filter(|request| request.granted).count();
+        Some(vec![
+            extension.name.clone(),
+            named(version),
+            state(extension).to_owned(),
+            format!("{granted} of {}", version.requests.len()),
+            preview(version.description.as_bytes(), CELL_CHARS_MAX),
+        ])
+    };
+    context.out.show(&list, || {
+        let shipped = shipped::EXTENSIONS.join(", ");
+        let none = format!("no extensions; shipped for `althing extension install`: {shipped}");
+        let titles = ["EXTENSION", "VERSION", "STATE", "GRANTED", "DESCRIPTION"];
+        paragraphs([
+            table(&titles, list.extensions.iter().filter_map(row), &none),
+            Vec::from_iter(list.extensions.iter().flat_map(needs)).join("\n"),
+        ])
+    })
+}
+
+pub(super) async fn one(context: &Context, name: &str) -> Outcome {
+    let extension = find(&context.remote().await?, name).await?;
+    let settings = extension.settings.iter().map(|(key, value)| vec![key.clone(), value.clone()]);
+    let news = extension.waits_for.iter().map(|sentence| format!("  {}", printable(sentence)));
+    context.out.show(&extension, || {
+        paragraphs([
+            facts(&extension),
+            versions(&extension),
+            table(&["SETTING", "VALUE"], settings, ""),
+            requests(&extension),
+            grants(&extension),
+            Vec::from_iter(needs(&extension).chain(news)).join("\n"),
+        ])
+    })
+}
+
+fn paragraphs(texts: impl IntoIterator<Item = String>) -> String {
+    Vec::from_iter(texts.into_iter().filter(|text| !text.is_empty())).join("\n\n")
+}
+
+fn facts(extension: &Extension) -> String {
+    let mut pairs = vec![
+        ("extension", extension.name.clone()),
+        ("state", state(extension).to_owned()),
+        ("key", extension.key.clone()),
+    ];
+    if let Some(version) = extension.active.as_ref().or(extension.staged.as_ref()) {
+        pairs.push(("description", version.description.clone()));
+        pairs.push(("hears of", version.events.join(", ")));
+        pairs.extend(limits(version.limits));
+    }
+    if extension.skipped > 0 {
+        let events = counted(extension.skipped, "event");
+        pairs.push((
+            "skipped",
+            format!("{events}; see `althing extension logs {}`", extension.name),
+        ));
+    }
+    pairs.retain(|(_, value)| !value.is_empty());
+    fields(&pairs)
+}
+
+fn limits(limits: Limits) -> [(&'static str, String); 3] {
+    let [memory, payload, reply] =
+        [limits.memory_bytes_max, limits.payload_bytes_max, limits.reply_bytes_max]
+            .map(|bytes| size(bytes.into()));
+    let [calls, cpu, wall] = [limits.calls_per_minute, limits.cpu_ms_max, limits.wall_ms_max]
+        .map(|count| number(count.into()));
+    [
+        ("memory", format!("up to {memory}")),
+        (
+            "calls",
+            format!("up to {calls} a minute, with payloads of {payload} and replies of {reply}"),
+        ),
+        ("an event", format!("up to {cpu} ms on the processor, and {wall} ms on the clock")),
+    ]
+}
+
+fn versions(extension: &Extension) -> String {
+    let row = |role: &'static str| {
+        move |version: &VersionShown| {
+            let publisher = version.publisher.as_deref().unwrap_or("not signed");
+            vec![named(version), role.to_owned(), publisher.to_owned()]
+        }
+    };
+    let rows = (extension.staged.iter().map(row("waiting")))
+        .chain(extension.active.iter().map(row("active")))
+        .chain(extension.earlier.iter().map(row("earlier")));
+    table(&["VERSION", "IS", "PUBLISHER"], rows, "")
+}
+
+/// The requests to which `althing extension grant NAME --grant N` answers.
+fn requests(extension: &Extension) -> String {
+    let version = extension.staged.as_ref().or(extension.active.as_ref());
+    let row = |(number, request): (u32, &RequestShown)| {
+        let granted = if request.granted { "yes" } else { "no" };
+        let reason = preview(request.reason.as_bytes(), CELL_CHARS_MAX);
+        vec![number.to_string(), granted.to_owned(), request.words.join("; "), reason]
+    };
+    let rows = (1..).zip(version.iter().flat_map(|version| &version.requests)).map(row);
+    table(&["REQUEST", "GRANTED", "TO", "THE AUTHOR'S REASON"], rows, "")
+}
+
+pub(super) fn grants(extension: &Extension) -> String {
+    let row = |Granted { grant, words }| {
+        vec![format!("{}/{}", grant.program, grant.method), grant.prefix, words]
+    };
+    let none = format!("{}: has no grants", extension.name);
+    table(&["GRANT", "PREFIX", "IT MAY"], extension.grants.iter().cloned().map(row), &none)
+}

@@ -1,0 +1,139 @@
+//! `althing extension`: guests that act on the realm with a key and grants of their own.
+
+mod consent;
+mod grants;
+mod install;
+mod journal;
+mod life;
+mod list;
+mod reload;
+mod source;
+
+use super::{deploy, new};
+use crate::{
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{printable, printable_lines},
+};
+use althing_extensions::{Extension, ExtensionList, State, VersionShown};
+use althing_protocol::{Error, Result};
+use serde_json::json;
+
+/// Install and manage extensions, which react to files and call operations
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+An extension runs on the leader, in a sandbox. It can do only the things that its grants allow.
+
+Examples:
+  althing extension install receipts
+  althing extension list receipts
+  althing extension new notes
+  althing extension install notes
+  althing extension reload notes --watch")]
+pub(crate) enum Command {
+    New(new::Extension),
+    #[command(visible_alias = "upgrade")]
+    Install(install::Args),
+    /// List the extensions, or show one with its grants, settings and versions
+    #[command(visible_alias = "ls")]
+    List {
+        /// The extension
+        name: Option<String>,
+    },
+    Reload(reload::Args),
+    Rollback(life::Rollback),
+    /// Stop an extension; its grants stay, and its events wait
+    Disable(Named),
+    /// Make a disabled extension run again
+    Enable(Named),
+    Remove(life::Remove),
+    /// Delete the version that waits for your answer
+    Discard(Named),
+    Grant(grants::Grant),
+    Revoke(grants::Revoke),
+    Audit(journal::AuditArgs),
+    Logs(journal::LogsArgs),
+    /// Move all grants to the extensions' new keys, if a rotation of the realm keys could not
+    Rekey,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Named {
+    /// The extension
+    name: String,
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    let mut outcome = match command {
+        Command::New(args) => new::extension(context, args),
+        Command::Install(args) => install::run(context, &args).await,
+        Command::List { name: None } => list::all(context).await,
+        Command::List { name: Some(name) } => list::one(context, &name).await,
+        Command::Reload(args) => reload::run(context, &args).await,
+        Command::Rollback(args) => life::rollback(context, &args).await,
+        Command::Disable(it) => {
+            life::switch(context, "action:extension.disable.v1", &it.name).await
+        }
+        Command::Enable(it) => life::switch(context, "action:extension.enable.v1", &it.name).await,
+        Command::Remove(args) => life::remove(context, &args).await,
+        Command::Discard(it) => life::discard(context, &it.name).await,
+        Command::Grant(args) => grants::grant(context, &args).await,
+        Command::Revoke(args) => grants::revoke(context, &args).await,
+        Command::Audit(args) => journal::audit(context, &args).await,
+        Command::Logs(args) => journal::logs(context, &args).await,
+        Command::Rekey => grants::rekey(context).await,
+    };
+    // An error may repeat the words of a guest.
+    if let Err(Stop::Failed(error)) = &mut outcome {
+        error.message = printable_lines(&error.message);
+    }
+    outcome
+}
+
+/// Connects for a change. A small node may compile for minutes before it answers.
+async fn connect(context: &Context) -> Result<Remote> {
+    context.refuse_key("changes of extensions")?;
+    context.patient_remote().await
+}
+
+async fn find(remote: &Remote, name: &str) -> Result<Extension> {
+    let mut list: ExtensionList =
+        remote.ask("query:extension.list.v1", json!({ "name": name })).await?;
+    list.extensions.pop().ok_or_else(|| Error::internal("list of extensions: is empty"))
+}
+
+/// A version and its id, for people.
+fn named(version: &VersionShown) -> String {
+    deploy::named(&printable(&version.version), &version.id)
+}
+
+fn state(extension: &Extension) -> &'static str {
+    match extension.state {
+        State::Waiting => "waiting",
+        State::Starting => "starting",
+        State::Running => "running",
+        State::Failing => "failing",
+        State::Disabled => "disabled",
+    }
+}
+
+/// The extension after a change.
+fn status(extension: &Extension) -> String {
+    let Extension { name, active, .. } = extension;
+    let line = |active| format!("{name}: {} is {}", named(active), state(extension));
+    Vec::from_iter(active.iter().map(line).chain(needs(extension))).join("\n")
+}
+
+/// The things that need a person, a line each.
+fn needs(extension: &Extension) -> impl Iterator<Item = String> {
+    let Extension { name, trouble, staged, needs_rekey, .. } = extension;
+    let waits = |staged| {
+        format!("{} waits for your answer; run: althing extension grant {name}", named(staged))
+    };
+    let lines = [
+        trouble.as_deref().map(|trouble| printable(trouble).into_owned()),
+        staged.as_ref().map(waits),
+        needs_rekey.then(|| "an old key still has its grants; run: althing extension rekey".into()),
+    ];
+    lines.into_iter().flatten().map(move |line| format!("{name}: {line}"))
+}

@@ -1,0 +1,161 @@
+//! `althing extension reload`: once, or after each change of a project.
+
+use super::{
+    connect,
+    consent::Answers,
+    find,
+    install::{Choices, bring, conclude},
+    journal::Tail,
+    source::Files,
+    status,
+};
+use crate::{
+    commands::{build, up::Signals},
+    context::{Context, Remote},
+    exit::{self, Outcome},
+    ingest::{Touched, Watch},
+    output::printable_lines,
+    package::extension::Package,
+};
+use althing_extensions::Extension;
+use althing_packaging::Project;
+use althing_protocol::{Error, ProgramId, Result};
+use serde_json::json;
+use std::path::{Path, PathBuf};
+
+/// Outside `src`, only files with these endings start a build. The command's own output may go to a file there.
+const SOURCE_ENDINGS: [&str; 5] = ["rs", "toml", "wit", "py", "js"];
+
+/// Replace the running instance: with other settings, or with a new build
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The new instance starts beside the old one. If the start fails, the old instance stays.
+
+With --watch, the command builds and reloads after each change, and prints the extension's log. It
+asks no questions: a version that wants more waits for `althing extension grant NAME`.
+
+Examples:
+  althing extension reload receipts --set currency=EUR
+  althing extension reload ./notes
+  althing extension reload --watch")]
+pub(crate) struct Args {
+    /// An installed extension; or the path of its project or .wasm file, like ./notes
+    #[arg(default_value = ".", value_name = "NAME|DIR|FILE")]
+    source: PathBuf,
+    /// Follow the sources of the project until Ctrl-C
+    #[arg(long)]
+    watch: bool,
+    #[command(flatten)]
+    choices: Choices,
+}
+
+pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
+    let Args { source, choices, .. } = args;
+    let remote = connect(context).await?;
+    if args.watch {
+        return watch(context, &remote, &project(source)?, choices).await;
+    }
+    let Some(name) = source.to_str().filter(|word| ProgramId::new(*word).is_ok()) else {
+        let package = package(context, &remote, source).await?;
+        return conclude(context, &bring(context, &remote, &package, choices).await?);
+    };
+    if choices.answers != Answers::default() {
+        let remedy = format!("use `althing extension grant {name}`");
+        return Err(Error::invalid(format!("--grant: needs a new version; {remedy}")).into());
+    }
+    if project(source).is_ok() {
+        context
+            .out
+            .note("a name reloads the installed version; to build anew, give the project's path");
+    }
+    let input = json!({ "name": name, "settings": choices.settings() });
+    let extension: Extension = remote.ask("action:extension.reload.v1", input).await?;
+    context.out.show(&extension, || status(&extension))
+}
+
+/// The project in the folder `source`, or the project of that name in the current folder.
+fn project(source: &Path) -> Result<Project> {
+    match Project::open(Path::new(".")) {
+        Ok(here) if source == here.name() => Ok(here),
+        _ if source.is_dir() => Project::open(source),
+        _ => Err(Error::invalid(format!(
+            "{}: is no folder; --watch needs the folder of a project",
+            source.display()
+        ))),
+    }
+}
+
+/// A reload never adds an extension, also not after a typing error in the manifest's name.
+async fn package(context: &Context, remote: &Remote, source: &Path) -> Result<Package> {
+    let package = Files::default().package(context, source).await?;
+    check_is_installed(remote, &package.manifest.name).await.map(|()| package)
+}
+
+async fn check_is_installed(remote: &Remote, name: &str) -> Result<()> {
+    find(remote, name).await?.active.map(drop).ok_or_else(|| {
+        Error::conflict(format!(
+            "extension {name}: waits for your answer; run: althing extension grant {name}"
+        ))
+    })
+}
+
+async fn watch(
+    context: &Context,
+    remote: &Remote,
+    project: &Project,
+    choices: &Choices,
+) -> Outcome {
+    check_is_installed(remote, project.name()).await?;
+    let mut tail = Tail::new(remote, project.name());
+    tail.news().await?;
+    let mut choices = choices.clone();
+    choices.answers = choices.answers.unattended();
+    let mut signals = Signals::new()?;
+    tokio::select! {
+        ended = rebuild(context, remote, project, &choices) => ended,
+        ended = tail.follow(context) => ended,
+        () = signals.any() => Ok(()),
+    }
+}
+
+/// Reloads now, and after each change. A failure is only printed.
+async fn rebuild(
+    context: &Context,
+    remote: &Remote,
+    project: &Project,
+    choices: &Choices,
+) -> Outcome {
+    let (dir, mut sent) = (project.dir(), None);
+    let watch = Watch::start(dir, Some(build::out(project)))?;
+    context.out.say(format!("watching {}; Ctrl-C stops", dir.display()))?;
+    loop {
+        let reloaded = match (package(context, remote, dir).await, sent.take()) {
+            (Ok(new), Some(old)) if new == old => {
+                find(remote, project.name()).await.map(|it| (it, new))
+            }
+            (Ok(new), _) => bring(context, remote, &new, choices).await.map(|it| (it, new)),
+            (Err(error), _) => Err(error),
+        };
+        match reloaded {
+            Ok((extension, package)) => {
+                sent = Some(package);
+                context.out.item(&extension, || status(&extension))?;
+            }
+            Err(error) => context.out.item(&exit::document(&error), || {
+                format!("not reloaded: {}", printable_lines(&error.message))
+            })?,
+        }
+        while !touches_source(&watch.next().await, dir) {}
+    }
+}
+
+fn touches_source(touched: &Touched, dir: &Path) -> bool {
+    let Touched::Paths(paths) = touched else { return true };
+    paths.keys().filter_map(|path| path.strip_prefix(dir).ok()).any(|path| {
+        let is_hidden = path.iter().any(|part| part.as_encoded_bytes().starts_with(b"."));
+        let has_ending =
+            SOURCE_ENDINGS.iter().any(|ending| path.extension() == Some(ending.as_ref()));
+        let is_in_src = path.parent().is_some_and(|parent| parent.starts_with("src"));
+        !is_hidden && !path.starts_with("target") && (has_ending || is_in_src)
+    })
+}

@@ -1,0 +1,153 @@
+//! `althing sidecar`: files that belong to an entry.
+
+use super::{
+    capsule::{send_file, send_part},
+    entry,
+};
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{printable, printable_lines, size, table, time},
+    values::{self, Source},
+};
+use althing_capsules::{attached::PART, operations::bytes::Piece};
+use althing_client::Upload;
+use althing_operations::text::decode_base64;
+use althing_protocol::{Error, Result};
+use althing_vdfs::{Sidecar, Sidecars};
+use serde_json::json;
+use std::io::{IsTerminal as _, stdout};
+
+/// Read and write sidecars: files that belong to an entry, like the text of a scan
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+Each writer has its own sidecars, so two sidecars of an entry may have the same name.
+
+Examples:
+  althing sidecar list /receipts/bakery.jpg
+  althing sidecar get /receipts/bakery.jpg ocr.txt
+  althing sidecar put /receipts/bakery.jpg note.txt 'paid by Ann'
+  althing sidecar put /receipts/bakery.jpg back.jpg @back.jpg")]
+pub(crate) enum Command {
+    /// List the sidecars of an entry, of all writers
+    #[command(visible_alias = "ls")]
+    List {
+        /// Path or UUID of the entry
+        path: String,
+    },
+    /// Print a sidecar
+    Get {
+        #[command(flatten)]
+        named: Named,
+        /// extension:NAME or key:HEX; needed only if several writers have a sidecar of this name
+        #[arg(long)]
+        writer: Option<String>,
+    },
+    /// Write your sidecar of this name
+    Put {
+        #[command(flatten)]
+        named: Named,
+        #[arg(help = values::HELP, allow_hyphen_values = true)]
+        value: Source,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Named {
+    /// Path or UUID of the entry
+    path: String,
+    /// The name of the sidecar
+    name: String,
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    let remote = context.remote().await?;
+    match command {
+        Command::List { path } => {
+            let sidecars = all(&remote, &path).await?;
+            context.out.show(&json!({ "sidecars": sidecars }), || listed(&sidecars))
+        }
+        Command::Get { named, writer } => get(context, &remote, &named, writer).await,
+        Command::Put { named, value } => put(context, &remote, &named, value).await,
+    }
+}
+
+pub(super) async fn all(remote: &Remote, entry: &str) -> Result<Vec<Sidecar>> {
+    let input = json!({ "entry": entry });
+    Ok(remote.ask::<Sidecars>("query:vdfs.list_sidecars.v1", input).await?.sidecars)
+}
+
+pub(super) fn listed(sidecars: &[Sidecar]) -> String {
+    let row = |each: &Sidecar| {
+        vec![each.name.clone(), size(each.size), time(each.modified_us), each.writer.clone()]
+    };
+    table(&["SIDECAR", "SIZE", "WRITTEN", "WRITER"], sidecars.iter().map(row), "no sidecars")
+}
+
+async fn find(remote: &Remote, named: &Named, writer: Option<String>) -> Result<Sidecar> {
+    let Named { path, name } = named;
+    let mut found = all(remote, path).await?;
+    found.retain(|each| each.name == *name && writer.iter().all(|writer| each.writer == *writer));
+    if found.len() > 1 {
+        let writers = Vec::from_iter(found.into_iter().map(|each| each.writer)).join(" or ");
+        return Err(Error::invalid(format!(
+            "sidecar {name:?} of {path:?}: has several writers; add --writer {writers}"
+        )));
+    }
+    found.pop().ok_or_else(|| {
+        let fault =
+            writer.map_or("is not there".into(), |writer| format!("{writer} has not written it"));
+        Error::not_found(format!(
+            "sidecar {name:?} of {path:?}: {fault}; `althing sidecar list` shows the sidecars"
+        ))
+    })
+}
+
+/// With `--json`, each piece is a line.
+async fn get(context: &Context, remote: &Remote, named: &Named, writer: Option<String>) -> Outcome {
+    let Sidecar { name, writer, .. } = find(remote, named, writer).await?;
+    let (mut next, mut hash) = (Some(0), None);
+    while let Some(offset) = next {
+        let input =
+            json!({ "entry": named.path, "name": name, "writer": writer, "offset": offset });
+        let piece: Piece = remote.ask("query:vdfs.read_sidecar.v1", input).await?;
+        if *hash.get_or_insert_with(|| piece.hash.clone()) != piece.hash {
+            return Err(Error::conflict(format!(
+                "sidecar {name:?}: has changed meanwhile; read it again"
+            ))
+            .into());
+        }
+        let bytes = decode_base64("data", &piece.data_base64)?;
+        match (context.out.json(), stdout().is_terminal()) {
+            (true, _) => context.out.item(&piece, String::new)?,
+            (false, true) => context.out.say(for_terminal(&bytes, piece.next.is_none())?)?,
+            (false, false) => context.out.bytes(&bytes)?,
+        }
+        next = piece.next;
+    }
+    Ok(())
+}
+
+fn for_terminal(bytes: &[u8], is_whole: bool) -> Result<String> {
+    str::from_utf8(bytes)
+        .ok()
+        .filter(|_| is_whole)
+        .map(printable_lines)
+        .ok_or_else(|| Error::invalid("sidecar: is no short text; send it to a file with > FILE"))
+}
+
+async fn put(context: &Context, remote: &Remote, named: &Named, value: Source) -> Outcome {
+    context.refuse_key("sidecars")?;
+    let path = entry::find(remote, &named.path).await?.path;
+    let (client, mut upload) = (&remote.client, Upload::new(&format!("{path}/{PART}"), false));
+    let bytes = match value {
+        Source::Text(text) => send_part(client, &upload, 0, text.into()).await?,
+        Source::File(file) => send_file(client, &mut upload, file.as_ref()).await?,
+        Source::Stdin => send_file(client, &mut upload, "-".as_ref()).await?,
+    };
+    let input = json!({
+        "entry": path, "name": named.name, "upload": { "name": upload.name, "size": bytes },
+    });
+    let output = remote.call("action:vdfs.write_sidecar.v1", input).await?;
+    context.out.show(&output, || format!("wrote {}, {}", printable(&named.name), size(bytes)))
+}

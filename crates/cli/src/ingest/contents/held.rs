@@ -1,0 +1,66 @@
+//! The capsules that the realm holds of a folder, and the marks by which an ingest knows its own.
+
+use super::local::{self, Folder, Stamp};
+use crate::context::Remote;
+use althing_capsules::{Capsule, limits::PAGE_ITEMS_MAX, operations::capsule::CapsulePage};
+use althing_protocol::{Hash, Result, is_prefix};
+use serde_json::{Value, json};
+use std::{collections::BTreeMap, path::Path};
+
+/// Names in the metadata of a capsule. The put of another writer drops them.
+const SOURCE: &str = "ingest-source";
+const STAMP: &str = "ingest-stamp";
+const FOLDER: &str = "ingest-folder";
+
+/// The facts about a capsule that an ingest needs.
+pub(super) struct Held {
+    pub revision: u64,
+    pub size: u64,
+    pub hash: Option<String>,
+    /// Whether an ingest of this folder on this machine put the capsule at this path.
+    pub is_own: bool,
+    /// [`Stamp::text`] at that time.
+    pub stamp: String,
+    /// [`Folder::inode`] at that time.
+    pub folder: String,
+}
+
+/// Makes and reads the marks of one folder and prefix.
+pub(super) struct Marks(Vec<u8>);
+
+impl Marks {
+    pub(super) fn new(root: &Path, prefix: &str) -> Self {
+        let (machine, root) = (local::machine(), root.as_os_str().as_encoded_bytes());
+        Self([machine.as_bytes(), root, prefix.as_bytes()].join(&0))
+    }
+
+    /// Covers `path`, because a capsule that a person copies or moves keeps its metadata.
+    fn source(&self, path: &str) -> String {
+        Hash::of(&[&self.0, path.as_bytes()].join(&0)).to_string()
+    }
+
+    pub(super) fn metadata(&self, path: &str, stamp: &Stamp, folder: &Folder) -> Value {
+        json!({ SOURCE: self.source(path), STAMP: stamp.text(), FOLDER: folder.inode })
+    }
+
+    /// The capsules at `top` and below it, by path.
+    pub(super) async fn list(&self, remote: &Remote, top: &str) -> Result<BTreeMap<String, Held>> {
+        let mut input = json!({ "prefix": top, "recursive": true, "limit": PAGE_ITEMS_MAX });
+        let mut all = BTreeMap::new();
+        loop {
+            let mut page: CapsulePage = remote.ask("query:capsule.list.v1", input.clone()).await?;
+            page.capsules.retain(|capsule| is_prefix(top.as_bytes(), capsule.path.as_bytes()));
+            all.extend(page.capsules.into_iter().map(|capsule| self.read(capsule)));
+            let Some(next) = page.next else { return Ok(all) };
+            input["after"] = next.into();
+        }
+    }
+
+    fn read(&self, capsule: Capsule) -> (String, Held) {
+        let Capsule { path, revision, size, hash, mut metadata, .. } = capsule;
+        let [source, stamp, folder] =
+            [SOURCE, STAMP, FOLDER].map(|name| metadata.remove(name).unwrap_or_default());
+        let is_own = source == self.source(&path);
+        (path, Held { revision, size, hash, is_own, stamp, folder })
+    }
+}

@@ -1,0 +1,95 @@
+//! The files of this machine: whether they have changed, are complete, or are gone. All functions block.
+
+use crate::values::file_error;
+use althing_protocol::Result;
+use std::{
+    collections::HashSet,
+    fs::{self, File},
+    io::ErrorKind,
+    os::unix::fs::MetadataExt as _,
+    path::{Path, PathBuf},
+    time::{Duration, UNIX_EPOCH},
+};
+
+/// A file counts as complete only after it has stayed the same for this time.
+const QUIET: Duration = Duration::from_secs(2);
+
+/// A file at one moment.
+#[derive(PartialEq)]
+pub(super) struct Stamp {
+    pub size: u64,
+    modified: (i64, i64),
+    /// Since the epoch. A program can set back the time of modification, but not this time.
+    changed: Duration,
+}
+
+impl Stamp {
+    pub(super) fn of(path: &Path) -> Result<Self> {
+        let file = fs::symlink_metadata(path).map_err(|error| file_error(path, &error))?;
+        Ok(Self {
+            size: file.len(),
+            modified: (file.mtime(), file.mtime_nsec()),
+            changed: Duration::from_secs(file.ctime().unsigned_abs())
+                + Duration::from_nanos(file.ctime_nsec().unsigned_abs()),
+        })
+    }
+
+    /// As the metadata of a capsule has it.
+    pub(super) fn text(&self) -> String {
+        let Self { size, modified: (seconds, nanos), changed } = self;
+        format!("{size} {seconds}.{nanos:09} {}", changed.as_nanos())
+    }
+
+    /// The rest of the quiet time. If a file server's clock is ahead, the whole time.
+    pub(super) fn wait(&self) -> Duration {
+        QUIET.saturating_sub(UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(self.changed))
+    }
+}
+
+/// The files below `root` that are open for writing. Only Linux tells, and only of this user's processes.
+pub(super) fn being_written(root: &Path) -> HashSet<PathBuf> {
+    const WRITES: u32 = 0o200;
+    let list = |dir: PathBuf| fs::read_dir(dir).into_iter().flatten().flatten();
+    list("/proc".into())
+        .flat_map(|process| list(process.path().join("fd")))
+        .filter(|link| link.metadata().is_ok_and(|link| link.mode() & WRITES != 0))
+        .filter_map(|link| fs::read_link(link.path()).ok())
+        .filter(|file| file.starts_with(root))
+        .collect()
+}
+
+/// BLAKE3 of the file, as a capsule shows it.
+pub(super) fn hash(path: &Path) -> Result<String> {
+    let mut hasher = blake3::Hasher::new();
+    let read = File::open(path).and_then(|file| hasher.update_reader(file));
+    Ok(read.map_err(|error| file_error(path, &error))?.finalize().to_string())
+}
+
+/// Whether the system says that no file is at `path`. An error of the disk or a missing right does not say that.
+pub(super) fn is_gone(path: &Path) -> bool {
+    match fs::symlink_metadata(path) {
+        Ok(found) => found.is_dir(),
+        Err(error) => matches!(error.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory),
+    }
+}
+
+/// A folder that can be read.
+pub(super) struct Folder {
+    /// If a disk is not mounted, its place has another number.
+    pub inode: String,
+    pub is_empty: bool,
+}
+
+impl Folder {
+    pub(super) fn at(path: &Path) -> Result<Self> {
+        let failed = |error| file_error(path, &error);
+        let is_empty = fs::read_dir(path).map_err(failed)?.next().is_none();
+        Ok(Self { inode: fs::metadata(path).map_err(failed)?.ino().to_string(), is_empty })
+    }
+}
+
+/// Tells two machines apart that have a folder at the same path.
+pub(super) fn machine() -> String {
+    let id = fs::read_to_string("/etc/machine-id").ok().filter(|id| !id.trim().is_empty());
+    id.or_else(|| fs::read_to_string("/proc/sys/kernel/hostname").ok()).unwrap_or_default()
+}

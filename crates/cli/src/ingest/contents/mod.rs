@@ -1,0 +1,213 @@
+//! The files of a folder as capsules: `ingest --contents`.
+//!
+//! Phones and other folders write below the same prefix. So an ingest marks its capsules ([`held`]), and changes
+//! only these. [`plan`] finds the differences, and this module sends them.
+
+mod held;
+mod local;
+mod plan;
+
+use super::{Options, Summary, Touched, bar, walk::Problem, watch::Reach};
+use crate::{
+    commands::capsule::send_file,
+    context::Remote,
+    output::{Output, printable},
+};
+use althing_client::Upload;
+use althing_protocol::{Error, Kind, Result};
+use futures::{StreamExt as _, stream};
+use held::{Held, Marks};
+use indicatif::{ProgressBar, ProgressFinish};
+use local::{Folder, Stamp};
+use plan::{Plan, Put};
+use serde_json::json;
+use std::{
+    collections::HashSet,
+    path::{Path, PathBuf},
+    time::Instant,
+};
+
+/// Capsules under way at once. Their records share the flushes of the log.
+const AT_ONCE: usize = 8;
+
+/// The result for one file.
+enum Done {
+    Added,
+    Changed,
+    Deleted,
+    /// A program still writes to the file.
+    Unfinished,
+    Nothing,
+}
+
+/// An ingest of contents.
+pub(crate) struct Contents<'a> {
+    options: &'a Options,
+    remote: &'a Remote,
+    out: Output,
+    marks: Marks,
+}
+
+impl<'a> Contents<'a> {
+    pub(crate) fn new(options: &'a Options, remote: &'a Remote, out: Output) -> Self {
+        Self { options, remote, out, marks: Marks::new(&options.root, &options.prefix.to_string()) }
+    }
+
+    /// Brings the capsules of the touched files up to date.
+    pub(crate) async fn touched(&self, touched: Touched) -> Result<Summary> {
+        let (start, folder) = (Instant::now(), Folder::at(&self.options.root)?);
+        let mut tally = Tally::new(self, touched == Touched::Everything);
+        let plan = self.plan(touched).await?;
+        (tally.summary.scanned, tally.summary.unchanged) = (plan.scanned, plan.unchanged);
+        plan.problems.iter().for_each(|(file, reason)| tally.problem(file, reason));
+        for file in &plan.others {
+            self.out.note(&format!("{}: is no regular file, and is left out", file.display()));
+        }
+        let open = self.settle(&plan.puts).await;
+        let puts =
+            plan.puts.iter().map(async |put| (&put.file, self.put(put, &folder, &open).await));
+        tally.all(puts).await?;
+        // Deletions come last, so the realm always has the bytes of a renamed file.
+        let missing = plan.missing.iter();
+        let deletions =
+            missing.map(async |(file, path, held)| (file, self.delete(file, path, held).await));
+        tally.all(deletions).await?;
+        tally.summary.took(start.elapsed());
+        Ok(tally.summary)
+    }
+
+    async fn plan(&self, touched: Touched) -> Result<Plan> {
+        let mut tops = match touched {
+            Touched::Everything => [(self.options.root.clone(), Reach::Below)].into(),
+            Touched::Paths(paths) => paths,
+        };
+        tops.retain(|top, reach| *reach == Reach::Below || !top.is_dir());
+        let mut plan = Plan::default();
+        for top in tops.into_keys() {
+            match plan::path_of(self.options, &top) {
+                Ok(path) => {
+                    plan.add(self.options, &top, self.marks.list(self.remote, &path).await?)
+                }
+                Err(error) => plan.problems.push((top, error.message)),
+            }
+        }
+        Ok(plan)
+    }
+
+    /// Waits for the quiet time of the youngest file. Gives the files that are still open for writing then.
+    async fn settle(&self, puts: &[Put]) -> HashSet<PathBuf> {
+        let Some(wait) = puts.iter().map(|put| put.stamp.wait()).max() else {
+            return HashSet::new();
+        };
+        if !self.options.dry_run {
+            tokio::time::sleep(wait).await;
+        }
+        local::being_written(&self.options.root)
+    }
+
+    async fn put(&self, put: &Put, folder: &Folder, open: &HashSet<PathBuf>) -> Result<Done> {
+        let Put { file, path, stamp, revision } = put;
+        let has_changed = || Stamp::of(file).as_ref() != Ok(stamp);
+        if open.contains(file) || has_changed() {
+            return Ok(Done::Unfinished);
+        }
+        if !self.options.dry_run {
+            let mut upload = Upload::new(path, false);
+            let sent = send_file(&self.remote.client, &mut upload, file).await;
+            if has_changed() {
+                return Ok(Done::Unfinished);
+            }
+            let input = json!({
+                "path": path, "upload": upload.name, "size": sent?, "if_revision": revision,
+                "metadata": self.marks.metadata(path, stamp, folder),
+            });
+            self.remote.change("action:capsule.put.v1", input).await?;
+        }
+        Ok(if *revision == 0 { Done::Added } else { Done::Changed })
+    }
+
+    async fn delete(&self, file: &Path, path: &str, held: &Held) -> Result<Done> {
+        if !local::is_gone(file) {
+            return Ok(Done::Nothing);
+        }
+        // After the look at the file: the whole folder may have gone a moment ago.
+        let folder = Folder::at(&self.options.root)?;
+        if folder.is_empty && folder.inode != held.folder {
+            return Err(Error::conflict(
+                "an empty folder has replaced its folder; mount the disk, or use `althing capsule rm`",
+            ));
+        }
+        if !self.options.dry_run {
+            let input = json!({ "path": path, "if_revision": held.revision });
+            self.remote.change("action:capsule.remove.v1", input).await?;
+        }
+        Ok(Done::Deleted)
+    }
+}
+
+/// Counts and prints the results of one pass.
+struct Tally {
+    summary: Summary,
+    out: Output,
+    bar: ProgressBar,
+    lists: bool,
+    /// A pass over single files belongs to a watch, which hears when an unfinished file is complete.
+    is_whole: bool,
+}
+
+impl Tally {
+    fn new(&Contents { options, out, .. }: &Contents<'_>, is_whole: bool) -> Self {
+        let bar = if out.json() { ProgressBar::hidden() } else { bar() };
+        let bar = bar.with_finish(ProgressFinish::AndClear);
+        Self { summary: options.summary(), out, bar, lists: options.list, is_whole }
+    }
+
+    async fn all<'a>(
+        &mut self,
+        work: impl Iterator<Item: Future<Output = (&'a PathBuf, Result<Done>)>>,
+    ) -> Result<()> {
+        let mut results = stream::iter(work).buffer_unordered(AT_ONCE);
+        while let Some((file, result)) = results.next().await {
+            self.bar.inc(1);
+            match result {
+                Ok(done) => self.count(file, &done),
+                Err(error) if is_of_node(file, &error) => return Err(error),
+                Err(error) => self.problem(file, &error.message),
+            }
+        }
+        Ok(())
+    }
+
+    fn count(&mut self, file: &Path, done: &Done) {
+        let (counter, sign) = match done {
+            Done::Added => (&mut self.summary.added, '+'),
+            Done::Changed => (&mut self.summary.changed, '~'),
+            Done::Deleted => (&mut self.summary.deleted, '-'),
+            Done::Unfinished if self.is_whole => {
+                return self.problem(file, "a program still writes to it; a later run takes it");
+            }
+            Done::Unfinished | Done::Nothing => return,
+        };
+        *counter += 1;
+        if self.lists {
+            let line = format!("{sign} {}", file.display());
+            // A closed pipe ends the listing, not the ingest.
+            let _ = self.bar.suspend(|| self.out.say(printable(&line)));
+        }
+    }
+
+    fn problem(&mut self, file: &Path, reason: &str) {
+        let path = file.display().to_string();
+        let reason = reason.trim_start_matches(&format!("{path}: ")).to_owned();
+        if !self.out.json() {
+            self.bar.suspend(|| eprintln!("skipped {}: {}", printable(&path), printable(&reason)));
+        }
+        self.summary.problem(Problem { path, reason });
+    }
+}
+
+/// Whether the other files would fail too. An error of this machine's disk begins with the file.
+fn is_of_node(file: &Path, error: &Error) -> bool {
+    matches!(error.kind, Kind::Unavailable | Kind::Exhausted | Kind::Denied)
+        && !error.message.starts_with(&*file.to_string_lossy())
+}

@@ -1,0 +1,102 @@
+//! The differences between the files of a folder and their capsules.
+
+use super::{
+    Options,
+    held::Held,
+    local::{self, Stamp},
+};
+use althing_capsules::path;
+use althing_protocol::{Error, Result};
+use std::{
+    collections::BTreeMap,
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
+use walkdir::WalkDir;
+
+/// The work of one pass.
+#[derive(Default)]
+pub(super) struct Plan {
+    pub scanned: u64,
+    pub unchanged: u64,
+    pub puts: Vec<Put>,
+    /// With `--delete`: file, path and facts of each own capsule whose file the walk did not see.
+    pub missing: Vec<(PathBuf, String, Held)>,
+    /// Links, pipes and devices.
+    pub others: Vec<PathBuf>,
+    /// Files and folders that cannot be taken, each with the reason.
+    pub problems: Vec<(PathBuf, String)>,
+}
+
+/// A file to send.
+pub(super) struct Put {
+    pub file: PathBuf,
+    pub path: String,
+    pub stamp: Stamp,
+    /// The revision of the capsule to replace; 0 for a free path.
+    pub revision: u64,
+}
+
+impl Plan {
+    /// Compares the files at `top` and below it with the capsules `held` there. Blocks.
+    pub(super) fn add(&mut self, options: &Options, top: &Path, mut held: BTreeMap<String, Held>) {
+        let walk = WalkDir::new(top).follow_root_links(false).sort_by_file_name().into_iter();
+        for entry in walk.filter_entry(|entry| options.without.as_deref() != Some(entry.path())) {
+            match entry {
+                Ok(entry) if entry.file_type().is_dir() => {}
+                Ok(entry) if entry.file_type().is_file() => {
+                    self.scanned += 1;
+                    match compare(options, entry.path(), &mut held) {
+                        Ok(Some(put)) => self.puts.push(put),
+                        Ok(None) => self.unchanged += 1,
+                        Err(error) => self.problems.push((entry.into_path(), error.message)),
+                    }
+                }
+                Ok(entry) => self.others.push(entry.into_path()),
+                Err(error) => {
+                    let cause =
+                        error.io_error().filter(|cause| cause.kind() != ErrorKind::NotFound);
+                    let folder = error.path().unwrap_or(top).to_owned();
+                    self.problems.extend(cause.map(|cause| (folder, cause.to_string())));
+                }
+            }
+        }
+        held.retain(|_, held| options.delete && held.is_own);
+        let folder = format!("{}/", options.prefix);
+        self.missing.extend(held.into_iter().filter_map(|(path, held)| {
+            Some((options.root.join(path.strip_prefix(&folder)?), path, held))
+        }));
+    }
+}
+
+/// The path of `file` in the realm.
+pub(super) fn path_of(options: &Options, file: &Path) -> Result<String> {
+    let below = file.strip_prefix(&options.root).ok().and_then(Path::to_str);
+    let below = below.ok_or_else(|| Error::invalid("its name is not UTF-8; rename it"))?;
+    let path = path::parse(&format!("{}/{below}", options.prefix))?;
+    path::check_is_free(&path).map(|()| path)
+}
+
+/// None if the realm has the bytes of `file`. Takes the file's capsule out of `held`.
+fn compare(
+    options: &Options,
+    file: &Path,
+    held: &mut BTreeMap<String, Held>,
+) -> Result<Option<Put>> {
+    let (path, stamp) = (path_of(options, file)?, Stamp::of(file)?);
+    let revision = match held.remove(&path) {
+        None => 0,
+        Some(held) if !held.is_own && options.replace => held.revision,
+        Some(held) if held.is_own && held.stamp == stamp.text() => return Ok(None),
+        Some(held) if held.size == stamp.size && held.hash == Some(local::hash(file)?) => {
+            return Ok(None);
+        }
+        Some(held) if held.is_own => held.revision,
+        Some(_) => {
+            return Err(Error::conflict(format!(
+                "the capsule {path} came from elsewhere; rename the file, or add --replace"
+            )));
+        }
+    };
+    Ok(Some(Put { file: file.to_owned(), path, stamp, revision }))
+}

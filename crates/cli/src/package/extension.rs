@@ -1,0 +1,59 @@
+//! The package of an extension: the files of a program's package, with another manifest.
+
+use crate::{signature::Signature, values::Source};
+use althing_extensions::{Manifest, check_is_component};
+use althing_packaging::{Plugin, read_manifest};
+use althing_protocol::{Error, Hash, ImageClaim, Result, limits::IMAGE_BYTES_MAX};
+use std::path::Path;
+
+/// A component, and the wishes of its author.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Package {
+    pub manifest: Manifest,
+    pub image: Vec<u8>,
+    pub hash: Hash,
+    pub signature: Option<Signature>,
+}
+
+impl Package {
+    /// Reads a component and its manifest, which by default lies beside it. `name` overrides the manifest's name.
+    ///
+    /// # Errors
+    /// `not-found` for a missing file, `invalid` for a file that is not understood.
+    pub(crate) fn unsigned(
+        file: &Path,
+        manifest: Option<&Path>,
+        name: Option<&str>,
+    ) -> Result<Self> {
+        let image = Source::File(file.display().to_string()).read(IMAGE_BYTES_MAX)?;
+        check(file, &image)?;
+        let mut manifest: Manifest = match manifest {
+            Some(path) => read_manifest(path)?,
+            None => read_manifest(&althing_packaging::Manifest::beside(file)?)?,
+        };
+        if let Some(name) = name {
+            name.clone_into(&mut manifest.name);
+        }
+        manifest.check()?;
+        Ok(Self { manifest, hash: Hash::of(&image), image, signature: None })
+    }
+
+    /// The facts that a publisher signs.
+    pub(crate) fn claim(&self) -> ImageClaim<'_> {
+        let Manifest { name, version, .. } = &self.manifest;
+        ImageClaim { program: name, image: &self.hash, version }
+    }
+}
+
+fn check(file: &Path, image: &[u8]) -> Result<()> {
+    check_is_component(image)?;
+    let fault = match Plugin::read(image).filter(Plugin::is_extension) {
+        Some(plugin) if plugin.refusals.is_empty() => return Ok(()),
+        Some(plugin) => plugin.refusals.join("; "),
+        None if althing_sandbox::report(image).kind.is_some() => {
+            "is a program, and no extension; use `althing deploy`".to_owned()
+        }
+        None => "is no extension, or is damaged; `althing inspect` shows its contents".to_owned(),
+    };
+    Err(Error::invalid(format!("{}: {fault}", file.display())))
+}

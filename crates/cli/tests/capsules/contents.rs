@@ -1,0 +1,92 @@
+//! `ingest --contents`.
+
+use crate::{House, common::until};
+use serde_json::Value;
+use std::{fs, io::Write as _, os::unix::fs::symlink};
+
+const INGEST: &str = "ingest in --contents --prefix /r";
+
+fn counts(summary: &Value) -> [u64; 4] {
+    ["added", "changed", "deleted", "unchanged"].map(|name| summary[name].as_u64().unwrap())
+}
+
+#[test]
+fn only_changes_are_sent_and_only_the_flag_deletes() {
+    let house = House::new();
+    for name in ["in/a", "in/gone", "in/2026/ä b"] {
+        house.user.write(name, "one");
+    }
+    assert_eq!(counts(&house.json(&format!("{INGEST} --dry-run"))), [3, 0, 0, 0]);
+    assert_eq!(counts(&house.json(INGEST)), [3, 0, 0, 0]);
+    house.says("sidecar put /r/a note paid");
+    house.user.write("in/a", "two");
+    house.user.write("in/2026/ä b", "one");
+    fs::remove_file(house.user.path("in/gone")).unwrap();
+    assert_eq!(counts(&house.json(INGEST)), [0, 1, 0, 1]);
+    assert_eq!(counts(&house.json(&format!("{INGEST} --delete --dry-run"))), [0, 0, 1, 2]);
+    assert_eq!(counts(&house.json(&format!("{INGEST} --delete"))), [0, 0, 1, 2]);
+    assert_eq!(house.paths("/r"), ["/r/2026/ä b", "/r/a"]);
+    assert_eq!(house.says("capsule get /r/a") + &house.says("sidecar get /r/a note"), "twopaid");
+}
+
+#[test]
+fn capsules_of_other_writers_stay() {
+    let house = House::new();
+    for name in ["in/a", "in/b", "in/taken", "other/c"] {
+        house.user.write(name, "disk");
+    }
+    house.put("/r/taken", "call");
+    house.ends(INGEST, 1, "--replace");
+    assert_eq!(house.says("capsule get /r/taken"), "call");
+    assert_eq!(counts(&house.json(&format!("{INGEST} --replace"))), [0, 1, 0, 2]);
+    house.says("ingest other --contents --prefix /r --delete");
+    house.says("capsule cp /r/a /r/copy");
+    house.put("/r/b", "phone");
+    for name in ["in/a", "in/b", "in/taken"] {
+        fs::remove_file(house.user.path(name)).unwrap();
+    }
+    house.says(&format!("{INGEST} --delete"));
+    assert_eq!(house.paths("/r"), ["/r/b", "/r/c", "/r/copy"]);
+}
+
+#[test]
+fn a_folder_that_is_missing_or_cannot_be_read_deletes_nothing() {
+    let (house, delete) = (House::new(), format!("{INGEST} --delete"));
+    house.user.write("in/sub/a", "one");
+    house.says(INGEST);
+    fs::rename(house.user.path("in"), house.user.path("disk")).unwrap();
+    house.ends(&delete, 3, "No such file");
+    fs::create_dir(house.user.path("in")).unwrap();
+    house.ends(&delete, 1, "mount the disk");
+    // Not even root can read through a loop.
+    symlink("sub", house.user.path("in/sub")).unwrap();
+    house.says(&delete);
+    assert_eq!(house.paths("/r"), ["/r/sub/a"]);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_watch_takes_a_file_only_when_its_writer_is_done() {
+    let house = House::new();
+    house.user.write("in/old/a", "one");
+    let mut scan = fs::File::create(house.user.path("in/scan")).unwrap();
+    scan.write_all(b"first").unwrap();
+    let folder = house.user.path("in");
+    let mut watch = house.user.start(&[
+        "ingest",
+        folder.to_str().unwrap(),
+        "--contents",
+        "--watch",
+        "--delete",
+    ]);
+    assert_eq!(watch.line()["errors"], 1);
+    assert_eq!(house.paths("/files"), ["/files/old/a"]);
+    scan.write_all(b" page").unwrap();
+    drop(scan);
+    fs::rename(folder.join("old"), folder.join("new")).unwrap();
+    until("the changes", || {
+        (house.paths("/files") == ["/files/new/a", "/files/scan"]).then_some(())
+    });
+    assert_eq!(house.says("capsule get /files/scan"), "first page");
+    watch.interrupt();
+}

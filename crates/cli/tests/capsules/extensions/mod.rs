@@ -1,0 +1,134 @@
+//! `althing extension`: questions, upgrades, signatures and rotations. The manual follows the usual way.
+
+mod watch;
+
+use crate::{House, common::Ran, from_windows};
+use serde_json::{Value, json};
+use std::fs;
+
+const READS: &str =
+    r#"{operations = ["query:kv.get.v1"], path = "/a", reason = "\u001b[2J\nAllow?"}"#;
+const WRITES: &str = r#"{operations = ["action:kv.put.v1"], path = "/a", reason = "To write."}"#;
+const OCR: &str = r#"{operations = ["query:ai.ocr.v1"], path = "/a", reason = "To read."}"#;
+const INSTALL: &str = "extension install x.wasm";
+
+impl House {
+    /// Writes the package `x.wasm`. Its `init` runs the instruction `init`, and then succeeds.
+    fn package(&self, version: &str, requests: &[&str], init: &str) {
+        let component = wat::parse_str(format!(
+            r#"(component
+              (core module $m
+                (memory (export "memory") 1)
+                (func (export "realloc") (param i32 i32 i32 i32) (result i32) i32.const 64)
+                (func (export "init") (param i32 i32) (result i32) {init} i32.const 0))
+              (core instance $i (instantiate $m))
+              (func $init (param "config" string) (result (result (error string)))
+                (canon lift (core func $i "init")
+                  (memory (core memory $i "memory")) (realloc (core func $i "realloc"))))
+              (instance $start (export "init" (func $init)))
+              (export "althing:extension/start@1.0.0" (instance $start)))"#
+        ));
+        let grants = requests.join(",");
+        let manifest = format!(
+            "name = 'x'\nversion = '{version}'\ngrants = [{grants}]\nsettings.unit = 'kg'\n"
+        );
+        fs::write(self.user.path("x.wasm"), component.unwrap()).unwrap();
+        fs::write(self.user.path("x.toml"), from_windows(&manifest)).unwrap();
+    }
+
+    fn answer(&self, answers: &str) -> Ran {
+        self.user.run_with(&["extension", "grant", "x"], answers.as_bytes())
+    }
+
+    /// The active version, the staged version, and the methods of the grants.
+    fn standing(&self) -> Value {
+        let x = self.json("extension list x");
+        let methods = x["grants"].as_array().unwrap().iter().map(|held| &held["grant"]["method"]);
+        json!([x["active"]["version"], x["staged"]["version"], Vec::from_iter(methods)])
+    }
+}
+
+#[test]
+fn a_version_waits_until_each_request_has_an_answer() {
+    let house = House::new();
+    house.package("1", &[READS, WRITES], "nop");
+    house.ends(INSTALL, 1, "althing extension grant x");
+    let half = house.answer("y\n");
+    assert!(half.code == 1 && half.err.contains("It may write everything under /a"), "{half:?}");
+    assert!(!(half.err + &house.says("extension list x")).contains('\x1b'));
+    assert_eq!(house.answer("maybe\ny\ny\n").code, 2);
+    assert_eq!(house.standing(), json!([null, "1", []]));
+    house.answer("Y\r\n\r\n");
+    assert_eq!(house.standing(), json!(["1", null, ["get"]]));
+    house.answer("yes");
+    assert_eq!(house.standing(), json!(["1", null, ["get", "put"]]));
+    house.ends("extension revoke x --all", 0, "has no grants");
+}
+
+#[test]
+fn an_upgrade_runs_only_if_it_starts_and_the_owner_agrees() {
+    let house = House::new();
+    house.package("1", &[READS], "nop");
+    house.says(&format!("{INSTALL} --grant none"));
+    house.package("2", &[READS], "nop");
+    house.says(INSTALL);
+    house.package("3", &[READS, WRITES], "unreachable");
+    house.ends(&format!("{INSTALL} --grant all"), 8, "stays as it was");
+    assert_eq!(house.standing(), json!(["2", null, []]));
+    house.package("4", &[READS, WRITES], "nop");
+    house.ends(&format!("{INSTALL} --grant 1"), 1, "It asks to write");
+    house.answer("y\nn\nn\n");
+    assert_eq!(house.standing(), json!(["2", "4", []]));
+    house.says("extension grant x --grant 2");
+    house.says("extension rollback x --to 1");
+    house.says("extension rollback x --dry-run");
+    assert_eq!(house.standing(), json!(["1", null, ["put"]]));
+
+    house.says("key new release");
+    house.says("sign x.wasm --key release");
+    house.ends(&format!("{INSTALL} --grant all"), 1, "another publisher");
+    house.says(&format!("{INSTALL} --grant all --yes"));
+    house.package("5", &[READS], "nop");
+    house.ends(INSTALL, 2, "sign the component again");
+}
+
+#[test]
+fn a_mistake_names_its_remedy_and_installs_nothing() {
+    let house = House::new();
+    house.package("1", &[OCR], "nop");
+    house.take("target/guests/counter.wasm", "counter.wasm");
+    house.user.write("typo.toml", "name = 'x'\ngrant = []");
+    for (line, code, text) in [
+        ("deploy x.wasm", 2, INSTALL),
+        ("inspect x.wasm", 0, INSTALL),
+        ("extension install counter.wasm", 2, "althing deploy"),
+        ("extension install reciepts", 3, "receipts"),
+        ("extension install x.wasm --manifest typo.toml", 2, "`grant`"),
+        ("extension install x.wasm --key own", 2, "leave out --key"),
+        ("extension install x.wasm --set unti=g", 2, "unit"),
+        ("extension install x.wasm --grant 2", 2, "is no request"),
+        ("extension install x.wasm --dry-run", 0, "would install"),
+        ("extension reload x.wasm", 3, "is not installed"),
+        ("extension list", 0, "no extensions"),
+    ] {
+        house.ends(line, code, text);
+    }
+    house.ends(&format!("{INSTALL} --grant all --set unit=g"), 0, "althing models install ocr");
+    assert_eq!(house.json("extension reload x")["settings"]["unit"], "g");
+    assert_eq!(house.json("extension reload x --unset unit")["settings"]["unit"], "kg");
+    house.ends("extension remove x --yes", 5, "althing extension disable x");
+}
+
+#[test]
+fn a_rotation_that_the_user_signs_moves_the_grants() {
+    let house = House::new();
+    house.package("1", &[READS], "nop");
+    let before = house.json(&format!("{INSTALL} --grant all"));
+    house.says("key new own");
+    house.says("grant own sys/get");
+    house.says("grant own sys/put|delete --prefix /.althing");
+    house.says("keys rotate --key own");
+    let after = house.json("extension list x");
+    assert!(after["key"] != before["key"] && after["needs_rekey"] == false, "{after}");
+    assert_eq!(after["grants"], before["grants"]);
+}

@@ -4,6 +4,7 @@ import { forgetAnswers } from "./answer.ts";
 import { Away, isDenied } from "./api.ts";
 import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
+import { Navigation, OF_CAPSULES, OF_RECEIPTS } from "./components/navigation.tsx";
 import { Old } from "./components/old.tsx";
 import { Warned } from "./components/warned.tsx";
 import { house, link } from "./live.ts";
@@ -13,6 +14,8 @@ import { ActorPage } from "./pages/actor.tsx";
 import { CapsulePage } from "./pages/capsule.tsx";
 import { DevicesPage } from "./pages/devices.tsx";
 import { EntryPage } from "./pages/entry.tsx";
+import { ExtensionPage } from "./pages/extension.tsx";
+import { ExtensionsPage } from "./pages/extensions.tsx";
 import { FolderPage } from "./pages/folder.tsx";
 import { HousePage } from "./pages/house.tsx";
 import { LogPage } from "./pages/log.tsx";
@@ -21,15 +24,16 @@ import { PluginPage } from "./pages/plugin.tsx";
 import { PoliciesPage } from "./pages/policies.tsx";
 import { ProgramPage } from "./pages/program.tsx";
 import { ProgramsPage } from "./pages/programs.tsx";
+import { ReceiptPage } from "./pages/receipt.tsx";
+import { ReceiptsPage } from "./pages/receipts.tsx";
 import { SensorsPage } from "./pages/sensors.tsx";
 import { SeriesPage } from "./pages/series.tsx";
 import { SignInPage } from "./pages/sign-in.tsx";
 import { StorePage } from "./pages/store.tsx";
-import { type Route, route, to } from "./route.ts";
+import { forgetReceipts } from "./receipts/store.ts";
+import { type Route, route } from "./route.ts";
 import { signOut, token } from "./session.ts";
 import { plain } from "./words.ts";
-
-const OF_CAPSULES: Route["page"][] = ["folder", "capsule", "policies", "store"];
 
 export function App() {
   const isSignedIn = useCell(token) !== null;
@@ -40,6 +44,7 @@ export function App() {
         forgetAnswers();
         forgetLog();
         forgetNames();
+        forgetReceipts();
         forgetUploads();
       }),
     [],
@@ -52,8 +57,8 @@ function Signed() {
   const content = useRef<HTMLElement>(null);
   const connection = useCell(link);
   // A token for one folder gets no news. Its capsules are not old: each new try for news asks for them again.
-  const isOld =
-    connection.state === "away" && !(isDenied(connection.error) && OF_CAPSULES.includes(here.page));
+  const isOfFiles = [...OF_CAPSULES, ...OF_RECEIPTS].includes(here.page);
+  const isOld = connection.state === "away" && !(isDenied(connection.error) && isOfFiles);
   return (
     <>
       <button type="button" class="skip" onClick={() => content.current?.focus()}>
@@ -72,41 +77,6 @@ function Signed() {
       </main>
       <Spoken />
     </>
-  );
-}
-
-function Navigation({ here }: { here: Route }) {
-  const now = useCell(house);
-  const needs = now?.needs.length ?? 0;
-  const at = (...pages: Route["page"][]) => (pages.includes(here.page) ? "page" : undefined);
-  return (
-    <nav aria-label="Pages">
-      <strong>{plain(now?.name ?? "Althing")}</strong>
-      <a href={to.house} aria-current={at("house")}>
-        House
-        {needs > 0 && (
-          <b>
-            {needs}
-            <span class="unseen">{needs === 1 ? " thing needs you" : " things need you"}</span>
-          </b>
-        )}
-      </a>
-      <a href={to.sensors} aria-current={at("sensors", "series")}>
-        Sensors
-      </a>
-      <a href={to.devices} aria-current={at("devices", "plugin")}>
-        Devices
-      </a>
-      <a href={to.capsule("/")} aria-current={at(...OF_CAPSULES)}>
-        Capsules
-      </a>
-      <a href={to.programs} aria-current={at("programs", "program", "actor")}>
-        Programs
-      </a>
-      <a href={to.log} aria-current={at("log", "entry")}>
-        Log
-      </a>
-    </nav>
   );
 }
 
@@ -148,6 +118,14 @@ function Page({ here }: { here: Route }) {
       return <ProgramPage id={here.program} />;
     case "actor":
       return <ActorPage id={here.actor} />;
+    case "receipts":
+      return <ReceiptsPage />;
+    case "receipt":
+      return <ReceiptPage path={here.path} />;
+    case "extensions":
+      return <ExtensionsPage />;
+    case "extension":
+      return <ExtensionPage name={here.name} />;
     case "log":
       return <LogPage />;
     case "entry":

@@ -1,21 +1,15 @@
 // The news of the node: one stream while the tab is seen, none while it is hidden.
 
-import { Away, call, Refusal, refusalIn, request } from "./api.ts";
+import { call } from "./api.ts";
 import { Cell } from "./cell.ts";
 import { readAnswer } from "./json.ts";
 import { catchUp, forgetReadings, takeReadings } from "./readings.ts";
 import { token } from "./session.ts";
-import { EventReader, type ServerEvent } from "./sse.ts";
+import type { ServerEvent } from "./sse.ts";
+import { inSlot, listen } from "./stream.ts";
 import type { House, Readings } from "./types.ts";
 
-/**
- * Streams that this browser holds to one node. Without TLS it opens six connections, and calls need
- * some of them; a window beyond these asks every now and then.
- */
-const STREAMS_MAX = 3;
 const ASK_EVERY_MS = 2_000;
-/** The node says something every 15 seconds. */
-const SILENCE_MAX_MS = 40_000;
 const PAUSE_MIN_MS = 250;
 const PAUSE_MAX_MS = 15_000;
 
@@ -96,55 +90,19 @@ async function run(signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Runs `work` if one of the browser's streams is free, and says whether it did. */
-async function inSlot(work: () => Promise<void>): Promise<boolean> {
-  if (!navigator.locks) {
-    await work();
-    return true;
-  }
-  for (let slot = 0; slot < STREAMS_MAX; slot += 1) {
-    const done = await navigator.locks.request(
-      `althing.live.${slot}`,
-      { ifAvailable: true },
-      async (lock) => {
-        if (lock) await work();
-        return lock !== null;
-      },
-    );
-    if (done) return true;
-  }
-  return false;
-}
-
-async function stream(signal: AbortSignal, onData: () => void): Promise<void> {
-  const own = new AbortController();
-  const stop = () => own.abort();
-  signal.addEventListener("abort", stop);
-  let silence = setTimeout(stop, SILENCE_MAX_MS);
-  try {
-    const headers: Record<string, string> = lastId === "" ? {} : { "last-event-id": lastId };
-    const response = await request("/v1/live", { headers, signal: own.signal });
-    if (!response.ok || !response.body) {
-      throw refusalIn(readAnswer(await response.text()), response.status);
-    }
-    isFirst = true;
-    catchUp();
-    const events = new EventReader();
-    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-    for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
-      clearTimeout(silence);
-      silence = setTimeout(stop, SILENCE_MAX_MS);
-      events.read(piece.value).forEach(take);
+function stream(signal: AbortSignal, onData: () => void): Promise<void> {
+  return listen("/v1/live", signal, {
+    lastId,
+    onOpen() {
+      isFirst = true;
+      catchUp();
+    },
+    onEvent: take,
+    onData() {
       onData();
       hear();
-    }
-  } catch (error) {
-    if (error instanceof Refusal || error instanceof Away) throw error;
-    throw new Away("The connection to the node broke. The page tries again.");
-  } finally {
-    clearTimeout(silence);
-    signal.removeEventListener("abort", stop);
-  }
+    },
+  });
 }
 
 function take(event: ServerEvent): void {
@@ -155,8 +113,6 @@ function take(event: ServerEvent): void {
     applied.value = Number((data as { index: number }).index);
   } else if (event.name === "readings") {
     takeReadings(data as unknown as Readings);
-  } else if (event.name === "refused") {
-    throw refusalIn(data, 200);
   }
   if (event.id !== "") lastId = event.id;
 }

@@ -7,6 +7,8 @@ import "./style/base.css";
 import "./style/parts.css";
 import "./style/sensors.css";
 import "./style/capsules.css";
+import "./style/extensions.css";
+import "./style/receipts.css";
 
 // First of all the token leaves the address.
 startSession();

@@ -8,7 +8,9 @@ export type Route =
       page: "house" | "sensors" | "devices" | "programs" | "policies" | "store" | "log" | "missing";
     }
   | { page: "folder"; folder: string; after: string | null }
-  | { page: "capsule"; path: string }
+  | { page: "capsule" | "receipt"; path: string }
+  | { page: "receipts" | "extensions" }
+  | { page: "extension"; name: string }
   | { page: "series"; series: string }
   | { page: "plugin"; plugin: string }
   | { page: "program"; program: string }
@@ -25,6 +27,11 @@ export const to = {
   policies: "#/policies",
   store: "#/store",
   log: "#/log",
+  receipts: "#/receipts",
+  extensions: "#/extensions",
+  /** A file outside the folder of receipts opens as a capsule. */
+  receipt: (path: string) => `#${path.startsWith("/receipts/") ? "" : "/capsules"}${pathOf(path)}`,
+  extension: (name: string) => `#/extensions/${encodeURIComponent(name)}`,
   /** If `path` ends with a slash, the page shows a folder. */
   capsule: (path: string) => `#/capsules${pathOf(path)}`,
   folderAfter: (folder: string, after: string) =>
@@ -80,6 +87,9 @@ export function parse(hash: string): Route {
   if (page === "sensors") return name === "" ? { page } : { page: "series", series: name };
   if (page === "devices") return name === "" ? { page } : { page: "plugin", plugin: name };
   if (page === "programs") return name === "" ? { page } : { page: "program", program: name };
+  if (page === "extensions") return name === "" ? { page } : { page: "extension", name };
+  if (page === "receipts")
+    return name === "" ? { page } : { page: "receipt", path: `/${page}/${name}` };
   if (page === "actors" && name !== "") return { page: "actor", actor: name };
   if (page === "capsules") return inCapsules(rest.join("/"));
   if ((page === "log" || page === "policies" || page === "store") && name === "") return { page };

@@ -88,6 +88,10 @@ export function onThisClock(text: string, sinceUs: number | undefined): string {
   return text.replace(written, () => time(since.getTime()));
 }
 
+export function capital(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
 /** A text from elsewhere, with what a screen would not show, or would obey, written out. */
 export function plain(text: string): string {
   return text.replace(UNSEEN, escaped);

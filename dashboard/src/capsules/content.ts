@@ -15,7 +15,7 @@ const PICTURE_BYTES_MAX = 24 << 20;
 const DOWNLOAD_BYTES_MAX = 1 << 30;
 /** A browser may ask the person before it reads the address of a download. */
 const SAVING_MS = 60_000;
-const RASTER = /^image\/(avif|bmp|gif|jpeg|png|webp)\b/i;
+export const RASTER = /^image\/(avif|bmp|gif|jpeg|png|webp)\b/i;
 
 /** A capsule before its transforms if `isRaw`, else after them. */
 export interface Source {
@@ -63,9 +63,14 @@ export async function download(source: Source, signal: AbortSignal, tell: Progre
   if (bytes === null) {
     throw new Error(`The page saves at most ${size(DOWNLOAD_BYTES_MAX)}. Use althing capsule get.`);
   }
+  save(bytes, nameIn(source.capsule.path));
+}
+
+/** Hands `bytes` to the browser as a file. */
+export function save(bytes: Blob | string, name: string): void {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));
-  link.download = nameIn(source.capsule.path);
+  link.download = name;
   link.click();
   setTimeout(() => URL.revokeObjectURL(link.href), SAVING_MS);
 }

@@ -31,7 +31,7 @@ const GRANTS: Record<string, string> = {
   "sys/list": "see this list",
   "sys/log_read": "read the log",
   "sys/put": "change this",
-  "sys/programs": "see the programs",
+  "sys/programs": "see the programs and extensions",
   "sys/status": "see how the house is",
   "sys/verify": "verify the copies",
 };

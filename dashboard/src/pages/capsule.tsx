@@ -4,6 +4,7 @@ import { isDenied, isKind } from "../api.ts";
 import { nameIn } from "../capsules/path.ts";
 import { UPLOAD } from "../capsules/transfer.ts";
 import type { Capsule, Rule, Stat } from "../capsules/types.ts";
+import { Attached } from "../components/capsules/attached.tsx";
 import { Changes } from "../components/capsules/changes.tsx";
 import { Frame, Paths } from "../components/capsules/frame.tsx";
 import { PolicyWords } from "../components/capsules/policy.tsx";
@@ -35,6 +36,7 @@ export function CapsulePage({ path }: { path: string }) {
           <Sides key={stat.capsule.revision} capsule={stat.capsule} rule={rule} />
           <h2>Facts</h2>
           <Facts {...stat} />
+          <Attached path={path} />
           <h2>{rule.prefix === "" ? "Default policy" : `Policy of ${plain(rule.prefix)}`}</h2>
           <PolicyWords policy={rule.policy} />
         </>

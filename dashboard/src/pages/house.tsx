@@ -103,6 +103,8 @@ function NeedItem({ need }: { need: Need }) {
 
 /** The page that shows the matter and has the remedy, where there is one. */
 function pageOf(need: Need): string | null {
+  const extension = /^extension-(.+)/.exec(need.id)?.[1];
+  if (extension !== undefined) return to.extension(extension);
   return need.id === "dead-letters" ? to.programs : null;
 }
 

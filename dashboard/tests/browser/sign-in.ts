@@ -53,6 +53,7 @@ export function signIn(world: World): void {
       await page.goto(`${home.address}/#token=${made.token}`);
       await page.getByRole("heading", { name: "Lately" }).waitFor();
       await page.getByText("This token may not read the log.").waitFor();
+      await page.getByRole("button", { name: "More" }).click();
       await page.getByRole("link", { name: "Log" }).click();
       await page.getByText("This token may not read the log.").waitFor();
       assert.equal(await page.getByLabel("Search the log").count(), 0);

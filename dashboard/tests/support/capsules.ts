@@ -26,6 +26,10 @@ export class Shelf {
   async begin(): Promise<void> {
     this.browser = await launch();
     await this.node.up();
+    await this.furnish();
+  }
+
+  protected async furnish(): Promise<void> {
     await this.setPolicy("/photos", "resize", { args: { width: "64" } });
     await this.put("/photos/board.png", picture());
     await this.put(`/${ODD}/${ODD}`, ODD);

@@ -88,8 +88,15 @@ export class Machine {
 
   /** Runs a command of `althing`; what it answers. */
   async run<T = unknown>(...args: string[]): Promise<T> {
-    const { stdout } = await run(binary(), [...args, "--json"], { env: this.environment() });
-    return JSON.parse(stdout) as T;
+    return JSON.parse(await this.printed(...args, "--json")) as T;
+  }
+
+  /** The output of a command, as a person gets it. */
+  async printed(...args: string[]): Promise<string> {
+    const running = run(binary(), args, { env: this.environment() });
+    // A command that asks a question must not wait for ever.
+    running.child.stdin?.end();
+    return (await running).stdout;
   }
 
   /** Calls an operation without the delay of a new process; for `token`, or for this machine. */

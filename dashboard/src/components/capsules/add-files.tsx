@@ -10,8 +10,14 @@ type Take = (files: File[], hasFolder?: boolean) => void;
 const NO_FOLDERS = "Nothing was added: the page takes no folders. Drop the files inside.";
 const TOO_MANY = `Nothing was added: at most ${number(UPLOADS_MAX)} files can wait. Choose fewer.`;
 
+interface Props {
+  folder: string;
+  /** If the folder has one purpose, the media types for it. No other folder is offered then. */
+  only?: string;
+}
+
 /** The ways to put files into `folder`, or into another one. */
-export function AddFiles({ folder }: { folder: string }) {
+export function AddFiles({ folder, only }: Props) {
   const [refusal, setRefusal] = useState<string | null>(null);
   const [isNaming, setNaming] = useState(false);
   const take: Take = (files, hasFolder) => {
@@ -22,11 +28,13 @@ export function AddFiles({ folder }: { folder: string }) {
   return (
     <>
       <div class={isDragging ? "buttons dragging" : "buttons"}>
-        <Picker label="Add files" take={take} />
+        <Picker label="Add files" take={take} accept={only} />
         <Picker label="Take a photo" take={take} isCamera />
-        <button type="button" aria-expanded={isNaming} onClick={() => setNaming(!isNaming)}>
-          Folder…
-        </button>
+        {only === undefined && (
+          <button type="button" aria-expanded={isNaming} onClick={() => setNaming(!isNaming)}>
+            Folder…
+          </button>
+        )}
         <small class="wide">
           {isDragging ? "Let go to add the files." : "Or drop files on this page."}
         </small>
@@ -41,11 +49,18 @@ export function AddFiles({ folder }: { folder: string }) {
   );
 }
 
-function Picker({ label, take, isCamera }: { label: string; take: Take; isCamera?: boolean }) {
+interface PickerProps {
+  label: string;
+  take: Take;
+  accept?: string | undefined;
+  isCamera?: boolean;
+}
+
+function Picker({ label, take, accept, isCamera }: PickerProps) {
   const input = useRef<HTMLInputElement>(null);
   const kind = isCamera
     ? ({ accept: "image/*", capture: "environment" } as const)
-    : { multiple: true };
+    : { accept, multiple: true };
   const chosen = (field: HTMLInputElement) => {
     take([...(field.files ?? [])]);
     // Otherwise the next file of the same name would be no change.

@@ -96,7 +96,7 @@ function Picture({ address, title }: { address: string; title: string }) {
   );
 }
 
-function Download({ source }: { source: Source }) {
+export function Download({ source }: { source: Source }) {
   const [running, setRunning] = useState<AbortController | null>(null);
   const [bytes, setBytes] = useState(0);
   const [error, setError] = useState<Error | null>(null);

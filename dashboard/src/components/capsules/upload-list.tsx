@@ -5,7 +5,9 @@ import { to } from "../../route.ts";
 import { count, number, plain, size } from "../../words.ts";
 import { Problem } from "../problem.tsx";
 
-export function UploadList() {
+type LinkTo = (path: string) => string;
+
+export function UploadList({ linkTo = to.capsule }: { linkTo?: LinkTo }) {
   const all = useCell(uploads);
   if (all.length === 0) return null;
   const done = all.filter(({ state }) => state === "done").length;
@@ -23,14 +25,14 @@ export function UploadList() {
       </div>
       <ul>
         {all.map((upload) => (
-          <Item key={upload.transfer.name} upload={upload} />
+          <Item key={upload.transfer.name} upload={upload} linkTo={linkTo} />
         ))}
       </ul>
     </section>
   );
 }
 
-function Item({ upload }: { upload: Upload }) {
+function Item({ upload, linkTo }: { upload: Upload; linkTo: LinkTo }) {
   const { file, path, sent, mayBeWritten } = upload.transfer;
   const name = plain(nameIn(path));
   const stop = () => forgetUploads((other) => other === upload);
@@ -38,7 +40,7 @@ function Item({ upload }: { upload: Upload }) {
     <li>
       <div class="apart">
         <div>
-          {upload.state === "done" ? <a href={to.capsule(path)}>{name}</a> : name}
+          {upload.state === "done" ? <a href={linkTo(path)}>{name}</a> : name}
           <small>{wordsFor(upload)}</small>
         </div>
         {upload.state === "failed" && (

@@ -1,0 +1,96 @@
+import { useState } from "preact/hooks";
+import { useAsked } from "../../answer.ts";
+import { call } from "../../api.ts";
+import type { Called, Logged } from "../../extensions.ts";
+import { to } from "../../route.ts";
+import { number, plain } from "../../words.ts";
+import { Problem } from "../problem.tsx";
+import { Some } from "../some.tsx";
+import { Time } from "../time.tsx";
+
+const ASK_EVERY_MS = 2_000;
+const FIRST_ITEMS = 8;
+
+/** Queries and log lines leave no entry in the log, so no news tells of them. */
+function useJournal<T>(operation: string, name: string) {
+  return useAsked(`${operation} ${name}`, () => call<T>(operation, { name }), {
+    everyMs: ASK_EVERY_MS,
+    ages: true,
+  });
+}
+
+export function Journal({ name }: { name: string }) {
+  const { value, error } = useJournal<{ calls: Called[] }>("query:extension.audit.v1", name);
+  const [onlyFailed, setOnlyFailed] = useState(false);
+  const calls = value?.calls.filter((called) => !onlyFailed || called.error !== null).reverse();
+  return (
+    <section aria-label="Journal">
+      <div class="apart heading">
+        <h2>Journal</h2>
+        <label class="check soft">
+          <input type="checkbox" checked={onlyFailed} onChange={() => setOnlyFailed(!onlyFailed)} />
+          Only failures
+        </label>
+      </div>
+      <Problem error={error} />
+      {calls?.length === 0 && (
+        <p class="soft">The leader remembers no {onlyFailed && "failed "}call.</p>
+      )}
+      <Some items={calls ?? []} first={FIRST_ITEMS} noun="calls">
+        {(shown) => (
+          <ol class="lines">
+            {shown.map((called) => (
+              <Call key={called.time_us} {...called} />
+            ))}
+          </ol>
+        )}
+      </Some>
+    </section>
+  );
+}
+
+function Call({ time_us, operation, target, index, error, count }: Called) {
+  return (
+    <li>
+      <div>
+        <code>{plain(operation)}</code> <span class="soft">{plain(target ?? "")}</span>
+        {error !== null && <p class="problem">{plain(error)}</p>}
+      </div>
+      <small>
+        {count > 1 && `${number(count)} times, `}
+        {index !== null && (
+          <>
+            <a href={to.entry(index)}>entry {number(index)}</a>,{" "}
+          </>
+        )}
+        <Time ms={time_us / 1_000} />
+      </small>
+    </li>
+  );
+}
+
+export function Lines({ name }: { name: string }) {
+  const { value, error } = useJournal<{ lines: Logged[] }>("query:extension.logs.v1", name);
+  return (
+    <section aria-label="Log lines">
+      <h2>Log lines</h2>
+      <Problem error={error} />
+      {value?.lines.length === 0 && <p class="soft">The leader remembers no line.</p>}
+      <Some items={value?.lines.toReversed() ?? []} first={FIRST_ITEMS} noun="lines">
+        {(shown) => (
+          <ol class="lines">
+            {shown.map(({ time_us, level, text }, at) => (
+              <li key={at} class={level}>
+                <span>{plain(text)}</span>
+                <small>
+                  {level !== "info" && `${level}, `}
+                  <Time ms={time_us / 1_000} />
+                </small>
+              </li>
+            ))}
+          </ol>
+        )}
+      </Some>
+    </section>
+  );
+}

@@ -1,0 +1,65 @@
+import { useState } from "preact/hooks";
+import {
+  type Extension,
+  type GrantRequest,
+  isAmong,
+  type Version,
+  versionName,
+} from "../../extensions.ts";
+import { plain } from "../../words.ts";
+import { useAction } from "./action.tsx";
+import { RequestWords } from "./grants.tsx";
+import { VersionFacts } from "./version.tsx";
+
+/** The owner's answer to a version that waits. For another version, give another `key`. */
+export function Staged({ extension, staged }: { extension: Extension; staged: Version }) {
+  const { name, active, waits_for } = extension;
+  const { act, isBusy, outcome } = useAction(name);
+  const [ticks, setTicks] = useState<Record<number, boolean>>({});
+  const held = extension.grants.map(({ grant }) => grant);
+  // An upgrade must not bring back a grant that the owner has refused.
+  const refused = (active?.requests ?? [])
+    .flatMap(({ granted, grants }) => (granted ? [] : grants))
+    .filter((grant) => !isAmong(held, grant));
+  const isTicked = ({ granted, grants }: GrantRequest, at: number) =>
+    !granted && (ticks[at] ?? !grants.some((grant) => isAmong(refused, grant)));
+  const accept = (event: SubmitEvent) => {
+    event.preventDefault();
+    const grants = staged.requests.filter(isTicked).flatMap(({ grants }) => grants);
+    void act("activate", { accept: staged.id, grants });
+  };
+  return (
+    <form class="card asking" aria-label="Waiting version" onSubmit={accept}>
+      <h2>Version {versionName(staged)} waits for your answer</h2>
+      <ul>
+        {waits_for.map((sentence) => (
+          <li key={sentence}>{plain(sentence)}</li>
+        ))}
+        {active && <li class="soft">Until you accept it, the active version stays.</li>}
+      </ul>
+      {staged.requests.map(
+        (request, at) =>
+          !request.granted && (
+            <label key={at} class="check">
+              <input
+                type="checkbox"
+                checked={isTicked(request, at)}
+                onChange={(event) => setTicks({ ...ticks, [at]: event.currentTarget.checked })}
+              />
+              <RequestWords request={request} />
+            </label>
+          ),
+      )}
+      <VersionFacts version={staged} />
+      <div class="buttons">
+        <button type="submit" disabled={isBusy}>
+          {staged.requests.some(isTicked) ? "Grant and accept" : "Accept"}
+        </button>
+        <button type="button" disabled={isBusy} onClick={() => act("discard")}>
+          Discard it
+        </button>
+      </div>
+      {outcome}
+    </form>
+  );
+}

@@ -1,0 +1,24 @@
+import type { Version } from "../../extensions.ts";
+import { number, plain, size } from "../../words.ts";
+
+export function VersionFacts({ version: { publisher, events, limits } }: { version: Version }) {
+  return (
+    <details>
+      <summary>Publisher, events and limits</summary>
+      <dl class="facts">
+        <dt>Publisher</dt>
+        <dd>{publisher === null ? "Nobody has signed this version." : <code>{publisher}</code>}</dd>
+        <dt>Events</dt>
+        <dd>{events.length === 0 ? "None" : `Changes under ${plain(events.join(", "))}`}</dd>
+        <dt>Limits</dt>
+        <dd>
+          {Object.entries(limits).map(([name, most]) => (
+            <p key={name}>
+              <code>{name}</code> {name.includes("bytes") ? size(most) : number(most)}
+            </p>
+          ))}
+        </dd>
+      </dl>
+    </details>
+  );
+}

@@ -1,0 +1,96 @@
+import { isKind } from "../api.ts";
+import { Command } from "../components/command.tsx";
+import { useAction } from "../components/extensions/action.tsx";
+import { Grants } from "../components/extensions/grants.tsx";
+import { Journal, Lines } from "../components/extensions/journal.tsx";
+import { Settings } from "../components/extensions/settings.tsx";
+import { Staged } from "../components/extensions/staged.tsx";
+import { VersionFacts } from "../components/extensions/version.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Title } from "../components/title.tsx";
+import { type Extension, STATES, useExtension, type Version, versionName } from "../extensions.ts";
+import { to } from "../route.ts";
+import { count, plain } from "../words.ts";
+
+export function ExtensionPage({ name }: { name: string }) {
+  const { value, error } = useExtension(name);
+  const isMissing = isKind(error, "not-found");
+  return (
+    <div class="extensions">
+      <p class="crumbs">
+        <span>
+          <a href={to.extensions}>Extensions</a>
+        </span>
+      </p>
+      <Title tab={plain(name)}>{plain(name)}</Title>
+      {isMissing ? <p class="lead">No extension has this name.</p> : <Problem error={error} />}
+      {value && !isMissing && <Parts extension={value} />}
+    </div>
+  );
+}
+
+function Parts({ extension }: { extension: Extension }) {
+  const { name, active, staged, settings } = extension;
+  return (
+    <>
+      <p class="lead">{plain((active ?? staged)?.description ?? "")}</p>
+      {active && <State extension={extension} active={active} />}
+      {staged && <Staged key={staged.id} extension={extension} staged={staged} />}
+      {active && (
+        <>
+          <Grants extension={extension} requests={active.requests} />
+          {Object.keys(settings).length > 0 && <Settings name={name} settings={settings} />}
+          <Journal name={name} />
+          <Lines name={name} />
+          <VersionFacts version={active} />
+        </>
+      )}
+    </>
+  );
+}
+
+function State({ extension, active }: { extension: Extension; active: Version }) {
+  const { name, state, trouble, skipped } = extension;
+  const { act, isBusy, outcome } = useAction(name);
+  const [dot, words] = STATES[state];
+  const isOff = state === "disabled";
+  return (
+    <section class="card" aria-label="State">
+      <div class="apart wraps">
+        <b class={`dot ${dot}`} role="status">
+          Version {versionName(active)} {words}.
+        </b>
+        <div class="buttons">
+          <button
+            type="button"
+            disabled={isBusy || isOff}
+            onClick={() => act("reload", {}, "Reloaded.")}
+          >
+            Reload
+          </button>
+          <button type="button" disabled={isBusy} onClick={() => act(isOff ? "enable" : "disable")}>
+            {isOff ? "Enable" : "Disable"}
+          </button>
+        </div>
+      </div>
+      {trouble !== null && <p class="problem">{plain(trouble)}</p>}
+      {state === "failing" && <p class="soft">Its events wait, and the leader keeps trying.</p>}
+      {isOff && <p class="soft">Its events wait until you enable it.</p>}
+      {skipped > 0 && (
+        <p class="attention">
+          It has skipped {count(skipped, "event")}. Look for the reason in its log lines, then
+          reload it.
+        </p>
+      )}
+      {extension.needs_rekey && (
+        <>
+          <p class="attention">
+            Its grants did not move when the realm keys were rotated. This command moves them:
+          </p>
+          <Command>althing extension rekey</Command>
+        </>
+      )}
+      {outcome}
+    </section>
+  );
+}

@@ -1,0 +1,64 @@
+import { useAnswer } from "../answer.ts";
+import { isDenied } from "../api.ts";
+import { Command } from "../components/command.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Title } from "../components/title.tsx";
+import { type Extension, lacksGrants, STATES } from "../extensions.ts";
+import { to } from "../route.ts";
+import { plain } from "../words.ts";
+
+export function ExtensionsPage() {
+  const { value, error } = useAnswer<{ extensions: Extension[] }>("query:extension.list.v1");
+  const extensions = isDenied(error) ? undefined : value?.extensions;
+  return (
+    <div class="extensions">
+      <Title tab="Extensions">Extensions</Title>
+      <p class="lead">Extensions work on the files of this house, as far as you allow.</p>
+      <Problem error={error} />
+      {extensions?.length === 0 && <Empty />}
+      <ul class="list">
+        {extensions?.map((extension) => (
+          <Item key={extension.name} extension={extension} />
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+function Empty() {
+  return (
+    <div class="empty">
+      <p>
+        <b>There are no extensions yet.</b> This command brings one that reads your receipts. It
+        asks you before it grants anything.
+      </p>
+      <Command>althing extension install receipts</Command>
+      <p>This command begins an extension of your own:</p>
+      <Command>althing extension new notes</Command>
+    </div>
+  );
+}
+
+function Item({ extension }: { extension: Extension }) {
+  const { name, state, active, staged } = extension;
+  const [dot, words] = STATES[state];
+  return (
+    <li>
+      <a href={to.extension(name)}>
+        <b class={`dot ${dot}`}>{plain(name)}</b>
+        <span class="soft">
+          {plain((active ?? staged)?.description ?? "")}{" "}
+          <span class="attention">{concernOf(extension)}</span>
+        </span>
+        <span class="soft">{words}</span>
+      </a>
+    </li>
+  );
+}
+
+function concernOf(extension: Extension): string {
+  if (extension.needs_rekey) return "It has an old key.";
+  if (extension.skipped > 0) return "It has skipped events.";
+  if (extension.active && extension.staged) return "A new version waits for your answer.";
+  return lacksGrants(extension) ? "It lacks grants." : "";
+}

@@ -1,0 +1,126 @@
+import { useMemo } from "preact/hooks";
+import { isDenied } from "../api.ts";
+import { save } from "../capsules/content.ts";
+import { useCell } from "../cell.ts";
+import { AddFiles } from "../components/capsules/add-files.tsx";
+import { UploadList } from "../components/capsules/upload-list.tsx";
+import { Command } from "../components/command.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Files, Review } from "../components/receipts/lists.tsx";
+import { ExtensionNotice, ModelNotice } from "../components/receipts/setup.tsx";
+import { Totals } from "../components/receipts/totals.tsx";
+import { Title } from "../components/title.tsx";
+import { house } from "../live.ts";
+import { csvOf } from "../receipts/csv.ts";
+import { FOLDER, type Receipt } from "../receipts/receipt.ts";
+import { find, newestFirst, periodsOf } from "../receipts/search.ts";
+import { search, useReceipts } from "../receipts/store.ts";
+import { period } from "../receipts/words.ts";
+import { to } from "../route.ts";
+import { count } from "../words.ts";
+
+export function ReceiptsPage() {
+  const isObserver = useCell(house)?.reads !== undefined;
+  return (
+    <div class="receipts">
+      <Title tab="Receipts">Receipts</Title>
+      {isObserver ? (
+        <p class="lead">
+          This machine is an observer, so it has no receipts. Open the page of a member of the
+          realm.
+        </p>
+      ) : (
+        <>
+          <p class="lead">Add photos and PDFs. The house reads them and adds them up.</p>
+          <AddFiles folder={FOLDER} only="image/*,application/pdf" />
+          <UploadList linkTo={to.receipt} />
+          <ExtensionNotice />
+          <Contents />
+        </>
+      )}
+    </div>
+  );
+}
+
+function Contents() {
+  const { items, listed, error } = useReceipts();
+  const receipts = useMemo(
+    () => newestFirst(items?.filter(({ status }) => status !== "skipped") ?? []),
+    [items],
+  );
+  if (error && (items === null || isDenied(error))) return <Problem error={error} />;
+  if (items === null)
+    return <p class="soft">Asking the node… {listed > 0 && `${count(listed, "file")} so far.`}</p>;
+  const unread = receipts.filter(
+    ({ status, isOutdated }) => status === "unread" || isOutdated,
+  ).length;
+  return (
+    <>
+      <Problem error={error} />
+      <ModelNotice receipts={receipts} />
+      {unread > 0 && (
+        <p class="soft dot catching-up">{count(unread, "file is", "files are")} not read yet.</p>
+      )}
+      {receipts.length === 0 ? <Empty /> : <Found receipts={receipts} />}
+    </>
+  );
+}
+
+function Empty() {
+  return (
+    <div class="empty">
+      <p>
+        <b>There are no receipts yet.</b> Add one above, or with this command:
+      </p>
+      <Command>althing capsule put bakery.jpg /receipts/</Command>
+    </div>
+  );
+}
+
+/** The search narrows everything below it, and the CSV. */
+function Found({ receipts }: { receipts: Receipt[] }) {
+  const wanted = useCell(search);
+  const found = useMemo(() => find(receipts, wanted), [receipts, wanted]);
+  const periods = useMemo(() => periodsOf(receipts), [receipts]);
+  const name = wanted.period === "" ? "receipts.csv" : `receipts-${wanted.period}.csv`;
+  return (
+    <>
+      <div class="filters">
+        <input
+          type="search"
+          aria-label="Search the receipts"
+          placeholder="Search merchant, amount, file…"
+          value={wanted.text}
+          onInput={(event) => {
+            search.value = { ...wanted, text: event.currentTarget.value };
+          }}
+        />
+        <select
+          aria-label="Period"
+          value={wanted.period}
+          onChange={(event) => {
+            search.value = { ...wanted, period: event.currentTarget.value };
+          }}
+        >
+          {[...new Set(["", ...periods, wanted.period])].map((one) => (
+            <option key={one} value={one}>
+              {period(one) || "All time"}
+            </option>
+          ))}
+        </select>
+        <button
+          type="button"
+          disabled={!found.some(({ status }) => status === "counted")}
+          onClick={() => save(csvOf(found), name)}
+        >
+          Download CSV
+        </button>
+      </div>
+      <div class="sides">
+        <Review receipts={found} />
+        <Totals receipts={found} />
+      </div>
+      <Files receipts={found} />
+    </>
+  );
+}

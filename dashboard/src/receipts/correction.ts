@@ -1,0 +1,30 @@
+// A person's corrections. The extension reads them from a namespace of their own.
+
+import type { JsonObject } from "../json.ts";
+import { useSender } from "../send.ts";
+import { readAmount } from "./money.ts";
+import { CORRECTION, type Field, type Receipt } from "./receipt.ts";
+
+export function useCorrection({ path, revision, content }: Receipt) {
+  const { sending, send } = useSender();
+  const write = async (fields: JsonObject, replace: boolean) => {
+    const input = { entry: path, namespace: CORRECTION, fields, replace, if_revision: revision };
+    return (await send("action:vdfs.update_metadata.v1", input)) !== null;
+  };
+  return {
+    sending,
+    isBusy: sending.state === "waiting",
+    /** The node merges the fields, so two people can correct different fields at once. */
+    correct: (fields: JsonObject) => write({ ...fields, content }, false),
+    undo: () => write({}, true),
+  };
+}
+
+/** The correction for a typed text. An empty text gives null, which brings the reading back. */
+export function readField(field: Field, typed: string): string | null | Error {
+  const text = typed.trim();
+  if (text === "") return null;
+  if (field === "total" || field === "tax") return readAmount(text);
+  if (field !== "currency") return text;
+  return /^[a-z]{3}$/i.test(text) ? text.toUpperCase() : new Error("Write a code like EUR.");
+}

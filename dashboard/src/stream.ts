@@ -1,0 +1,77 @@
+// A stream of events from the node.
+
+import { Away, Refusal, refusalIn, request } from "./api.ts";
+import { readAnswer } from "./json.ts";
+import { EventReader, type ServerEvent } from "./sse.ts";
+
+/**
+ * Streams that this browser holds to one node. Without TLS it opens six connections, and calls need
+ * some of them; a window beyond these asks every now and then.
+ */
+const STREAMS_MAX = 3;
+/** The node says something every 15 seconds. */
+const SILENCE_MAX_MS = 40_000;
+
+/** Runs `work` if one of the browser's streams is free, and says whether it did. */
+export async function inSlot(work: () => Promise<void>): Promise<boolean> {
+  if (!navigator.locks) {
+    await work();
+    return true;
+  }
+  for (let slot = 0; slot < STREAMS_MAX; slot += 1) {
+    const done = await navigator.locks.request(
+      `althing.live.${slot}`,
+      { ifAvailable: true },
+      async (lock) => {
+        if (lock) await work();
+        return lock !== null;
+      },
+    );
+    if (done) return true;
+  }
+  return false;
+}
+
+interface Listener {
+  /** If not empty, the stream begins behind this event. */
+  lastId?: string;
+  onOpen: (headers: Headers) => void;
+  onEvent: (event: ServerEvent) => void;
+  /** Any sign of life. */
+  onData?: () => void;
+}
+
+/** Reads the stream at `path` to its end. A refusal or a broken connection is thrown. */
+export async function listen(path: string, signal: AbortSignal, listener: Listener): Promise<void> {
+  signal.throwIfAborted();
+  const { lastId = "", onOpen, onEvent, onData } = listener;
+  const own = new AbortController();
+  const stop = () => own.abort();
+  signal.addEventListener("abort", stop);
+  let silence = setTimeout(stop, SILENCE_MAX_MS);
+  try {
+    const headers: Record<string, string> = lastId === "" ? {} : { "last-event-id": lastId };
+    const response = await request(path, { headers, signal: own.signal });
+    if (!response.ok || !response.body) {
+      throw refusalIn(readAnswer(await response.text()), response.status);
+    }
+    onOpen(response.headers);
+    const events = new EventReader();
+    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+    for (let piece = await reader.read(); !piece.done; piece = await reader.read()) {
+      clearTimeout(silence);
+      silence = setTimeout(stop, SILENCE_MAX_MS);
+      for (const event of events.read(piece.value)) {
+        if (event.name === "refused") throw refusalIn(readAnswer(event.data), 200);
+        onEvent(event);
+      }
+      onData?.();
+    }
+  } catch (error) {
+    if (error instanceof Refusal || error instanceof Away) throw error;
+    throw new Away("The connection to the node broke. The page tries again.");
+  } finally {
+    clearTimeout(silence);
+    signal.removeEventListener("abort", stop);
+  }
+}

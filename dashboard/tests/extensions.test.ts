@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { after, before, test } from "node:test";
+import { manage } from "./browser/extensions/manage.ts";
+import { receipts } from "./browser/extensions/receipts.ts";
+import { complaints } from "./support/browser.ts";
+import { goTo, press } from "./support/capsules.ts";
+import { Office, shows } from "./support/office.ts";
+
+const office = new Office();
+
+before(() => office.begin());
+after(() => office.end());
+
+// The other tests need the extension that this test installs.
+test("without the extension, files wait and the pages name the command", async (t) => {
+  const page = await office.open(t, "#/", "phone");
+  await press(page, "More");
+  await page.getByRole("link", { name: "Extensions" }).press("Enter");
+  await page.getByText("There are no extensions yet.").waitFor();
+  await goTo(page, "#/receipts");
+  await page.getByText("1 file is not read yet.").waitFor();
+  await page.getByText("althing extension install receipts").waitFor();
+  await office.install();
+  await shows(page, "Totals", "0.10 EUR");
+  await page.getByText("is not installed").waitFor({ state: "detached" });
+});
+
+for (const suite of [receipts, manage]) suite(office);
+
+test("no page asked anybody but its node, or broke its policy", () => {
+  assert.deepEqual(
+    complaints.filter((complaint) => !complaint.includes("status of 404")),
+    [],
+  );
+});

@@ -61,6 +61,10 @@ class Queries:
         """Shows how many actors a program has, and how far their upgrade is. Needs the grant sys/programs."""
         return self._call("query:actor.upgrade.v1", input, read)
 
+    def ai_ocr(self, input: types.QueryAiOcrV1Input | None = None, read: Read = "linearizable") -> types.QueryAiOcrV1Output:
+        """Reads the text of a picture or PDF, in rows as printed. Needs the grant node/ocr."""
+        return self._call("query:ai.ocr.v1", input, read)
+
     def blob_stat(self, input: types.QueryBlobStatV1Input, read: Read = "linearizable") -> types.QueryBlobStatV1Output:
         """Shows how much of a blob this node has. Needs the grant sys/blob_stat."""
         return self._call("query:blob.stat.v1", input, read)
@@ -68,6 +72,10 @@ class Queries:
     def capsule_list(self, input: types.QueryCapsuleListV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleListV1Output:
         """Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix."""
         return self._call("query:capsule.list.v1", input, read)
+
+    def capsule_read(self, input: types.QueryCapsuleReadV1Input, read: Read = "linearizable") -> types.QueryCapsuleReadV1Output:
+        """Reads a piece of a capsule, after the transforms of its policy. Needs the grant sys/get at the path in path."""
+        return self._call("query:capsule.read.v1", input, read)
 
     def capsule_stat(self, input: types.QueryCapsuleStatV1Input, read: Read = "linearizable") -> types.QueryCapsuleStatV1Output:
         """Describes a capsule, and names its paths. Needs the grant sys/get at the path in path."""
@@ -84,6 +92,18 @@ class Queries:
     def device_list(self, input: types.QueryDeviceListV1Input | None = None, read: Read = "linearizable") -> types.QueryDeviceListV1Output:
         """Shows the board of the machine that answers, its devices and its plugins. Needs the grant sys/status."""
         return self._call("query:device.list.v1", input, read)
+
+    def extension_audit(self, input: types.QueryExtensionAuditV1Input, read: Read = "linearizable") -> types.QueryExtensionAuditV1Output:
+        """Gives the last calls of an extension, from the leader's journal. Needs the grant sys/log_read."""
+        return self._call("query:extension.audit.v1", input, read)
+
+    def extension_list(self, input: types.QueryExtensionListV1Input | None = None, read: Read = "linearizable") -> types.QueryExtensionListV1Output:
+        """Lists the extensions, with their states, versions and grants. Needs the grant sys/programs."""
+        return self._call("query:extension.list.v1", input, read)
+
+    def extension_logs(self, input: types.QueryExtensionLogsV1Input, read: Read = "linearizable") -> types.QueryExtensionLogsV1Output:
+        """Gives the last lines that an extension logged on the leader. Needs the grant sys/log_read."""
+        return self._call("query:extension.logs.v1", input, read)
 
     def genesis_show(self, input: types.QueryGenesisShowV1Input | None = None, read: Read = "linearizable") -> types.QueryGenesisShowV1Output:
         """Shows the genesis of the realm. The hash chains of the log begin with its hash. Needs the grant sys/status."""
@@ -125,9 +145,17 @@ class Queries:
         """Lists the members of the realm, how they are, and the invitations that are open. Needs the grant sys/members."""
         return self._call("query:member.list.v1", input, read)
 
+    def models_list(self, input: types.QueryModelsListV1Input | None = None, read: Read = "linearizable") -> types.QueryModelsListV1Output:
+        """Lists the models that this node can run, and says whether the realm has them. Needs no grant."""
+        return self._call("query:models.list.v1", input, read)
+
     def name_list(self, input: types.QueryNameListV1Input | None = None, read: Read = "linearizable") -> types.QueryNameListV1Output:
         """Lists the names that this node knows for public keys. Needs the grant sys/status."""
         return self._call("query:name.list.v1", input, read)
+
+    def node_ping(self, input: types.QueryNodePingV1Input | None = None, read: Read = "linearizable") -> types.QueryNodePingV1Output:
+        """Repeats a text, and names the caller's key. Needs no grant."""
+        return self._call("query:node.ping.v1", input, read)
 
     def operation_list(self, input: types.QueryOperationListV1Input | None = None, read: Read = "linearizable") -> types.QueryOperationListV1Output:
         """Lists all operations of this node: schemas of input and output, and the grant each needs. Needs the grant node/operation_list."""
@@ -193,6 +221,26 @@ class Queries:
         """Lists the trusted publishers. Needs the grant sys/list at /.althing/publishers."""
         return self._call("query:trust.list.v1", input, read)
 
+    def vdfs_get_entry(self, input: types.QueryVdfsGetEntryV1Input, read: Read = "linearizable") -> types.QueryVdfsGetEntryV1Output:
+        """Describes an entry of the tree. Needs the grant sys/get at the path in entry."""
+        return self._call("query:vdfs.get_entry.v1", input, read)
+
+    def vdfs_list_entries(self, input: types.QueryVdfsListEntriesV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsListEntriesV1Output:
+        """Lists the entries and folders in a folder, in order, a page at a time. Needs the grant sys/list at the path in path."""
+        return self._call("query:vdfs.list_entries.v1", input, read)
+
+    def vdfs_list_sidecars(self, input: types.QueryVdfsListSidecarsV1Input, read: Read = "linearizable") -> types.QueryVdfsListSidecarsV1Output:
+        """Lists the sidecars of an entry, of all writers. Needs the grant sys/get at the path in entry."""
+        return self._call("query:vdfs.list_sidecars.v1", input, read)
+
+    def vdfs_read_sidecar(self, input: types.QueryVdfsReadSidecarV1Input, read: Read = "linearizable") -> types.QueryVdfsReadSidecarV1Output:
+        """Reads a sidecar, a piece at a time. Needs the grant sys/get at the path in entry."""
+        return self._call("query:vdfs.read_sidecar.v1", input, read)
+
+    def vdfs_search(self, input: types.QueryVdfsSearchV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsSearchV1Output:
+        """Finds entries below a folder by text, type and metadata, a page at a time. Needs the grant sys/list at the path in path."""
+        return self._call("query:vdfs.search.v1", input, read)
+
 
 class Actions:
     """Operations that change the realm or the node."""
@@ -256,6 +304,10 @@ class Actions:
         """Makes a device of the simulated board fail, or mends it. Needs the grant node/board_fault."""
         return self._call("action:board.fault.v1", input)
 
+    def capsule_append(self, input: types.ActionCapsuleAppendV1Input) -> types.ActionCapsuleAppendV1Output:
+        """Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Needs the grant sys/put at the path in path."""
+        return self._call("action:capsule.append.v1", input)
+
     def capsule_confirm(self, input: types.ActionCapsuleConfirmV1Input) -> types.ActionCapsuleConfirmV1Output:
         """Ends a change that the client has signed. Success says that the node kept the chunks until now. Needs the grant sys/sessions."""
         return self._call("action:capsule.confirm.v1", input)
@@ -283,6 +335,50 @@ class Actions:
     def capsule_verify(self, input: types.ActionCapsuleVerifyV1Input | None = None) -> types.ActionCapsuleVerifyV1Output:
         """Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path in prefix."""
         return self._call("action:capsule.verify.v1", input)
+
+    def extension_activate(self, input: types.ActionExtensionActivateV1Input) -> types.ActionExtensionActivateV1Output:
+        """Runs the staged version. If it does not start, the active version stays. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.activate.v1", input)
+
+    def extension_disable(self, input: types.ActionExtensionDisableV1Input) -> types.ActionExtensionDisableV1Output:
+        """Stops an extension. Its events wait in the log. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.disable.v1", input)
+
+    def extension_discard(self, input: types.ActionExtensionDiscardV1Input) -> types.ActionExtensionDiscardV1Output:
+        """Deletes the staged version of an extension. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.discard.v1", input)
+
+    def extension_enable(self, input: types.ActionExtensionEnableV1Input) -> types.ActionExtensionEnableV1Output:
+        """Lets a disabled extension run again. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.enable.v1", input)
+
+    def extension_grant(self, input: types.ActionExtensionGrantV1Input) -> types.ActionExtensionGrantV1Output:
+        """Gives grants to an extension. The caller also needs sys/grant. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.grant.v1", input)
+
+    def extension_rekey(self, input: types.ActionExtensionRekeyV1Input | None = None) -> types.ActionExtensionRekeyV1Output:
+        """Moves the grants of all extensions to their newest keys, if a rotation could not do that. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.rekey.v1", input)
+
+    def extension_reload(self, input: types.ActionExtensionReloadV1Input) -> types.ActionExtensionReloadV1Output:
+        """Replaces the instance, perhaps with other settings. If that fails, the old instance stays. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.reload.v1", input)
+
+    def extension_remove(self, input: types.ActionExtensionRemoveV1Input) -> types.ActionExtensionRemoveV1Output:
+        """Deletes a disabled extension, with its versions and grants. Its entries and sidecars stay. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.remove.v1", input)
+
+    def extension_revoke(self, input: types.ActionExtensionRevokeV1Input) -> types.ActionExtensionRevokeV1Output:
+        """Takes away each grant of an extension that lies within the named ones. `*` names all. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.revoke.v1", input)
+
+    def extension_rollback(self, input: types.ActionExtensionRollbackV1Input) -> types.ActionExtensionRollbackV1Output:
+        """Runs an earlier version. The grants stay as they are. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.rollback.v1", input)
+
+    def extension_stage(self, input: types.ActionExtensionStageV1Input) -> types.ActionExtensionStageV1Output:
+        """Checks and keeps a package. It waits for action:extension.activate.v1. Needs the grant sys/put at /.althing."""
+        return self._call("action:extension.stage.v1", input)
 
     def grant_add(self, input: types.ActionGrantAddV1Input) -> types.ActionGrantAddV1Output:
         """Lets a subject use a method of a program, at a path and below it. Needs the grant sys/grant."""
@@ -347,6 +443,14 @@ class Actions:
     def member_uninvite(self, input: types.ActionMemberUninviteV1Input) -> types.ActionMemberUninviteV1Output:
         """Withdraws an unused invitation. Needs the grant sys/member_uninvite."""
         return self._call("action:member.uninvite.v1", input)
+
+    def models_install(self, input: types.ActionModelsInstallV1Input) -> types.ActionModelsInstallV1Output:
+        """Keeps a model in the realm. The files must have the pinned hashes. Needs the grant sys/put at /.althing."""
+        return self._call("action:models.install.v1", input)
+
+    def models_remove(self, input: types.ActionModelsRemoveV1Input) -> types.ActionModelsRemoveV1Output:
+        """Removes a model from the realm. Needs the grant sys/put at /.althing."""
+        return self._call("action:models.remove.v1", input)
 
     def node_leave(self, input: types.ActionNodeLeaveV1Input | None = None) -> types.ActionNodeLeaveV1Output:
         """Ends this node's membership, and its realm here with it. Needs the grant node/leave."""
@@ -439,3 +543,23 @@ class Actions:
     def trust_remove(self, input: types.ActionTrustRemoveV1Input) -> types.ActionTrustRemoveV1Output:
         """Ends the trust in a publisher. Policies with a signature of this publisher stop running. Needs the grant sys/put at /.althing."""
         return self._call("action:trust.remove.v1", input)
+
+    def vdfs_create_entry(self, input: types.ActionVdfsCreateEntryV1Input) -> types.ActionVdfsCreateEntryV1Output:
+        """Makes an entry at a free path. Its content is a capsule, which may be empty. Needs the grant sys/get and put at the path in path."""
+        return self._call("action:vdfs.create_entry.v1", input)
+
+    def vdfs_delete_entry(self, input: types.ActionVdfsDeleteEntryV1Input) -> types.ActionVdfsDeleteEntryV1Output:
+        """Deletes an entry, with its metadata and its sidecars. Needs the grant sys/get and delete at the path in entry."""
+        return self._call("action:vdfs.delete_entry.v1", input)
+
+    def vdfs_move_entry(self, input: types.ActionVdfsMoveEntryV1Input) -> types.ActionVdfsMoveEntryV1Output:
+        """Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path in entry and to."""
+        return self._call("action:vdfs.move_entry.v1", input)
+
+    def vdfs_update_metadata(self, input: types.ActionVdfsUpdateMetadataV1Input) -> types.ActionVdfsUpdateMetadataV1Output:
+        """Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path in entry."""
+        return self._call("action:vdfs.update_metadata.v1", input)
+
+    def vdfs_write_sidecar(self, input: types.ActionVdfsWriteSidecarV1Input) -> types.ActionVdfsWriteSidecarV1Output:
+        """Writes the caller's sidecar of this name. Sidecars of other writers stay. Needs the grant sys/get and put at the path in entry."""
+        return self._call("action:vdfs.write_sidecar.v1", input)

@@ -374,6 +374,26 @@ class ActionBoardFaultV1Output(TypedDict):
     """The fault that it shows now."""
 
 
+class ActionCapsuleAppendV1Input(TypedDict):
+    """The next piece of an upload."""
+
+    data_base64: str
+    """The bytes, in base64."""
+    offset: NotRequired[int]
+    """The number of bytes that were sent before. 0, the default, begins the upload anew."""
+    path: str
+    """The path for which the bytes are sent."""
+    upload: str
+    """A name of the caller's choice."""
+
+
+class ActionCapsuleAppendV1Output(TypedDict):
+    """The progress of an upload."""
+
+    offset: int
+    """The number of bytes that the node has. 0 for an upload that the node does not know."""
+
+
 class ActionCapsuleConfirmV1Input(TypedDict):
     """A change whose transaction the client has submitted."""
 
@@ -520,6 +540,8 @@ class ActionCapsulePutV1Output(TypedDict):
 class ActionCapsuleRemoveV1Input(TypedDict):
     """The path to remove."""
 
+    if_revision: NotRequired[int | None]
+    """Remove only while the path has this revision."""
     path: str
     """The path of a capsule."""
     sign: NotRequired[bool]
@@ -582,6 +604,2108 @@ class ActionCapsuleVerifyV1Output(TypedDict):
 
     members: list[ActionCapsuleVerifyV1OutputMember]
     """The answers, in the order of the members' numbers."""
+
+
+class ActionExtensionActivateV1InputGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: NotRequired[str]
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionActivateV1Input(TypedDict):
+    """The owner's answer to a staged version."""
+
+    accept: NotRequired[str | None]
+    """The `id` of the staged version, to say that the owner has seen its `waits_for`."""
+    grants: NotRequired[list[ActionExtensionActivateV1InputGrant]]
+    """The grants to add, from the `requests` of the version."""
+    name: str
+    """The name of the extension."""
+    settings: NotRequired[dict[str, str | None]]
+    """The settings to change. `null` brings a default back."""
+
+
+class ActionExtensionActivateV1OutputActiveLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionActivateV1OutputActiveRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionActivateV1OutputActiveRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionActivateV1OutputActiveRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionActivateV1OutputActive(TypedDict):
+    """The version that runs."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionActivateV1OutputActiveLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionActivateV1OutputActiveRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionActivateV1OutputEarlierItemLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionActivateV1OutputEarlierItemRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionActivateV1OutputEarlierItemRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionActivateV1OutputEarlierItemRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionActivateV1OutputEarlierItem(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionActivateV1OutputEarlierItemLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionActivateV1OutputEarlierItemRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionActivateV1OutputGrantGrant(TypedDict):
+    """The grant."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionActivateV1OutputGrant(TypedDict):
+    """A grant that an extension has."""
+
+    grant: ActionExtensionActivateV1OutputGrantGrant
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class ActionExtensionActivateV1OutputStagedLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionActivateV1OutputStagedRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionActivateV1OutputStagedRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionActivateV1OutputStagedRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionActivateV1OutputStaged(TypedDict):
+    """The version that waits to be activated."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionActivateV1OutputStagedLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionActivateV1OutputStagedRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionActivateV1Output(TypedDict):
+    """An extension of the realm."""
+
+    active: ActionExtensionActivateV1OutputActive | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[ActionExtensionActivateV1OutputEarlierItem]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[ActionExtensionActivateV1OutputGrant]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: ActionExtensionActivateV1OutputStaged | None
+    """The version that waits to be activated."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The leader's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
+
+
+class ActionExtensionDisableV1Input(TypedDict):
+    """An extension."""
+
+    name: str
+    """Its name."""
+
+
+class ActionExtensionDisableV1OutputActiveLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionDisableV1OutputActiveRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionDisableV1OutputActiveRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionDisableV1OutputActiveRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionDisableV1OutputActive(TypedDict):
+    """The version that runs."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionDisableV1OutputActiveLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionDisableV1OutputActiveRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionDisableV1OutputEarlierItemLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionDisableV1OutputEarlierItemRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionDisableV1OutputEarlierItemRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionDisableV1OutputEarlierItemRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionDisableV1OutputEarlierItem(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionDisableV1OutputEarlierItemLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionDisableV1OutputEarlierItemRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionDisableV1OutputGrantGrant(TypedDict):
+    """The grant."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionDisableV1OutputGrant(TypedDict):
+    """A grant that an extension has."""
+
+    grant: ActionExtensionDisableV1OutputGrantGrant
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class ActionExtensionDisableV1OutputStagedLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionDisableV1OutputStagedRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionDisableV1OutputStagedRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionDisableV1OutputStagedRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionDisableV1OutputStaged(TypedDict):
+    """The version that waits to be activated."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionDisableV1OutputStagedLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionDisableV1OutputStagedRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionDisableV1Output(TypedDict):
+    """An extension of the realm."""
+
+    active: ActionExtensionDisableV1OutputActive | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[ActionExtensionDisableV1OutputEarlierItem]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[ActionExtensionDisableV1OutputGrant]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: ActionExtensionDisableV1OutputStaged | None
+    """The version that waits to be activated."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The leader's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
+
+
+class ActionExtensionDiscardV1Input(TypedDict):
+    """An extension."""
+
+    name: str
+    """Its name."""
+
+
+class ActionExtensionDiscardV1Output(TypedDict):
+    pass
+
+
+class ActionExtensionEnableV1Input(TypedDict):
+    """An extension."""
+
+    name: str
+    """Its name."""
+
+
+class ActionExtensionEnableV1OutputActiveLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionEnableV1OutputActiveRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionEnableV1OutputActiveRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionEnableV1OutputActiveRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionEnableV1OutputActive(TypedDict):
+    """The version that runs."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionEnableV1OutputActiveLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionEnableV1OutputActiveRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionEnableV1OutputEarlierItemLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionEnableV1OutputEarlierItemRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionEnableV1OutputEarlierItemRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionEnableV1OutputEarlierItemRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionEnableV1OutputEarlierItem(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionEnableV1OutputEarlierItemLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionEnableV1OutputEarlierItemRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionEnableV1OutputGrantGrant(TypedDict):
+    """The grant."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionEnableV1OutputGrant(TypedDict):
+    """A grant that an extension has."""
+
+    grant: ActionExtensionEnableV1OutputGrantGrant
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class ActionExtensionEnableV1OutputStagedLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionEnableV1OutputStagedRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionEnableV1OutputStagedRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionEnableV1OutputStagedRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionEnableV1OutputStaged(TypedDict):
+    """The version that waits to be activated."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionEnableV1OutputStagedLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionEnableV1OutputStagedRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionEnableV1Output(TypedDict):
+    """An extension of the realm."""
+
+    active: ActionExtensionEnableV1OutputActive | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[ActionExtensionEnableV1OutputEarlierItem]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[ActionExtensionEnableV1OutputGrant]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: ActionExtensionEnableV1OutputStaged | None
+    """The version that waits to be activated."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The leader's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
+
+
+class ActionExtensionGrantV1InputGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: NotRequired[str]
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionGrantV1Input(TypedDict):
+    """An extension, and some grants."""
+
+    grants: list[ActionExtensionGrantV1InputGrant]
+    """The grants."""
+    name: str
+    """The name of the extension."""
+
+
+class ActionExtensionGrantV1OutputActiveLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionGrantV1OutputActiveRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionGrantV1OutputActiveRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionGrantV1OutputActiveRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionGrantV1OutputActive(TypedDict):
+    """The version that runs."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionGrantV1OutputActiveLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionGrantV1OutputActiveRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionGrantV1OutputEarlierItemLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionGrantV1OutputEarlierItemRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionGrantV1OutputEarlierItemRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionGrantV1OutputEarlierItemRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionGrantV1OutputEarlierItem(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionGrantV1OutputEarlierItemLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionGrantV1OutputEarlierItemRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionGrantV1OutputGrantGrant(TypedDict):
+    """The grant."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionGrantV1OutputGrant(TypedDict):
+    """A grant that an extension has."""
+
+    grant: ActionExtensionGrantV1OutputGrantGrant
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class ActionExtensionGrantV1OutputStagedLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionGrantV1OutputStagedRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionGrantV1OutputStagedRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionGrantV1OutputStagedRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionGrantV1OutputStaged(TypedDict):
+    """The version that waits to be activated."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionGrantV1OutputStagedLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionGrantV1OutputStagedRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionGrantV1Output(TypedDict):
+    """An extension of the realm."""
+
+    active: ActionExtensionGrantV1OutputActive | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[ActionExtensionGrantV1OutputEarlierItem]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[ActionExtensionGrantV1OutputGrant]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: ActionExtensionGrantV1OutputStaged | None
+    """The version that waits to be activated."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The leader's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
+
+
+class ActionExtensionRekeyV1Input(TypedDict):
+    pass
+
+
+class ActionExtensionRekeyV1Output(TypedDict):
+    pass
+
+
+class ActionExtensionReloadV1Input(TypedDict):
+    """An extension, and changes of its settings."""
+
+    name: str
+    """The name of the extension."""
+    settings: NotRequired[dict[str, str | None]]
+    """The settings to change. `null` brings a default back."""
+
+
+class ActionExtensionReloadV1OutputActiveLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionReloadV1OutputActiveRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionReloadV1OutputActiveRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionReloadV1OutputActiveRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionReloadV1OutputActive(TypedDict):
+    """The version that runs."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionReloadV1OutputActiveLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionReloadV1OutputActiveRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionReloadV1OutputEarlierItemLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionReloadV1OutputEarlierItemRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionReloadV1OutputEarlierItemRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionReloadV1OutputEarlierItemRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionReloadV1OutputEarlierItem(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionReloadV1OutputEarlierItemLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionReloadV1OutputEarlierItemRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionReloadV1OutputGrantGrant(TypedDict):
+    """The grant."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionReloadV1OutputGrant(TypedDict):
+    """A grant that an extension has."""
+
+    grant: ActionExtensionReloadV1OutputGrantGrant
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class ActionExtensionReloadV1OutputStagedLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionReloadV1OutputStagedRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionReloadV1OutputStagedRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionReloadV1OutputStagedRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionReloadV1OutputStaged(TypedDict):
+    """The version that waits to be activated."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionReloadV1OutputStagedLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionReloadV1OutputStagedRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionReloadV1Output(TypedDict):
+    """An extension of the realm."""
+
+    active: ActionExtensionReloadV1OutputActive | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[ActionExtensionReloadV1OutputEarlierItem]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[ActionExtensionReloadV1OutputGrant]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: ActionExtensionReloadV1OutputStaged | None
+    """The version that waits to be activated."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The leader's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
+
+
+class ActionExtensionRemoveV1Input(TypedDict):
+    """An extension."""
+
+    name: str
+    """Its name."""
+
+
+class ActionExtensionRemoveV1Output(TypedDict):
+    pass
+
+
+class ActionExtensionRevokeV1InputGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: NotRequired[str]
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionRevokeV1Input(TypedDict):
+    """An extension, and some grants."""
+
+    grants: list[ActionExtensionRevokeV1InputGrant]
+    """The grants."""
+    name: str
+    """The name of the extension."""
+
+
+class ActionExtensionRevokeV1OutputActiveLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRevokeV1OutputActiveRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionRevokeV1OutputActiveRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionRevokeV1OutputActiveRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionRevokeV1OutputActive(TypedDict):
+    """The version that runs."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionRevokeV1OutputActiveLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionRevokeV1OutputActiveRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionRevokeV1OutputEarlierItemLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRevokeV1OutputEarlierItemRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionRevokeV1OutputEarlierItemRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionRevokeV1OutputEarlierItemRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionRevokeV1OutputEarlierItem(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionRevokeV1OutputEarlierItemLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionRevokeV1OutputEarlierItemRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionRevokeV1OutputGrantGrant(TypedDict):
+    """The grant."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionRevokeV1OutputGrant(TypedDict):
+    """A grant that an extension has."""
+
+    grant: ActionExtensionRevokeV1OutputGrantGrant
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class ActionExtensionRevokeV1OutputStagedLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRevokeV1OutputStagedRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionRevokeV1OutputStagedRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionRevokeV1OutputStagedRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionRevokeV1OutputStaged(TypedDict):
+    """The version that waits to be activated."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionRevokeV1OutputStagedLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionRevokeV1OutputStagedRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionRevokeV1Output(TypedDict):
+    """An extension of the realm."""
+
+    active: ActionExtensionRevokeV1OutputActive | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[ActionExtensionRevokeV1OutputEarlierItem]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[ActionExtensionRevokeV1OutputGrant]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: ActionExtensionRevokeV1OutputStaged | None
+    """The version that waits to be activated."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The leader's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
+
+
+class ActionExtensionRollbackV1Input(TypedDict):
+    """An earlier version."""
+
+    name: str
+    """The name of the extension."""
+    to: NotRequired[str | None]
+    """Its `version`, or at least 8 digits of its `id`. Default: the version that was active last."""
+
+
+class ActionExtensionRollbackV1OutputActiveLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRollbackV1OutputActiveRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionRollbackV1OutputActiveRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionRollbackV1OutputActiveRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionRollbackV1OutputActive(TypedDict):
+    """The version that runs."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionRollbackV1OutputActiveLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionRollbackV1OutputActiveRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionRollbackV1OutputEarlierItemLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRollbackV1OutputEarlierItemRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionRollbackV1OutputEarlierItemRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionRollbackV1OutputEarlierItemRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionRollbackV1OutputEarlierItem(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionRollbackV1OutputEarlierItemLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionRollbackV1OutputEarlierItemRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionRollbackV1OutputGrantGrant(TypedDict):
+    """The grant."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionRollbackV1OutputGrant(TypedDict):
+    """A grant that an extension has."""
+
+    grant: ActionExtensionRollbackV1OutputGrantGrant
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class ActionExtensionRollbackV1OutputStagedLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRollbackV1OutputStagedRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionRollbackV1OutputStagedRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionRollbackV1OutputStagedRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionRollbackV1OutputStaged(TypedDict):
+    """The version that waits to be activated."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionRollbackV1OutputStagedLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionRollbackV1OutputStagedRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionRollbackV1Output(TypedDict):
+    """An extension of the realm."""
+
+    active: ActionExtensionRollbackV1OutputActive | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[ActionExtensionRollbackV1OutputEarlierItem]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[ActionExtensionRollbackV1OutputGrant]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: ActionExtensionRollbackV1OutputStaged | None
+    """The version that waits to be activated."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The leader's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
+
+
+class ActionExtensionStageV1InputManifestGrant(TypedDict):
+    """One question to the owner."""
+
+    method: NotRequired[str | None]
+    """The method of that program. Default: all."""
+    operations: list[str]
+    """Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`."""
+    path: NotRequired[str | None]
+    """The folder, or the id of an actor. Operations on the tree need a path."""
+    program: NotRequired[str | None]
+    """The program, for operations that call one."""
+    reason: str
+    """The purpose, in the author's words."""
+
+
+class ActionExtensionStageV1InputManifestLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: NotRequired[int]
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: NotRequired[int]
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: NotRequired[int]
+    """Linear memory."""
+    payload_bytes_max: NotRequired[int]
+    """The input of an operation."""
+    reply_bytes_max: NotRequired[int]
+    """The output of an operation."""
+    wall_ms_max: NotRequired[int]
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionStageV1InputManifest(TypedDict):
+    """The manifest."""
+
+    description: NotRequired[str]
+    """For people."""
+    events: NotRequired[list[str]]
+    """The extension hears of changes at these paths and below them. It needs `sys/list` there."""
+    grants: NotRequired[list[ActionExtensionStageV1InputManifestGrant]]
+    """The grants that it asks for."""
+    limits: NotRequired[ActionExtensionStageV1InputManifestLimits]
+    """Its limits."""
+    name: str
+    """Small letters, digits, `-` and `_`, a letter first."""
+    settings: NotRequired[dict[str, str]]
+    """The settings that the owner may change, with their defaults."""
+    version: NotRequired[str]
+    """For people."""
+
+
+class ActionExtensionStageV1InputSignature(TypedDict):
+    """The output of `althing sign`."""
+
+    publisher: str
+    """The publisher's public key, in hexadecimal."""
+    signature: str
+    """The signature, in hexadecimal."""
+
+
+class ActionExtensionStageV1InputUpload(TypedDict):
+    """The component, as an upload for the path `/.althing/extensions`."""
+
+    name: str
+    """The name that the caller gave the upload."""
+    size: int
+    """The number of bytes that were sent."""
+
+
+class ActionExtensionStageV1Input(TypedDict):
+    """A package."""
+
+    manifest: ActionExtensionStageV1InputManifest
+    """The manifest."""
+    signature: NotRequired[ActionExtensionStageV1InputSignature | None]
+    """The output of `althing sign`."""
+    upload: ActionExtensionStageV1InputUpload
+    """The component, as an upload for the path `/.althing/extensions`."""
+
+
+class ActionExtensionStageV1OutputActiveLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionStageV1OutputActiveRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionStageV1OutputActiveRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionStageV1OutputActiveRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionStageV1OutputActive(TypedDict):
+    """The version that runs."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionStageV1OutputActiveLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionStageV1OutputActiveRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionStageV1OutputEarlierItemLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionStageV1OutputEarlierItemRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionStageV1OutputEarlierItemRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionStageV1OutputEarlierItemRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionStageV1OutputEarlierItem(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionStageV1OutputEarlierItemLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionStageV1OutputEarlierItemRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionStageV1OutputGrantGrant(TypedDict):
+    """The grant."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionStageV1OutputGrant(TypedDict):
+    """A grant that an extension has."""
+
+    grant: ActionExtensionStageV1OutputGrantGrant
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class ActionExtensionStageV1OutputStagedLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionStageV1OutputStagedRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class ActionExtensionStageV1OutputStagedRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[ActionExtensionStageV1OutputStagedRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class ActionExtensionStageV1OutputStaged(TypedDict):
+    """The version that waits to be activated."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: ActionExtensionStageV1OutputStagedLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[ActionExtensionStageV1OutputStagedRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class ActionExtensionStageV1Output(TypedDict):
+    """An extension of the realm."""
+
+    active: ActionExtensionStageV1OutputActive | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[ActionExtensionStageV1OutputEarlierItem]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[ActionExtensionStageV1OutputGrant]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: ActionExtensionStageV1OutputStaged | None
+    """The version that waits to be activated."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The leader's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
 
 
 class ActionGrantAddV1Input(TypedDict):
@@ -1127,6 +3251,71 @@ class ActionMemberUninviteV1Output(TypedDict):
 
     index: int
     """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
+
+
+class ActionModelsInstallV1InputUpload(TypedDict):
+    """Bytes that the caller has sent to this node, by HTTP or by `action:capsule.append.v1`."""
+
+    name: str
+    """The name that the caller gave the upload."""
+    size: int
+    """The number of bytes that were sent."""
+
+
+class ActionModelsInstallV1Input(TypedDict):
+    """A model and its files."""
+
+    name: str
+    """The name of the model: `ocr`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    uploads: list[ActionModelsInstallV1InputUpload]
+    """An upload for each of the `paths` that `query:models.list.v1` gives, in the same order."""
+
+
+class ActionModelsInstallV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionModelsInstallV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionModelsInstallV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionModelsRemoveV1Input(TypedDict):
+    """A model of the realm."""
+
+    name: str
+    """The name of the model: `ocr`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionModelsRemoveV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionModelsRemoveV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionModelsRemoveV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
 
 
 class ActionNodeLeaveV1Input(TypedDict):
@@ -1853,6 +4042,152 @@ class ActionTrustRemoveV1Output(TypedDict):
     """Index of the entry that made the change."""
     unsigned: NotRequired[ActionTrustRemoveV1OutputUnsigned | None]
     """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionVdfsCreateEntryV1InputUpload(TypedDict):
+    """The content, as an upload for `path`."""
+
+    name: str
+    """The name that the caller gave the upload."""
+    size: int
+    """The number of bytes that were sent."""
+
+
+class ActionVdfsCreateEntryV1Input(TypedDict):
+    """A new entry."""
+
+    content_type: NotRequired[str | None]
+    """The media type. Default: by the ending of the path."""
+    data: NotRequired[str | None]
+    """The content, as text."""
+    data_base64: NotRequired[str | None]
+    """The content, in base64."""
+    entry_type: NotRequired[str | None]
+    """A type of the caller's choice. Default: `file`."""
+    metadata: NotRequired[dict[str, dict[str, Any]]]
+    """Fields by namespace."""
+    name: NotRequired[str | None]
+    """The name for people. Default: the last part of the path."""
+    on_conflict: NotRequired[Literal['fail', 'rename']]
+    """Default: `fail`."""
+    path: str
+    """The path. A missing slash in front is added."""
+    upload: NotRequired[ActionVdfsCreateEntryV1InputUpload | None]
+    """The content, as an upload for `path`."""
+
+
+class ActionVdfsCreateEntryV1Output(TypedDict):
+    """An entry after a change."""
+
+    id: str
+    """The UUID."""
+    index: int
+    """Index of the log entry that made the change."""
+    path: str
+    """The path. With `on_conflict`, it may have a number."""
+
+
+class ActionVdfsDeleteEntryV1Input(TypedDict):
+    """An entry."""
+
+    entry: str
+    """Its UUID, or its path."""
+
+
+class ActionVdfsDeleteEntryV1Output(TypedDict):
+    """An entry after a change."""
+
+    id: str
+    """The UUID."""
+    index: int
+    """Index of the log entry that made the change."""
+    path: str
+    """The path. With `on_conflict`, it may have a number."""
+
+
+class ActionVdfsMoveEntryV1Input(TypedDict):
+    """An entry, and its new path."""
+
+    entry: str
+    """The UUID or the path of the entry."""
+    on_conflict: NotRequired[Literal['fail', 'rename']]
+    """Default: `fail`."""
+    to: str
+    """The new path."""
+
+
+class ActionVdfsMoveEntryV1Output(TypedDict):
+    """An entry after a change."""
+
+    id: str
+    """The UUID."""
+    index: int
+    """Index of the log entry that made the change."""
+    path: str
+    """The path. With `on_conflict`, it may have a number."""
+
+
+class ActionVdfsUpdateMetadataV1Input(TypedDict):
+    """New fields of one namespace."""
+
+    entry: str
+    """The UUID or the path of the entry."""
+    fields: dict[str, Any]
+    """The fields to set. `null` removes a field."""
+    if_revision: NotRequired[int | None]
+    """Write only while the entry's content has this revision."""
+    namespace: str
+    """The namespace. It goes with its last field."""
+    replace: NotRequired[bool]
+    """Remove all other fields of the namespace."""
+
+
+class ActionVdfsUpdateMetadataV1Output(TypedDict):
+    """An entry after a change."""
+
+    id: str
+    """The UUID."""
+    index: int
+    """Index of the log entry that made the change."""
+    path: str
+    """The path. With `on_conflict`, it may have a number."""
+
+
+class ActionVdfsWriteSidecarV1InputUpload(TypedDict):
+    """The bytes, as an upload for the path of the entry with `/.vdfs` behind it."""
+
+    name: str
+    """The name that the caller gave the upload."""
+    size: int
+    """The number of bytes that were sent."""
+
+
+class ActionVdfsWriteSidecarV1Input(TypedDict):
+    """A sidecar with its bytes."""
+
+    data: NotRequired[str | None]
+    """The bytes, as text."""
+    data_base64: NotRequired[str | None]
+    """The bytes, in base64."""
+    entry: str
+    """The UUID or the path of the entry."""
+    if_revision: NotRequired[int | None]
+    """Write only while the entry's content has this revision."""
+    name: str
+    """Any name."""
+    upload: NotRequired[ActionVdfsWriteSidecarV1InputUpload | None]
+    """The bytes, as an upload for the path of the entry with `/.vdfs` behind it."""
+
+
+class ActionVdfsWriteSidecarV1Output(TypedDict):
+    """An entry after a change."""
+
+    id: str
+    """The UUID."""
+    index: int
+    """Index of the log entry that made the change."""
+    path: str
+    """The path. With `on_conflict`, it may have a number."""
 
 
 class EntryCheckpoint(TypedDict):
@@ -2862,6 +5197,108 @@ class QueryActorUpgradeV1Output(TypedDict):
     """The upgrade in progress."""
 
 
+class QueryAiOcrV1InputPages(TypedDict):
+    """The pages to read, at most 50. Default: all pages."""
+
+    first: NotRequired[int | None]
+    """The first page to read. Default: 1."""
+    last: NotRequired[int | None]
+    """The last page to read. If this is absent or beyond the end, OCR reads to the end."""
+
+
+class QueryAiOcrV1InputUpload(TypedDict):
+    """Bytes that the caller has sent for the path `/.althing/scratch`."""
+
+    name: str
+    """The name that the caller gave the upload."""
+    size: int
+    """The number of bytes that were sent."""
+
+
+class QueryAiOcrV1Input(TypedDict):
+    """A JPEG, PNG, WebP or PDF. Give one of `path`, `data_base64` and `upload`."""
+
+    data_base64: NotRequired[str | None]
+    """The bytes, in base64."""
+    pages: NotRequired[QueryAiOcrV1InputPages | None]
+    """The pages to read, at most 50. Default: all pages."""
+    path: NotRequired[str | None]
+    """The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first."""
+    upload: NotRequired[QueryAiOcrV1InputUpload | None]
+    """Bytes that the caller has sent for the path `/.althing/scratch`."""
+
+
+class QueryAiOcrV1OutputAttachment(TypedDict):
+    """An XML file inside a PDF."""
+
+    name: str
+    """The name that the PDF gives the file."""
+    text: str
+    """The content."""
+
+
+class QueryAiOcrV1OutputLineBox(TypedDict):
+    """The place on the upright page."""
+
+    height: float
+    """The height."""
+    width: float
+    """The width."""
+    x: float
+    """The distance from the left edge of the page."""
+    y: float
+    """The distance from the top edge of the page."""
+
+
+class QueryAiOcrV1OutputLine(TypedDict):
+    """Words that stand together, like a label or an amount."""
+
+    box: QueryAiOcrV1OutputLineBox
+    """The place on the upright page."""
+    confidence: float
+    """From 0 to 1: the mean probability of the characters."""
+    page: int
+    """The number of the page, from 1."""
+    row: int
+    """The index of the row in the whole text, from 0."""
+    text: str
+    """The words, without control characters."""
+
+
+class QueryAiOcrV1OutputPage(TypedDict):
+    """A page that was read. A picture is one page."""
+
+    height: float
+    """The height of that rectangle."""
+    number: int
+    """The number in the file, from 1."""
+    rotation: float
+    """Degrees by which OCR turned the page clockwise, starting from the page as a viewer shows it."""
+    source: Literal['text', 'pixels']
+    """The origin of the text."""
+    width: float
+    """The width of the rectangle around the upright page, in the unit of the boxes."""
+
+
+class QueryAiOcrV1Output(TypedDict):
+    """The text of a picture or PDF."""
+
+    attachments: list[QueryAiOcrV1OutputAttachment]
+    """The XML files that a PDF embeds, like the invoice of ZUGFeRD or Factur-X."""
+    lines: list[QueryAiOcrV1OutputLine]
+    """The pieces of the rows, in the order of `text`."""
+    model: str
+    """The model that read the pixels, or `none` if all text comes from a text layer."""
+    page_count: int
+    """The number of pages in the file."""
+    pages: list[QueryAiOcrV1OutputPage]
+    """The pages that were read."""
+    provider: str
+    """`local`: the node read the file itself."""
+    text: str
+    """The rows as printed. One space joins the lines of a row. An empty row parts two pages."""
+
+
 class QueryBlobStatV1Input(TypedDict):
     """Names a blob."""
 
@@ -2940,6 +5377,28 @@ class QueryCapsuleListV1Output(TypedDict):
     """The folders, each with a slash at its end."""
     next: NotRequired[str | None]
     """If there is another page, its `after`."""
+
+
+class QueryCapsuleReadV1Input(TypedDict):
+    """A piece of a capsule."""
+
+    length: NotRequired[int | None]
+    """Most bytes to return, up to 1 MiB, which is the default."""
+    offset: NotRequired[int]
+    """The first byte. Default: 0."""
+    path: str
+    """The path of the capsule."""
+
+
+class QueryCapsuleReadV1Output(TypedDict):
+    """Some bytes of a capsule or a sidecar."""
+
+    data_base64: str
+    """The bytes, in base64."""
+    hash: str
+    """Names all bytes. If two pieces differ here, a writer came between them."""
+    next: NotRequired[int | None]
+    """If more bytes follow, their `offset`."""
 
 
 class QueryCapsuleStatV1Input(TypedDict):
@@ -3137,6 +5596,313 @@ class QueryDeviceListV1Output(TypedDict):
     """All plugins, in the order in which they are polled."""
     screen: bool
     """Whether the board has a picture to show: GET /v1/board/screen.png."""
+
+
+class QueryExtensionAuditV1Input(TypedDict):
+    """An extension."""
+
+    name: str
+    """Its name."""
+
+
+class QueryExtensionAuditV1OutputCall(TypedDict):
+    """A call of an operation. The journal keeps no payload."""
+
+    count: int
+    """The number of such calls in a row."""
+    error: str | None
+    """If the call failed, the kind and the message, like `denied: ...`."""
+    index: int | None
+    """If the call wrote an entry of the log, its index."""
+    operation: str
+    """The operation, as the guest named it."""
+    target: str | None
+    """The path, entry, actor or program that the input named."""
+    time_us: int
+    """The end of the call, in microseconds since the Unix epoch."""
+
+
+class QueryExtensionAuditV1Output(TypedDict):
+    """The last calls of an extension since its node began to lead."""
+
+    calls: list[QueryExtensionAuditV1OutputCall]
+    """The calls, the oldest first."""
+
+
+class QueryExtensionListV1Input(TypedDict):
+    """All extensions, or one."""
+
+    name: NotRequired[str | None]
+    """Only this extension. If the realm does not have it, the answer is `not-found`."""
+
+
+class QueryExtensionListV1OutputExtensionActiveLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class QueryExtensionListV1OutputExtensionActiveRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class QueryExtensionListV1OutputExtensionActiveRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[QueryExtensionListV1OutputExtensionActiveRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class QueryExtensionListV1OutputExtensionActive(TypedDict):
+    """The version that runs."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: QueryExtensionListV1OutputExtensionActiveLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[QueryExtensionListV1OutputExtensionActiveRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class QueryExtensionListV1OutputExtensionEarlierItemLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class QueryExtensionListV1OutputExtensionEarlierItemRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class QueryExtensionListV1OutputExtensionEarlierItemRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[QueryExtensionListV1OutputExtensionEarlierItemRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class QueryExtensionListV1OutputExtensionEarlierItem(TypedDict):
+    """A package that the realm keeps."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: QueryExtensionListV1OutputExtensionEarlierItemLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[QueryExtensionListV1OutputExtensionEarlierItemRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class QueryExtensionListV1OutputExtensionGrantGrant(TypedDict):
+    """The grant."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class QueryExtensionListV1OutputExtensionGrant(TypedDict):
+    """A grant that an extension has."""
+
+    grant: QueryExtensionListV1OutputExtensionGrantGrant
+    """The grant."""
+    words: str
+    """The grant in words."""
+
+
+class QueryExtensionListV1OutputExtensionStagedLimits(TypedDict):
+    """Its limits."""
+
+    calls_per_minute: int
+    """Calls of operations in a minute. They may all come at once."""
+    cpu_ms_max: int
+    """Time on the processor for one call of an export."""
+    memory_bytes_max: int
+    """Linear memory."""
+    payload_bytes_max: int
+    """The input of an operation."""
+    reply_bytes_max: int
+    """The output of an operation."""
+    wall_ms_max: int
+    """Time on the clock for one call of an export, with all waiting."""
+
+
+class QueryExtensionListV1OutputExtensionStagedRequestGrant(TypedDict):
+    """A grant without its subject."""
+
+    method: str
+    """The method, like `put`. Several have `|` between them."""
+    prefix: str
+    """The grant holds at this path and below it. Default: everywhere."""
+    program: str
+    """The program, like `sys`."""
+
+
+class QueryExtensionListV1OutputExtensionStagedRequest(TypedDict):
+    """One question to the owner."""
+
+    granted: bool
+    """Whether the extension has them all."""
+    grants: list[QueryExtensionListV1OutputExtensionStagedRequestGrant]
+    """The grants."""
+    reason: str
+    """The purpose, in the author's words."""
+    words: list[str]
+    """The grants in the node's words, like "read and write everything under /notes"."""
+
+
+class QueryExtensionListV1OutputExtensionStaged(TypedDict):
+    """The version that waits to be activated."""
+
+    description: str
+    """The description in the manifest."""
+    events: list[str]
+    """The paths of which it hears."""
+    id: str
+    """Names component, manifest and publisher together."""
+    image: str
+    """BLAKE3 of the component."""
+    limits: QueryExtensionListV1OutputExtensionStagedLimits
+    """Its limits."""
+    publisher: str | None
+    """The public key that signed the component."""
+    requests: list[QueryExtensionListV1OutputExtensionStagedRequest]
+    """The grants that it asks for."""
+    version: str
+    """The version in the manifest."""
+
+
+class QueryExtensionListV1OutputExtension(TypedDict):
+    """An extension of the realm."""
+
+    active: QueryExtensionListV1OutputExtensionActive | None
+    """The version that runs."""
+    cautions: list[str]
+    """The sentences of `waits_for` that are about limits or the publisher, and not about grants."""
+    earlier: list[QueryExtensionListV1OutputExtensionEarlierItem]
+    """The versions for a rollback. The version that was active last comes first."""
+    grants: list[QueryExtensionListV1OutputExtensionGrant]
+    """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    key: str
+    """The public key with which it signs."""
+    name: str
+    """The name."""
+    needs_rekey: bool
+    """Whether a key from before the last rotation still has its grants."""
+    settings: dict[str, str]
+    """The settings of the active version."""
+    skipped: int
+    """Events that were skipped since the last reload, because the guest trapped or passed a limit."""
+    staged: QueryExtensionListV1OutputExtensionStaged | None
+    """The version that waits to be activated."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The leader's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+    waits_for: list[str]
+    """The things to which the owner must agree before the staged version runs, a sentence each."""
+
+
+class QueryExtensionListV1Output(TypedDict):
+    """Extensions of the realm."""
+
+    extensions: list[QueryExtensionListV1OutputExtension]
+    """The extensions, by name."""
+
+
+class QueryExtensionLogsV1Input(TypedDict):
+    """An extension."""
+
+    name: str
+    """Its name."""
+
+
+class QueryExtensionLogsV1OutputLine(TypedDict):
+    """A line that the extension logged, or that the host logged about it."""
+
+    level: str
+    """`debug`, `info`, `warn` or `error`."""
+    text: str
+    """The text."""
+    time_us: int
+    """The time, in microseconds since the Unix epoch."""
+
+
+class QueryExtensionLogsV1Output(TypedDict):
+    """The last lines of an extension since its node began to lead."""
+
+    lines: list[QueryExtensionLogsV1OutputLine]
+    """The lines, the oldest first."""
 
 
 class QueryGenesisShowV1Input(TypedDict):
@@ -4126,6 +6892,34 @@ class QueryMemberListV1Output(TypedDict):
     """Why the list is what this node knew last, and may be old."""
 
 
+class QueryModelsListV1Input(TypedDict):
+    pass
+
+
+class QueryModelsListV1OutputModel(TypedDict):
+    """A model that this node can run."""
+
+    installed: bool
+    """Whether the realm has the files."""
+    licence: str
+    """The licence, as an identifier of SPDX."""
+    model: str
+    """The name that the makers gave the model."""
+    name: str
+    """The name for `althing models install`."""
+    paths: list[str]
+    """The paths of the files in the realm."""
+    size: int
+    """Bytes of all files."""
+
+
+class QueryModelsListV1Output(TypedDict):
+    """The models that this node can run."""
+
+    models: list[QueryModelsListV1OutputModel]
+    """The models, installed or not."""
+
+
 class QueryNameListV1Input(TypedDict):
     pass
 
@@ -4143,6 +6937,22 @@ QueryNameListV1OutputName = TypedDict(
 class QueryNameListV1Output(TypedDict):
     names: list[QueryNameListV1OutputName]
     """Names that this node knows for public keys. A key may have several."""
+
+
+class QueryNodePingV1Input(TypedDict):
+    """A text to get back."""
+
+    text: NotRequired[str]
+    """Any text."""
+
+
+class QueryNodePingV1Output(TypedDict):
+    """The answer to a ping."""
+
+    key: str
+    """The public key whose grants count for the caller."""
+    text: str
+    """The text of the input."""
 
 
 class QueryOperationListV1Input(TypedDict):
@@ -4942,6 +7752,195 @@ class QueryTrustListV1Output(TypedDict):
 
     publishers: list[QueryTrustListV1OutputPublisher]
     """The publishers, in the order of their keys."""
+
+
+class QueryVdfsGetEntryV1Input(TypedDict):
+    """An entry."""
+
+    entry: str
+    """Its UUID, or its path."""
+
+
+class QueryVdfsGetEntryV1Output(TypedDict):
+    """An entry of the tree."""
+
+    content_type: NotRequired[str | None]
+    """The media type of a capsule. Absent for plain bytes."""
+    entry_type: str
+    """The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes."""
+    hash: str
+    """Names the bytes that a read gives."""
+    id: str
+    """The UUID. New content and `move_entry` keep it."""
+    metadata: dict[str, dict[str, Any]]
+    """Fields by namespace."""
+    modified_us: NotRequired[int | None]
+    """The time at which a capsule was put, in microseconds since the Unix epoch."""
+    name: str
+    """The name for people. Default: the last part of the path."""
+    path: str
+    """The path."""
+    revision: int
+    """Index of the log entry that wrote the content."""
+    size: int
+    """Bytes of the content."""
+
+
+class QueryVdfsListEntriesV1Input(TypedDict):
+    """A page of a folder."""
+
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    limit: NotRequired[int | None]
+    """Most entries and folders to return, up to 1,000. Default: 100."""
+    path: NotRequired[str]
+    """The folder. Default: `/`."""
+    recursive: NotRequired[bool]
+    """List the entries of deeper folders too, and no folders."""
+
+
+class QueryVdfsListEntriesV1OutputEntry(TypedDict):
+    """An entry of the tree."""
+
+    content_type: NotRequired[str | None]
+    """The media type of a capsule. Absent for plain bytes."""
+    entry_type: str
+    """The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes."""
+    hash: str
+    """Names the bytes that a read gives."""
+    id: str
+    """The UUID. New content and `move_entry` keep it."""
+    metadata: dict[str, dict[str, Any]]
+    """Fields by namespace."""
+    modified_us: NotRequired[int | None]
+    """The time at which a capsule was put, in microseconds since the Unix epoch."""
+    name: str
+    """The name for people. Default: the last part of the path."""
+    path: str
+    """The path."""
+    revision: int
+    """Index of the log entry that wrote the content."""
+    size: int
+    """Bytes of the content."""
+
+
+class QueryVdfsListEntriesV1Output(TypedDict):
+    """Entries and folders, each in the order of their paths."""
+
+    entries: list[QueryVdfsListEntriesV1OutputEntry]
+    """The entries."""
+    folders: list[str]
+    """The folders, each with a slash at its end."""
+    next: NotRequired[str | None]
+    """If there is another page, its `after`. A short or empty page may have one, too."""
+
+
+class QueryVdfsListSidecarsV1Input(TypedDict):
+    """An entry."""
+
+    entry: str
+    """Its UUID, or its path."""
+
+
+class QueryVdfsListSidecarsV1OutputSidecar(TypedDict):
+    """A capsule that belongs to an entry."""
+
+    modified_us: int
+    """The time of the write, in microseconds since the Unix epoch."""
+    name: str
+    """The name that its writer gave."""
+    path: str
+    """Its key in the tree, for `althing kv del`."""
+    size: int
+    """The number of bytes."""
+    writer: str
+    """`extension:NAME` or `key:HEX`."""
+
+
+class QueryVdfsListSidecarsV1Output(TypedDict):
+    """The sidecars of an entry."""
+
+    sidecars: list[QueryVdfsListSidecarsV1OutputSidecar]
+    """The sidecars, by writer and name."""
+
+
+class QueryVdfsReadSidecarV1Input(TypedDict):
+    """A piece of a sidecar."""
+
+    entry: str
+    """The UUID or the path of the entry."""
+    length: NotRequired[int | None]
+    """Most bytes to return, up to 1 MiB, which is the default."""
+    name: str
+    """The name of the sidecar."""
+    offset: NotRequired[int]
+    """The first byte. Default: 0."""
+    writer: NotRequired[str | None]
+    """`extension:NAME` or `key:HEX`. Default: the caller."""
+
+
+class QueryVdfsReadSidecarV1Output(TypedDict):
+    """Some bytes of a capsule or a sidecar."""
+
+    data_base64: str
+    """The bytes, in base64."""
+    hash: str
+    """Names all bytes. If two pieces differ here, a writer came between them."""
+    next: NotRequired[int | None]
+    """If more bytes follow, their `offset`."""
+
+
+class QueryVdfsSearchV1Input(TypedDict):
+    """A page of the entries that meet all conditions."""
+
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    entry_type: NotRequired[str | None]
+    """The type."""
+    limit: NotRequired[int | None]
+    """Most entries to return, up to 1,000. Default: 100."""
+    metadata: NotRequired[dict[str, dict[str, Any]]]
+    """Namespaces that the entry has, each with the fields that must be equal."""
+    path: NotRequired[str]
+    """The folder, with all folders in it. Default: `/`."""
+    text: NotRequired[str]
+    """Text in the name, in the path or in a text of the metadata, in any letter case."""
+
+
+class QueryVdfsSearchV1OutputEntry(TypedDict):
+    """An entry of the tree."""
+
+    content_type: NotRequired[str | None]
+    """The media type of a capsule. Absent for plain bytes."""
+    entry_type: str
+    """The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes."""
+    hash: str
+    """Names the bytes that a read gives."""
+    id: str
+    """The UUID. New content and `move_entry` keep it."""
+    metadata: dict[str, dict[str, Any]]
+    """Fields by namespace."""
+    modified_us: NotRequired[int | None]
+    """The time at which a capsule was put, in microseconds since the Unix epoch."""
+    name: str
+    """The name for people. Default: the last part of the path."""
+    path: str
+    """The path."""
+    revision: int
+    """Index of the log entry that wrote the content."""
+    size: int
+    """Bytes of the content."""
+
+
+class QueryVdfsSearchV1Output(TypedDict):
+    """Entries and folders, each in the order of their paths."""
+
+    entries: list[QueryVdfsSearchV1OutputEntry]
+    """The entries."""
+    folders: list[str]
+    """The folders, each with a slash at its end."""
+    next: NotRequired[str | None]
+    """If there is another page, its `after`. A short or empty page may have one, too."""
 
 
 class Refusal(TypedDict):

@@ -72,6 +72,11 @@ export interface Operations {
     input: components["schemas"]["ActionBoardFaultV1Input"];
     output: components["schemas"]["ActionBoardFaultV1Output"];
   };
+  /** Adds a piece to an upload, as PUT /v1/capsules/PATH?upload=NAME does. Needs the grant sys/put at the path in path. */
+  "action:capsule.append.v1": {
+    input: components["schemas"]["ActionCapsuleAppendV1Input"];
+    output: components["schemas"]["ActionCapsuleAppendV1Output"];
+  };
   /** Ends a change that the client has signed. Success says that the node kept the chunks until now. Needs the grant sys/sessions. */
   "action:capsule.confirm.v1": {
     input: components["schemas"]["ActionCapsuleConfirmV1Input"];
@@ -106,6 +111,61 @@ export interface Operations {
   "action:capsule.verify.v1": {
     input: components["schemas"]["ActionCapsuleVerifyV1Input"];
     output: components["schemas"]["ActionCapsuleVerifyV1Output"];
+  };
+  /** Runs the staged version. If it does not start, the active version stays. Needs the grant sys/put at /.althing. */
+  "action:extension.activate.v1": {
+    input: components["schemas"]["ActionExtensionActivateV1Input"];
+    output: components["schemas"]["ActionExtensionActivateV1Output"];
+  };
+  /** Stops an extension. Its events wait in the log. Needs the grant sys/put at /.althing. */
+  "action:extension.disable.v1": {
+    input: components["schemas"]["ActionExtensionDisableV1Input"];
+    output: components["schemas"]["ActionExtensionDisableV1Output"];
+  };
+  /** Deletes the staged version of an extension. Needs the grant sys/put at /.althing. */
+  "action:extension.discard.v1": {
+    input: components["schemas"]["ActionExtensionDiscardV1Input"];
+    output: components["schemas"]["ActionExtensionDiscardV1Output"];
+  };
+  /** Lets a disabled extension run again. Needs the grant sys/put at /.althing. */
+  "action:extension.enable.v1": {
+    input: components["schemas"]["ActionExtensionEnableV1Input"];
+    output: components["schemas"]["ActionExtensionEnableV1Output"];
+  };
+  /** Gives grants to an extension. The caller also needs sys/grant. Needs the grant sys/put at /.althing. */
+  "action:extension.grant.v1": {
+    input: components["schemas"]["ActionExtensionGrantV1Input"];
+    output: components["schemas"]["ActionExtensionGrantV1Output"];
+  };
+  /** Moves the grants of all extensions to their newest keys, if a rotation could not do that. Needs the grant sys/put at /.althing. */
+  "action:extension.rekey.v1": {
+    input: components["schemas"]["ActionExtensionRekeyV1Input"];
+    output: components["schemas"]["ActionExtensionRekeyV1Output"];
+  };
+  /** Replaces the instance, perhaps with other settings. If that fails, the old instance stays. Needs the grant sys/put at /.althing. */
+  "action:extension.reload.v1": {
+    input: components["schemas"]["ActionExtensionReloadV1Input"];
+    output: components["schemas"]["ActionExtensionReloadV1Output"];
+  };
+  /** Deletes a disabled extension, with its versions and grants. Its entries and sidecars stay. Needs the grant sys/put at /.althing. */
+  "action:extension.remove.v1": {
+    input: components["schemas"]["ActionExtensionRemoveV1Input"];
+    output: components["schemas"]["ActionExtensionRemoveV1Output"];
+  };
+  /** Takes away each grant of an extension that lies within the named ones. `*` names all. Needs the grant sys/put at /.althing. */
+  "action:extension.revoke.v1": {
+    input: components["schemas"]["ActionExtensionRevokeV1Input"];
+    output: components["schemas"]["ActionExtensionRevokeV1Output"];
+  };
+  /** Runs an earlier version. The grants stay as they are. Needs the grant sys/put at /.althing. */
+  "action:extension.rollback.v1": {
+    input: components["schemas"]["ActionExtensionRollbackV1Input"];
+    output: components["schemas"]["ActionExtensionRollbackV1Output"];
+  };
+  /** Checks and keeps a package. It waits for action:extension.activate.v1. Needs the grant sys/put at /.althing. */
+  "action:extension.stage.v1": {
+    input: components["schemas"]["ActionExtensionStageV1Input"];
+    output: components["schemas"]["ActionExtensionStageV1Output"];
   };
   /** Lets a subject use a method of a program, at a path and below it. Needs the grant sys/grant. */
   "action:grant.add.v1": {
@@ -186,6 +246,16 @@ export interface Operations {
   "action:member.uninvite.v1": {
     input: components["schemas"]["ActionMemberUninviteV1Input"];
     output: components["schemas"]["ActionMemberUninviteV1Output"];
+  };
+  /** Keeps a model in the realm. The files must have the pinned hashes. Needs the grant sys/put at /.althing. */
+  "action:models.install.v1": {
+    input: components["schemas"]["ActionModelsInstallV1Input"];
+    output: components["schemas"]["ActionModelsInstallV1Output"];
+  };
+  /** Removes a model from the realm. Needs the grant sys/put at /.althing. */
+  "action:models.remove.v1": {
+    input: components["schemas"]["ActionModelsRemoveV1Input"];
+    output: components["schemas"]["ActionModelsRemoveV1Output"];
   };
   /** Ends this node's membership, and its realm here with it. Needs the grant node/leave. */
   "action:node.leave.v1": {
@@ -302,6 +372,31 @@ export interface Operations {
     input: components["schemas"]["ActionTrustRemoveV1Input"];
     output: components["schemas"]["ActionTrustRemoveV1Output"];
   };
+  /** Makes an entry at a free path. Its content is a capsule, which may be empty. Needs the grant sys/get and put at the path in path. */
+  "action:vdfs.create_entry.v1": {
+    input: components["schemas"]["ActionVdfsCreateEntryV1Input"];
+    output: components["schemas"]["ActionVdfsCreateEntryV1Output"];
+  };
+  /** Deletes an entry, with its metadata and its sidecars. Needs the grant sys/get and delete at the path in entry. */
+  "action:vdfs.delete_entry.v1": {
+    input: components["schemas"]["ActionVdfsDeleteEntryV1Input"];
+    output: components["schemas"]["ActionVdfsDeleteEntryV1Output"];
+  };
+  /** Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path in entry and to. */
+  "action:vdfs.move_entry.v1": {
+    input: components["schemas"]["ActionVdfsMoveEntryV1Input"];
+    output: components["schemas"]["ActionVdfsMoveEntryV1Output"];
+  };
+  /** Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path in entry. */
+  "action:vdfs.update_metadata.v1": {
+    input: components["schemas"]["ActionVdfsUpdateMetadataV1Input"];
+    output: components["schemas"]["ActionVdfsUpdateMetadataV1Output"];
+  };
+  /** Writes the caller's sidecar of this name. Sidecars of other writers stay. Needs the grant sys/get and put at the path in entry. */
+  "action:vdfs.write_sidecar.v1": {
+    input: components["schemas"]["ActionVdfsWriteSidecarV1Input"];
+    output: components["schemas"]["ActionVdfsWriteSidecarV1Output"];
+  };
   /** Describes the messages and states of a program's actors, as the active version defines them. Needs the grant {program}/describe. */
   "query:actor.describe.v1": {
     input: components["schemas"]["QueryActorDescribeV1Input"];
@@ -352,6 +447,11 @@ export interface Operations {
     input: components["schemas"]["QueryActorUpgradeV1Input"];
     output: components["schemas"]["QueryActorUpgradeV1Output"];
   };
+  /** Reads the text of a picture or PDF, in rows as printed. Needs the grant node/ocr. */
+  "query:ai.ocr.v1": {
+    input: components["schemas"]["QueryAiOcrV1Input"];
+    output: components["schemas"]["QueryAiOcrV1Output"];
+  };
   /** Shows how much of a blob this node has. Needs the grant sys/blob_stat. */
   "query:blob.stat.v1": {
     input: components["schemas"]["QueryBlobStatV1Input"];
@@ -361,6 +461,11 @@ export interface Operations {
   "query:capsule.list.v1": {
     input: components["schemas"]["QueryCapsuleListV1Input"];
     output: components["schemas"]["QueryCapsuleListV1Output"];
+  };
+  /** Reads a piece of a capsule, after the transforms of its policy. Needs the grant sys/get at the path in path. */
+  "query:capsule.read.v1": {
+    input: components["schemas"]["QueryCapsuleReadV1Input"];
+    output: components["schemas"]["QueryCapsuleReadV1Output"];
   };
   /** Describes a capsule, and names its paths. Needs the grant sys/get at the path in path. */
   "query:capsule.stat.v1": {
@@ -381,6 +486,21 @@ export interface Operations {
   "query:device.list.v1": {
     input: components["schemas"]["QueryDeviceListV1Input"];
     output: components["schemas"]["QueryDeviceListV1Output"];
+  };
+  /** Gives the last calls of an extension, from the leader's journal. Needs the grant sys/log_read. */
+  "query:extension.audit.v1": {
+    input: components["schemas"]["QueryExtensionAuditV1Input"];
+    output: components["schemas"]["QueryExtensionAuditV1Output"];
+  };
+  /** Lists the extensions, with their states, versions and grants. Needs the grant sys/programs. */
+  "query:extension.list.v1": {
+    input: components["schemas"]["QueryExtensionListV1Input"];
+    output: components["schemas"]["QueryExtensionListV1Output"];
+  };
+  /** Gives the last lines that an extension logged on the leader. Needs the grant sys/log_read. */
+  "query:extension.logs.v1": {
+    input: components["schemas"]["QueryExtensionLogsV1Input"];
+    output: components["schemas"]["QueryExtensionLogsV1Output"];
   };
   /** Shows the genesis of the realm. The hash chains of the log begin with its hash. Needs the grant sys/status. */
   "query:genesis.show.v1": {
@@ -432,10 +552,20 @@ export interface Operations {
     input: components["schemas"]["QueryMemberListV1Input"];
     output: components["schemas"]["QueryMemberListV1Output"];
   };
+  /** Lists the models that this node can run, and says whether the realm has them. Needs no grant. */
+  "query:models.list.v1": {
+    input: components["schemas"]["QueryModelsListV1Input"];
+    output: components["schemas"]["QueryModelsListV1Output"];
+  };
   /** Lists the names that this node knows for public keys. Needs the grant sys/status. */
   "query:name.list.v1": {
     input: components["schemas"]["QueryNameListV1Input"];
     output: components["schemas"]["QueryNameListV1Output"];
+  };
+  /** Repeats a text, and names the caller's key. Needs no grant. */
+  "query:node.ping.v1": {
+    input: components["schemas"]["QueryNodePingV1Input"];
+    output: components["schemas"]["QueryNodePingV1Output"];
   };
   /** Lists all operations of this node: schemas of input and output, and the grant each needs. Needs the grant node/operation_list. */
   "query:operation.list.v1": {
@@ -516,6 +646,31 @@ export interface Operations {
   "query:trust.list.v1": {
     input: components["schemas"]["QueryTrustListV1Input"];
     output: components["schemas"]["QueryTrustListV1Output"];
+  };
+  /** Describes an entry of the tree. Needs the grant sys/get at the path in entry. */
+  "query:vdfs.get_entry.v1": {
+    input: components["schemas"]["QueryVdfsGetEntryV1Input"];
+    output: components["schemas"]["QueryVdfsGetEntryV1Output"];
+  };
+  /** Lists the entries and folders in a folder, in order, a page at a time. Needs the grant sys/list at the path in path. */
+  "query:vdfs.list_entries.v1": {
+    input: components["schemas"]["QueryVdfsListEntriesV1Input"];
+    output: components["schemas"]["QueryVdfsListEntriesV1Output"];
+  };
+  /** Lists the sidecars of an entry, of all writers. Needs the grant sys/get at the path in entry. */
+  "query:vdfs.list_sidecars.v1": {
+    input: components["schemas"]["QueryVdfsListSidecarsV1Input"];
+    output: components["schemas"]["QueryVdfsListSidecarsV1Output"];
+  };
+  /** Reads a sidecar, a piece at a time. Needs the grant sys/get at the path in entry. */
+  "query:vdfs.read_sidecar.v1": {
+    input: components["schemas"]["QueryVdfsReadSidecarV1Input"];
+    output: components["schemas"]["QueryVdfsReadSidecarV1Output"];
+  };
+  /** Finds entries below a folder by text, type and metadata, a page at a time. Needs the grant sys/list at the path in path. */
+  "query:vdfs.search.v1": {
+    input: components["schemas"]["QueryVdfsSearchV1Input"];
+    output: components["schemas"]["QueryVdfsSearchV1Output"];
   };
 }
 
@@ -1049,6 +1204,35 @@ export interface components {
             fault: string | null;
         };
         /**
+         * AppendInput
+         * @description The next piece of an upload.
+         */
+        ActionCapsuleAppendV1Input: {
+            /** @description The bytes, in base64. */
+            data_base64: string;
+            /**
+             * Format: uint64
+             * @description The number of bytes that were sent before. 0, the default, begins the upload anew.
+             * @default 0
+             */
+            offset: number;
+            /** @description The path for which the bytes are sent. */
+            path: string;
+            /** @description A name of the caller's choice. */
+            upload: string;
+        };
+        /**
+         * Uploaded
+         * @description The progress of an upload.
+         */
+        ActionCapsuleAppendV1Output: {
+            /**
+             * Format: uint64
+             * @description The number of bytes that the node has. 0 for an upload that the node does not know.
+             */
+            offset: number;
+        };
+        /**
          * ConfirmInput
          * @description A change whose transaction the client has submitted.
          */
@@ -1237,6 +1421,11 @@ export interface components {
          * @description The path to remove.
          */
         ActionCapsuleRemoveV1Input: {
+            /**
+             * Format: uint64
+             * @description Remove only while the path has this revision.
+             */
+            if_revision?: number | null;
             /** @description The path of a capsule. */
             path: string;
             /**
@@ -1314,6 +1503,2426 @@ export interface components {
                  */
                 member: number;
             }[];
+        };
+        /**
+         * ActivateInput
+         * @description The owner's answer to a staged version.
+         */
+        ActionExtensionActivateV1Input: {
+            /** @description The `id` of the staged version, to say that the owner has seen its `waits_for`. */
+            accept?: string | null;
+            /**
+             * @description The grants to add, from the `requests` of the version.
+             * @default []
+             */
+            grants: {
+                /** @description The method, like `put`. Several have `|` between them. */
+                method: string;
+                /**
+                 * @description The grant holds at this path and below it. Default: everywhere.
+                 * @default
+                 */
+                prefix: string;
+                /** @description The program, like `sys`. */
+                program: string;
+            }[];
+            /** @description The name of the extension. */
+            name: string;
+            /**
+             * @description The settings to change. `null` brings a default back.
+             * @default {}
+             */
+            settings: {
+                [key: string]: string | null;
+            };
+        };
+        /**
+         * Extension
+         * @description An extension of the realm.
+         */
+        ActionExtensionActivateV1Output: {
+            /** @description The version that runs. */
+            active: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+            cautions: string[];
+            /** @description The versions for a rollback. The version that was active last comes first. */
+            earlier: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            }[];
+            /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+            grants: {
+                /** @description The grant. */
+                grant: {
+                    /** @description The method, like `put`. Several have `|` between them. */
+                    method: string;
+                    /**
+                     * @description The grant holds at this path and below it. Default: everywhere.
+                     * @default
+                     */
+                    prefix: string;
+                    /** @description The program, like `sys`. */
+                    program: string;
+                };
+                /** @description The grant in words. */
+                words: string;
+            }[];
+            /** @description The public key with which it signs. */
+            key: string;
+            /** @description The name. */
+            name: string;
+            /** @description Whether a key from before the last rotation still has its grants. */
+            needs_rekey: boolean;
+            /** @description The settings of the active version. */
+            settings: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint64
+             * @description Events that were skipped since the last reload, because the guest trapped or passed a limit.
+             */
+            skipped: number;
+            /** @description The version that waits to be activated. */
+            staged: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The leader's last word about it. */
+            state: "waiting" | "starting" | "running" | "failing" | "disabled";
+            /** @description If it is failing, the reason. */
+            trouble: string | null;
+            /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+            waits_for: string[];
+        };
+        /**
+         * Named
+         * @description An extension.
+         */
+        ActionExtensionDisableV1Input: {
+            /** @description Its name. */
+            name: string;
+        };
+        /**
+         * Extension
+         * @description An extension of the realm.
+         */
+        ActionExtensionDisableV1Output: {
+            /** @description The version that runs. */
+            active: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+            cautions: string[];
+            /** @description The versions for a rollback. The version that was active last comes first. */
+            earlier: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            }[];
+            /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+            grants: {
+                /** @description The grant. */
+                grant: {
+                    /** @description The method, like `put`. Several have `|` between them. */
+                    method: string;
+                    /**
+                     * @description The grant holds at this path and below it. Default: everywhere.
+                     * @default
+                     */
+                    prefix: string;
+                    /** @description The program, like `sys`. */
+                    program: string;
+                };
+                /** @description The grant in words. */
+                words: string;
+            }[];
+            /** @description The public key with which it signs. */
+            key: string;
+            /** @description The name. */
+            name: string;
+            /** @description Whether a key from before the last rotation still has its grants. */
+            needs_rekey: boolean;
+            /** @description The settings of the active version. */
+            settings: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint64
+             * @description Events that were skipped since the last reload, because the guest trapped or passed a limit.
+             */
+            skipped: number;
+            /** @description The version that waits to be activated. */
+            staged: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The leader's last word about it. */
+            state: "waiting" | "starting" | "running" | "failing" | "disabled";
+            /** @description If it is failing, the reason. */
+            trouble: string | null;
+            /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+            waits_for: string[];
+        };
+        /**
+         * Named
+         * @description An extension.
+         */
+        ActionExtensionDiscardV1Input: {
+            /** @description Its name. */
+            name: string;
+        };
+        /** Nothing */
+        ActionExtensionDiscardV1Output: Record<string, never>;
+        /**
+         * Named
+         * @description An extension.
+         */
+        ActionExtensionEnableV1Input: {
+            /** @description Its name. */
+            name: string;
+        };
+        /**
+         * Extension
+         * @description An extension of the realm.
+         */
+        ActionExtensionEnableV1Output: {
+            /** @description The version that runs. */
+            active: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+            cautions: string[];
+            /** @description The versions for a rollback. The version that was active last comes first. */
+            earlier: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            }[];
+            /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+            grants: {
+                /** @description The grant. */
+                grant: {
+                    /** @description The method, like `put`. Several have `|` between them. */
+                    method: string;
+                    /**
+                     * @description The grant holds at this path and below it. Default: everywhere.
+                     * @default
+                     */
+                    prefix: string;
+                    /** @description The program, like `sys`. */
+                    program: string;
+                };
+                /** @description The grant in words. */
+                words: string;
+            }[];
+            /** @description The public key with which it signs. */
+            key: string;
+            /** @description The name. */
+            name: string;
+            /** @description Whether a key from before the last rotation still has its grants. */
+            needs_rekey: boolean;
+            /** @description The settings of the active version. */
+            settings: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint64
+             * @description Events that were skipped since the last reload, because the guest trapped or passed a limit.
+             */
+            skipped: number;
+            /** @description The version that waits to be activated. */
+            staged: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The leader's last word about it. */
+            state: "waiting" | "starting" | "running" | "failing" | "disabled";
+            /** @description If it is failing, the reason. */
+            trouble: string | null;
+            /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+            waits_for: string[];
+        };
+        /**
+         * GrantsInput
+         * @description An extension, and some grants.
+         */
+        ActionExtensionGrantV1Input: {
+            /** @description The grants. */
+            grants: {
+                /** @description The method, like `put`. Several have `|` between them. */
+                method: string;
+                /**
+                 * @description The grant holds at this path and below it. Default: everywhere.
+                 * @default
+                 */
+                prefix: string;
+                /** @description The program, like `sys`. */
+                program: string;
+            }[];
+            /** @description The name of the extension. */
+            name: string;
+        };
+        /**
+         * Extension
+         * @description An extension of the realm.
+         */
+        ActionExtensionGrantV1Output: {
+            /** @description The version that runs. */
+            active: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+            cautions: string[];
+            /** @description The versions for a rollback. The version that was active last comes first. */
+            earlier: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            }[];
+            /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+            grants: {
+                /** @description The grant. */
+                grant: {
+                    /** @description The method, like `put`. Several have `|` between them. */
+                    method: string;
+                    /**
+                     * @description The grant holds at this path and below it. Default: everywhere.
+                     * @default
+                     */
+                    prefix: string;
+                    /** @description The program, like `sys`. */
+                    program: string;
+                };
+                /** @description The grant in words. */
+                words: string;
+            }[];
+            /** @description The public key with which it signs. */
+            key: string;
+            /** @description The name. */
+            name: string;
+            /** @description Whether a key from before the last rotation still has its grants. */
+            needs_rekey: boolean;
+            /** @description The settings of the active version. */
+            settings: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint64
+             * @description Events that were skipped since the last reload, because the guest trapped or passed a limit.
+             */
+            skipped: number;
+            /** @description The version that waits to be activated. */
+            staged: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The leader's last word about it. */
+            state: "waiting" | "starting" | "running" | "failing" | "disabled";
+            /** @description If it is failing, the reason. */
+            trouble: string | null;
+            /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+            waits_for: string[];
+        };
+        /** Nothing */
+        ActionExtensionRekeyV1Input: Record<string, never>;
+        /** Nothing */
+        ActionExtensionRekeyV1Output: Record<string, never>;
+        /**
+         * ReloadInput
+         * @description An extension, and changes of its settings.
+         */
+        ActionExtensionReloadV1Input: {
+            /** @description The name of the extension. */
+            name: string;
+            /**
+             * @description The settings to change. `null` brings a default back.
+             * @default {}
+             */
+            settings: {
+                [key: string]: string | null;
+            };
+        };
+        /**
+         * Extension
+         * @description An extension of the realm.
+         */
+        ActionExtensionReloadV1Output: {
+            /** @description The version that runs. */
+            active: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+            cautions: string[];
+            /** @description The versions for a rollback. The version that was active last comes first. */
+            earlier: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            }[];
+            /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+            grants: {
+                /** @description The grant. */
+                grant: {
+                    /** @description The method, like `put`. Several have `|` between them. */
+                    method: string;
+                    /**
+                     * @description The grant holds at this path and below it. Default: everywhere.
+                     * @default
+                     */
+                    prefix: string;
+                    /** @description The program, like `sys`. */
+                    program: string;
+                };
+                /** @description The grant in words. */
+                words: string;
+            }[];
+            /** @description The public key with which it signs. */
+            key: string;
+            /** @description The name. */
+            name: string;
+            /** @description Whether a key from before the last rotation still has its grants. */
+            needs_rekey: boolean;
+            /** @description The settings of the active version. */
+            settings: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint64
+             * @description Events that were skipped since the last reload, because the guest trapped or passed a limit.
+             */
+            skipped: number;
+            /** @description The version that waits to be activated. */
+            staged: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The leader's last word about it. */
+            state: "waiting" | "starting" | "running" | "failing" | "disabled";
+            /** @description If it is failing, the reason. */
+            trouble: string | null;
+            /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+            waits_for: string[];
+        };
+        /**
+         * Named
+         * @description An extension.
+         */
+        ActionExtensionRemoveV1Input: {
+            /** @description Its name. */
+            name: string;
+        };
+        /** Nothing */
+        ActionExtensionRemoveV1Output: Record<string, never>;
+        /**
+         * GrantsInput
+         * @description An extension, and some grants.
+         */
+        ActionExtensionRevokeV1Input: {
+            /** @description The grants. */
+            grants: {
+                /** @description The method, like `put`. Several have `|` between them. */
+                method: string;
+                /**
+                 * @description The grant holds at this path and below it. Default: everywhere.
+                 * @default
+                 */
+                prefix: string;
+                /** @description The program, like `sys`. */
+                program: string;
+            }[];
+            /** @description The name of the extension. */
+            name: string;
+        };
+        /**
+         * Extension
+         * @description An extension of the realm.
+         */
+        ActionExtensionRevokeV1Output: {
+            /** @description The version that runs. */
+            active: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+            cautions: string[];
+            /** @description The versions for a rollback. The version that was active last comes first. */
+            earlier: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            }[];
+            /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+            grants: {
+                /** @description The grant. */
+                grant: {
+                    /** @description The method, like `put`. Several have `|` between them. */
+                    method: string;
+                    /**
+                     * @description The grant holds at this path and below it. Default: everywhere.
+                     * @default
+                     */
+                    prefix: string;
+                    /** @description The program, like `sys`. */
+                    program: string;
+                };
+                /** @description The grant in words. */
+                words: string;
+            }[];
+            /** @description The public key with which it signs. */
+            key: string;
+            /** @description The name. */
+            name: string;
+            /** @description Whether a key from before the last rotation still has its grants. */
+            needs_rekey: boolean;
+            /** @description The settings of the active version. */
+            settings: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint64
+             * @description Events that were skipped since the last reload, because the guest trapped or passed a limit.
+             */
+            skipped: number;
+            /** @description The version that waits to be activated. */
+            staged: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The leader's last word about it. */
+            state: "waiting" | "starting" | "running" | "failing" | "disabled";
+            /** @description If it is failing, the reason. */
+            trouble: string | null;
+            /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+            waits_for: string[];
+        };
+        /**
+         * RollbackInput
+         * @description An earlier version.
+         */
+        ActionExtensionRollbackV1Input: {
+            /** @description The name of the extension. */
+            name: string;
+            /** @description Its `version`, or at least 8 digits of its `id`. Default: the version that was active last. */
+            to?: string | null;
+        };
+        /**
+         * Extension
+         * @description An extension of the realm.
+         */
+        ActionExtensionRollbackV1Output: {
+            /** @description The version that runs. */
+            active: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+            cautions: string[];
+            /** @description The versions for a rollback. The version that was active last comes first. */
+            earlier: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            }[];
+            /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+            grants: {
+                /** @description The grant. */
+                grant: {
+                    /** @description The method, like `put`. Several have `|` between them. */
+                    method: string;
+                    /**
+                     * @description The grant holds at this path and below it. Default: everywhere.
+                     * @default
+                     */
+                    prefix: string;
+                    /** @description The program, like `sys`. */
+                    program: string;
+                };
+                /** @description The grant in words. */
+                words: string;
+            }[];
+            /** @description The public key with which it signs. */
+            key: string;
+            /** @description The name. */
+            name: string;
+            /** @description Whether a key from before the last rotation still has its grants. */
+            needs_rekey: boolean;
+            /** @description The settings of the active version. */
+            settings: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint64
+             * @description Events that were skipped since the last reload, because the guest trapped or passed a limit.
+             */
+            skipped: number;
+            /** @description The version that waits to be activated. */
+            staged: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The leader's last word about it. */
+            state: "waiting" | "starting" | "running" | "failing" | "disabled";
+            /** @description If it is failing, the reason. */
+            trouble: string | null;
+            /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+            waits_for: string[];
+        };
+        /**
+         * StageInput
+         * @description A package.
+         */
+        ActionExtensionStageV1Input: {
+            /** @description The manifest. */
+            manifest: {
+                /**
+                 * @description For people.
+                 * @default
+                 */
+                description: string;
+                /**
+                 * @description The extension hears of changes at these paths and below them. It needs `sys/list` there.
+                 * @default []
+                 */
+                events: string[];
+                /**
+                 * @description The grants that it asks for.
+                 * @default []
+                 */
+                grants: {
+                    /** @description The method of that program. Default: all. */
+                    method?: string | null;
+                    /** @description Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`. */
+                    operations: string[];
+                    /** @description The folder, or the id of an actor. Operations on the tree need a path. */
+                    path?: string | null;
+                    /** @description The program, for operations that call one. */
+                    program?: string | null;
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                }[];
+                /**
+                 * @description Its limits.
+                 * @default {
+                 *       "calls_per_minute": 6000,
+                 *       "cpu_ms_max": 5000,
+                 *       "memory_bytes_max": 67108864,
+                 *       "payload_bytes_max": 1048576,
+                 *       "reply_bytes_max": 4194304,
+                 *       "wall_ms_max": 300000
+                 *     }
+                 */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description Small letters, digits, `-` and `_`, a letter first. */
+                name: string;
+                /**
+                 * @description The settings that the owner may change, with their defaults.
+                 * @default {}
+                 */
+                settings: {
+                    [key: string]: string;
+                };
+                /**
+                 * @description For people.
+                 * @default
+                 */
+                version: string;
+            };
+            /** @description The output of `althing sign`. */
+            signature?: {
+                /** @description The publisher's public key, in hexadecimal. */
+                publisher: string;
+                /** @description The signature, in hexadecimal. */
+                signature: string;
+            } | null;
+            /** @description The component, as an upload for the path `/.althing/extensions`. */
+            upload: {
+                /** @description The name that the caller gave the upload. */
+                name: string;
+                /**
+                 * Format: uint64
+                 * @description The number of bytes that were sent.
+                 */
+                size: number;
+            };
+        };
+        /**
+         * Extension
+         * @description An extension of the realm.
+         */
+        ActionExtensionStageV1Output: {
+            /** @description The version that runs. */
+            active: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+            cautions: string[];
+            /** @description The versions for a rollback. The version that was active last comes first. */
+            earlier: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            }[];
+            /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+            grants: {
+                /** @description The grant. */
+                grant: {
+                    /** @description The method, like `put`. Several have `|` between them. */
+                    method: string;
+                    /**
+                     * @description The grant holds at this path and below it. Default: everywhere.
+                     * @default
+                     */
+                    prefix: string;
+                    /** @description The program, like `sys`. */
+                    program: string;
+                };
+                /** @description The grant in words. */
+                words: string;
+            }[];
+            /** @description The public key with which it signs. */
+            key: string;
+            /** @description The name. */
+            name: string;
+            /** @description Whether a key from before the last rotation still has its grants. */
+            needs_rekey: boolean;
+            /** @description The settings of the active version. */
+            settings: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint64
+             * @description Events that were skipped since the last reload, because the guest trapped or passed a limit.
+             */
+            skipped: number;
+            /** @description The version that waits to be activated. */
+            staged: {
+                /** @description The description in the manifest. */
+                description: string;
+                /** @description The paths of which it hears. */
+                events: string[];
+                /** @description Names component, manifest and publisher together. */
+                id: string;
+                /** @description BLAKE3 of the component. */
+                image: string;
+                /** @description Its limits. */
+                limits: {
+                    /**
+                     * Format: uint32
+                     * @description Calls of operations in a minute. They may all come at once.
+                     * @default 6000
+                     */
+                    calls_per_minute: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the processor for one call of an export.
+                     * @default 5000
+                     */
+                    cpu_ms_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Linear memory.
+                     * @default 67108864
+                     */
+                    memory_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The input of an operation.
+                     * @default 1048576
+                     */
+                    payload_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description The output of an operation.
+                     * @default 4194304
+                     */
+                    reply_bytes_max: number;
+                    /**
+                     * Format: uint32
+                     * @description Time on the clock for one call of an export, with all waiting.
+                     * @default 300000
+                     */
+                    wall_ms_max: number;
+                };
+                /** @description The public key that signed the component. */
+                publisher: string | null;
+                /** @description The grants that it asks for. */
+                requests: {
+                    /** @description Whether the extension has them all. */
+                    granted: boolean;
+                    /** @description The grants. */
+                    grants: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    }[];
+                    /** @description The purpose, in the author's words. */
+                    reason: string;
+                    /** @description The grants in the node's words, like "read and write everything under /notes". */
+                    words: string[];
+                }[];
+                /** @description The version in the manifest. */
+                version: string;
+            } | null;
+            /** @description The leader's last word about it. */
+            state: "waiting" | "starting" | "running" | "failing" | "disabled";
+            /** @description If it is failing, the reason. */
+            trouble: string | null;
+            /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+            waits_for: string[];
         };
         /**
          * AddInput
@@ -1900,6 +4509,78 @@ export interface components {
              * @description Index of the log entry. A read with the freshness `at-least` this index sees the change.
              */
             index: number;
+        };
+        /**
+         * InstallModelInput
+         * @description A model and its files.
+         */
+        ActionModelsInstallV1Input: {
+            /** @description The name of the model: `ocr`. */
+            name: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+            /** @description An upload for each of the `paths` that `query:models.list.v1` gives, in the same order. */
+            uploads: {
+                /** @description The name that the caller gave the upload. */
+                name: string;
+                /**
+                 * Format: uint64
+                 * @description The number of bytes that were sent.
+                 */
+                size: number;
+            }[];
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionModelsInstallV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * RemoveModelInput
+         * @description A model of the realm.
+         */
+        ActionModelsRemoveV1Input: {
+            /** @description The name of the model: `ocr`. */
+            name: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionModelsRemoveV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
         };
         /** Nothing */
         ActionNodeLeaveV1Input: Record<string, never>;
@@ -2843,6 +5524,193 @@ export interface components {
                 /** @description The input for `action:kv.txn.v1`. */
                 txn: unknown;
             } | null;
+        };
+        /**
+         * CreateInput
+         * @description A new entry.
+         */
+        ActionVdfsCreateEntryV1Input: {
+            /** @description The media type. Default: by the ending of the path. */
+            content_type?: string | null;
+            /** @description The content, as text. */
+            data?: string | null;
+            /** @description The content, in base64. */
+            data_base64?: string | null;
+            /** @description A type of the caller's choice. Default: `file`. */
+            entry_type?: string | null;
+            /**
+             * @description Fields by namespace.
+             * @default {}
+             */
+            metadata: {
+                [key: string]: {
+                    [key: string]: unknown;
+                };
+            };
+            /** @description The name for people. Default: the last part of the path. */
+            name?: string | null;
+            /** @description Default: `fail`. */
+            on_conflict?: "fail" | "rename";
+            /** @description The path. A missing slash in front is added. */
+            path: string;
+            /** @description The content, as an upload for `path`. */
+            upload?: {
+                /** @description The name that the caller gave the upload. */
+                name: string;
+                /**
+                 * Format: uint64
+                 * @description The number of bytes that were sent.
+                 */
+                size: number;
+            } | null;
+        };
+        /**
+         * Changed
+         * @description An entry after a change.
+         */
+        ActionVdfsCreateEntryV1Output: {
+            /** @description The UUID. */
+            id: string;
+            /**
+             * Format: uint64
+             * @description Index of the log entry that made the change.
+             */
+            index: number;
+            /** @description The path. With `on_conflict`, it may have a number. */
+            path: string;
+        };
+        /**
+         * EntryInput
+         * @description An entry.
+         */
+        ActionVdfsDeleteEntryV1Input: {
+            /** @description Its UUID, or its path. */
+            entry: string;
+        };
+        /**
+         * Changed
+         * @description An entry after a change.
+         */
+        ActionVdfsDeleteEntryV1Output: {
+            /** @description The UUID. */
+            id: string;
+            /**
+             * Format: uint64
+             * @description Index of the log entry that made the change.
+             */
+            index: number;
+            /** @description The path. With `on_conflict`, it may have a number. */
+            path: string;
+        };
+        /**
+         * MoveInput
+         * @description An entry, and its new path.
+         */
+        ActionVdfsMoveEntryV1Input: {
+            /** @description The UUID or the path of the entry. */
+            entry: string;
+            /** @description Default: `fail`. */
+            on_conflict?: "fail" | "rename";
+            /** @description The new path. */
+            to: string;
+        };
+        /**
+         * Changed
+         * @description An entry after a change.
+         */
+        ActionVdfsMoveEntryV1Output: {
+            /** @description The UUID. */
+            id: string;
+            /**
+             * Format: uint64
+             * @description Index of the log entry that made the change.
+             */
+            index: number;
+            /** @description The path. With `on_conflict`, it may have a number. */
+            path: string;
+        };
+        /**
+         * UpdateInput
+         * @description New fields of one namespace.
+         */
+        ActionVdfsUpdateMetadataV1Input: {
+            /** @description The UUID or the path of the entry. */
+            entry: string;
+            /** @description The fields to set. `null` removes a field. */
+            fields: {
+                [key: string]: unknown;
+            };
+            /**
+             * Format: uint64
+             * @description Write only while the entry's content has this revision.
+             */
+            if_revision?: number | null;
+            /** @description The namespace. It goes with its last field. */
+            namespace: string;
+            /**
+             * @description Remove all other fields of the namespace.
+             * @default false
+             */
+            replace: boolean;
+        };
+        /**
+         * Changed
+         * @description An entry after a change.
+         */
+        ActionVdfsUpdateMetadataV1Output: {
+            /** @description The UUID. */
+            id: string;
+            /**
+             * Format: uint64
+             * @description Index of the log entry that made the change.
+             */
+            index: number;
+            /** @description The path. With `on_conflict`, it may have a number. */
+            path: string;
+        };
+        /**
+         * WriteInput
+         * @description A sidecar with its bytes.
+         */
+        ActionVdfsWriteSidecarV1Input: {
+            /** @description The bytes, as text. */
+            data?: string | null;
+            /** @description The bytes, in base64. */
+            data_base64?: string | null;
+            /** @description The UUID or the path of the entry. */
+            entry: string;
+            /**
+             * Format: uint64
+             * @description Write only while the entry's content has this revision.
+             */
+            if_revision?: number | null;
+            /** @description Any name. */
+            name: string;
+            /** @description The bytes, as an upload for the path of the entry with `/.vdfs` behind it. */
+            upload?: {
+                /** @description The name that the caller gave the upload. */
+                name: string;
+                /**
+                 * Format: uint64
+                 * @description The number of bytes that were sent.
+                 */
+                size: number;
+            } | null;
+        };
+        /**
+         * Changed
+         * @description An entry after a change.
+         */
+        ActionVdfsWriteSidecarV1Output: {
+            /** @description The UUID. */
+            id: string;
+            /**
+             * Format: uint64
+             * @description Index of the log entry that made the change.
+             */
+            index: number;
+            /** @description The path. With `on_conflict`, it may have a number. */
+            path: string;
         };
         /**
          * ShownEntry
@@ -3821,6 +6689,131 @@ export interface components {
             } | null;
         };
         /**
+         * OcrInput
+         * @description A JPEG, PNG, WebP or PDF. Give one of `path`, `data_base64` and `upload`.
+         */
+        QueryAiOcrV1Input: {
+            /** @description The bytes, in base64. */
+            data_base64?: string | null;
+            /** @description The pages to read, at most 50. Default: all pages. */
+            pages?: {
+                /**
+                 * Format: uint32
+                 * @description The first page to read. Default: 1.
+                 */
+                first?: number | null;
+                /**
+                 * Format: uint32
+                 * @description The last page to read. If this is absent or beyond the end, OCR reads to the end.
+                 */
+                last?: number | null;
+            } | null;
+            /** @description The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first. */
+            path?: string | null;
+            /** @description Bytes that the caller has sent for the path `/.althing/scratch`. */
+            upload?: {
+                /** @description The name that the caller gave the upload. */
+                name: string;
+                /**
+                 * Format: uint64
+                 * @description The number of bytes that were sent.
+                 */
+                size: number;
+            } | null;
+        };
+        /**
+         * OcrOutput
+         * @description The text of a picture or PDF.
+         */
+        QueryAiOcrV1Output: {
+            /** @description The XML files that a PDF embeds, like the invoice of ZUGFeRD or Factur-X. */
+            attachments: {
+                /** @description The name that the PDF gives the file. */
+                name: string;
+                /** @description The content. */
+                text: string;
+            }[];
+            /** @description The pieces of the rows, in the order of `text`. */
+            lines: {
+                /** @description The place on the upright page. */
+                box: {
+                    /**
+                     * Format: double
+                     * @description The height.
+                     */
+                    height: number;
+                    /**
+                     * Format: double
+                     * @description The width.
+                     */
+                    width: number;
+                    /**
+                     * Format: double
+                     * @description The distance from the left edge of the page.
+                     */
+                    x: number;
+                    /**
+                     * Format: double
+                     * @description The distance from the top edge of the page.
+                     */
+                    y: number;
+                };
+                /**
+                 * Format: double
+                 * @description From 0 to 1: the mean probability of the characters.
+                 */
+                confidence: number;
+                /**
+                 * Format: uint32
+                 * @description The number of the page, from 1.
+                 */
+                page: number;
+                /**
+                 * Format: uint32
+                 * @description The index of the row in the whole text, from 0.
+                 */
+                row: number;
+                /** @description The words, without control characters. */
+                text: string;
+            }[];
+            /** @description The model that read the pixels, or `none` if all text comes from a text layer. */
+            model: string;
+            /**
+             * Format: uint32
+             * @description The number of pages in the file.
+             */
+            page_count: number;
+            /** @description The pages that were read. */
+            pages: {
+                /**
+                 * Format: double
+                 * @description The height of that rectangle.
+                 */
+                height: number;
+                /**
+                 * Format: uint32
+                 * @description The number in the file, from 1.
+                 */
+                number: number;
+                /**
+                 * Format: double
+                 * @description Degrees by which OCR turned the page clockwise, starting from the page as a viewer shows it.
+                 */
+                rotation: number;
+                /** @description The origin of the text. */
+                source: "text" | "pixels";
+                /**
+                 * Format: double
+                 * @description The width of the rectangle around the upright page, in the unit of the boxes.
+                 */
+                width: number;
+            }[];
+            /** @description `local`: the node read the file itself. */
+            provider: string;
+            /** @description The rows as printed. One space joins the lines of a row. An empty row parts two pages. */
+            text: string;
+        };
+        /**
          * StatInput
          * @description Names a blob.
          */
@@ -3921,6 +6914,40 @@ export interface components {
             folders: string[];
             /** @description If there is another page, its `after`. */
             next?: string | null;
+        };
+        /**
+         * ReadInput
+         * @description A piece of a capsule.
+         */
+        QueryCapsuleReadV1Input: {
+            /**
+             * Format: uint
+             * @description Most bytes to return, up to 1 MiB, which is the default.
+             */
+            length?: number | null;
+            /**
+             * Format: uint64
+             * @description The first byte. Default: 0.
+             * @default 0
+             */
+            offset: number;
+            /** @description The path of the capsule. */
+            path: string;
+        };
+        /**
+         * Piece
+         * @description Some bytes of a capsule or a sidecar.
+         */
+        QueryCapsuleReadV1Output: {
+            /** @description The bytes, in base64. */
+            data_base64: string;
+            /** @description Names all bytes. If two pieces differ here, a writer came between them. */
+            hash: string;
+            /**
+             * Format: uint64
+             * @description If more bytes follow, their `offset`.
+             */
+            next?: number | null;
         };
         /**
          * StatInput
@@ -4168,6 +7195,352 @@ export interface components {
             }[];
             /** @description Whether the board has a picture to show: GET /v1/board/screen.png. */
             screen: boolean;
+        };
+        /**
+         * Named
+         * @description An extension.
+         */
+        QueryExtensionAuditV1Input: {
+            /** @description Its name. */
+            name: string;
+        };
+        /**
+         * Audit
+         * @description The last calls of an extension since its node began to lead.
+         */
+        QueryExtensionAuditV1Output: {
+            /** @description The calls, the oldest first. */
+            calls: {
+                /**
+                 * Format: uint64
+                 * @description The number of such calls in a row.
+                 */
+                count: number;
+                /** @description If the call failed, the kind and the message, like `denied: ...`. */
+                error: string | null;
+                /**
+                 * Format: uint64
+                 * @description If the call wrote an entry of the log, its index.
+                 */
+                index: number | null;
+                /** @description The operation, as the guest named it. */
+                operation: string;
+                /** @description The path, entry, actor or program that the input named. */
+                target: string | null;
+                /**
+                 * Format: uint64
+                 * @description The end of the call, in microseconds since the Unix epoch.
+                 */
+                time_us: number;
+            }[];
+        };
+        /**
+         * ListInput
+         * @description All extensions, or one.
+         */
+        QueryExtensionListV1Input: {
+            /** @description Only this extension. If the realm does not have it, the answer is `not-found`. */
+            name?: string | null;
+        };
+        /**
+         * ExtensionList
+         * @description Extensions of the realm.
+         */
+        QueryExtensionListV1Output: {
+            /** @description The extensions, by name. */
+            extensions: {
+                /** @description The version that runs. */
+                active: {
+                    /** @description The description in the manifest. */
+                    description: string;
+                    /** @description The paths of which it hears. */
+                    events: string[];
+                    /** @description Names component, manifest and publisher together. */
+                    id: string;
+                    /** @description BLAKE3 of the component. */
+                    image: string;
+                    /** @description Its limits. */
+                    limits: {
+                        /**
+                         * Format: uint32
+                         * @description Calls of operations in a minute. They may all come at once.
+                         * @default 6000
+                         */
+                        calls_per_minute: number;
+                        /**
+                         * Format: uint32
+                         * @description Time on the processor for one call of an export.
+                         * @default 5000
+                         */
+                        cpu_ms_max: number;
+                        /**
+                         * Format: uint32
+                         * @description Linear memory.
+                         * @default 67108864
+                         */
+                        memory_bytes_max: number;
+                        /**
+                         * Format: uint32
+                         * @description The input of an operation.
+                         * @default 1048576
+                         */
+                        payload_bytes_max: number;
+                        /**
+                         * Format: uint32
+                         * @description The output of an operation.
+                         * @default 4194304
+                         */
+                        reply_bytes_max: number;
+                        /**
+                         * Format: uint32
+                         * @description Time on the clock for one call of an export, with all waiting.
+                         * @default 300000
+                         */
+                        wall_ms_max: number;
+                    };
+                    /** @description The public key that signed the component. */
+                    publisher: string | null;
+                    /** @description The grants that it asks for. */
+                    requests: {
+                        /** @description Whether the extension has them all. */
+                        granted: boolean;
+                        /** @description The grants. */
+                        grants: {
+                            /** @description The method, like `put`. Several have `|` between them. */
+                            method: string;
+                            /**
+                             * @description The grant holds at this path and below it. Default: everywhere.
+                             * @default
+                             */
+                            prefix: string;
+                            /** @description The program, like `sys`. */
+                            program: string;
+                        }[];
+                        /** @description The purpose, in the author's words. */
+                        reason: string;
+                        /** @description The grants in the node's words, like "read and write everything under /notes". */
+                        words: string[];
+                    }[];
+                    /** @description The version in the manifest. */
+                    version: string;
+                } | null;
+                /** @description The sentences of `waits_for` that are about limits or the publisher, and not about grants. */
+                cautions: string[];
+                /** @description The versions for a rollback. The version that was active last comes first. */
+                earlier: {
+                    /** @description The description in the manifest. */
+                    description: string;
+                    /** @description The paths of which it hears. */
+                    events: string[];
+                    /** @description Names component, manifest and publisher together. */
+                    id: string;
+                    /** @description BLAKE3 of the component. */
+                    image: string;
+                    /** @description Its limits. */
+                    limits: {
+                        /**
+                         * Format: uint32
+                         * @description Calls of operations in a minute. They may all come at once.
+                         * @default 6000
+                         */
+                        calls_per_minute: number;
+                        /**
+                         * Format: uint32
+                         * @description Time on the processor for one call of an export.
+                         * @default 5000
+                         */
+                        cpu_ms_max: number;
+                        /**
+                         * Format: uint32
+                         * @description Linear memory.
+                         * @default 67108864
+                         */
+                        memory_bytes_max: number;
+                        /**
+                         * Format: uint32
+                         * @description The input of an operation.
+                         * @default 1048576
+                         */
+                        payload_bytes_max: number;
+                        /**
+                         * Format: uint32
+                         * @description The output of an operation.
+                         * @default 4194304
+                         */
+                        reply_bytes_max: number;
+                        /**
+                         * Format: uint32
+                         * @description Time on the clock for one call of an export, with all waiting.
+                         * @default 300000
+                         */
+                        wall_ms_max: number;
+                    };
+                    /** @description The public key that signed the component. */
+                    publisher: string | null;
+                    /** @description The grants that it asks for. */
+                    requests: {
+                        /** @description Whether the extension has them all. */
+                        granted: boolean;
+                        /** @description The grants. */
+                        grants: {
+                            /** @description The method, like `put`. Several have `|` between them. */
+                            method: string;
+                            /**
+                             * @description The grant holds at this path and below it. Default: everywhere.
+                             * @default
+                             */
+                            prefix: string;
+                            /** @description The program, like `sys`. */
+                            program: string;
+                        }[];
+                        /** @description The purpose, in the author's words. */
+                        reason: string;
+                        /** @description The grants in the node's words, like "read and write everything under /notes". */
+                        words: string[];
+                    }[];
+                    /** @description The version in the manifest. */
+                    version: string;
+                }[];
+                /** @description The grants of its key. Grants for `any` and for roles count too, and are not listed. */
+                grants: {
+                    /** @description The grant. */
+                    grant: {
+                        /** @description The method, like `put`. Several have `|` between them. */
+                        method: string;
+                        /**
+                         * @description The grant holds at this path and below it. Default: everywhere.
+                         * @default
+                         */
+                        prefix: string;
+                        /** @description The program, like `sys`. */
+                        program: string;
+                    };
+                    /** @description The grant in words. */
+                    words: string;
+                }[];
+                /** @description The public key with which it signs. */
+                key: string;
+                /** @description The name. */
+                name: string;
+                /** @description Whether a key from before the last rotation still has its grants. */
+                needs_rekey: boolean;
+                /** @description The settings of the active version. */
+                settings: {
+                    [key: string]: string;
+                };
+                /**
+                 * Format: uint64
+                 * @description Events that were skipped since the last reload, because the guest trapped or passed a limit.
+                 */
+                skipped: number;
+                /** @description The version that waits to be activated. */
+                staged: {
+                    /** @description The description in the manifest. */
+                    description: string;
+                    /** @description The paths of which it hears. */
+                    events: string[];
+                    /** @description Names component, manifest and publisher together. */
+                    id: string;
+                    /** @description BLAKE3 of the component. */
+                    image: string;
+                    /** @description Its limits. */
+                    limits: {
+                        /**
+                         * Format: uint32
+                         * @description Calls of operations in a minute. They may all come at once.
+                         * @default 6000
+                         */
+                        calls_per_minute: number;
+                        /**
+                         * Format: uint32
+                         * @description Time on the processor for one call of an export.
+                         * @default 5000
+                         */
+                        cpu_ms_max: number;
+                        /**
+                         * Format: uint32
+                         * @description Linear memory.
+                         * @default 67108864
+                         */
+                        memory_bytes_max: number;
+                        /**
+                         * Format: uint32
+                         * @description The input of an operation.
+                         * @default 1048576
+                         */
+                        payload_bytes_max: number;
+                        /**
+                         * Format: uint32
+                         * @description The output of an operation.
+                         * @default 4194304
+                         */
+                        reply_bytes_max: number;
+                        /**
+                         * Format: uint32
+                         * @description Time on the clock for one call of an export, with all waiting.
+                         * @default 300000
+                         */
+                        wall_ms_max: number;
+                    };
+                    /** @description The public key that signed the component. */
+                    publisher: string | null;
+                    /** @description The grants that it asks for. */
+                    requests: {
+                        /** @description Whether the extension has them all. */
+                        granted: boolean;
+                        /** @description The grants. */
+                        grants: {
+                            /** @description The method, like `put`. Several have `|` between them. */
+                            method: string;
+                            /**
+                             * @description The grant holds at this path and below it. Default: everywhere.
+                             * @default
+                             */
+                            prefix: string;
+                            /** @description The program, like `sys`. */
+                            program: string;
+                        }[];
+                        /** @description The purpose, in the author's words. */
+                        reason: string;
+                        /** @description The grants in the node's words, like "read and write everything under /notes". */
+                        words: string[];
+                    }[];
+                    /** @description The version in the manifest. */
+                    version: string;
+                } | null;
+                /** @description The leader's last word about it. */
+                state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                /** @description If it is failing, the reason. */
+                trouble: string | null;
+                /** @description The things to which the owner must agree before the staged version runs, a sentence each. */
+                waits_for: string[];
+            }[];
+        };
+        /**
+         * Named
+         * @description An extension.
+         */
+        QueryExtensionLogsV1Input: {
+            /** @description Its name. */
+            name: string;
+        };
+        /**
+         * Logs
+         * @description The last lines of an extension since its node began to lead.
+         */
+        QueryExtensionLogsV1Output: {
+            /** @description The lines, the oldest first. */
+            lines: {
+                /** @description `debug`, `info`, `warn` or `error`. */
+                level: string;
+                /** @description The text. */
+                text: string;
+                /**
+                 * Format: uint64
+                 * @description The time, in microseconds since the Unix epoch.
+                 */
+                time_us: number;
+            }[];
         };
         /**
          * Nothing
@@ -5206,19 +8579,66 @@ export interface components {
             /** @description Why the list is what this node knew last, and may be old. */
             unsettled?: string | null;
         };
+        /** ListModelsInput */
+        QueryModelsListV1Input: Record<string, never>;
+        /**
+         * Models
+         * @description The models that this node can run.
+         */
+        QueryModelsListV1Output: {
+            /** @description The models, installed or not. */
+            models: {
+                /** @description Whether the realm has the files. */
+                installed: boolean;
+                /** @description The licence, as an identifier of SPDX. */
+                licence: string;
+                /** @description The name that the makers gave the model. */
+                model: string;
+                /** @description The name for `althing models install`. */
+                name: string;
+                /** @description The paths of the files in the realm. */
+                paths: string[];
+                /**
+                 * Format: uint64
+                 * @description Bytes of all files.
+                 */
+                size: number;
+            }[];
+        };
         /** Nothing */
         QueryNameListV1Input: Record<string, never>;
         /** Names */
         QueryNameListV1Output: {
             /** @description Names that this node knows for public keys. A key may have several. */
             names: {
-                /** @description Whose key it is: that of a `token`, a `member` or the `founder`. */
+                /** @description Whose key it is: that of a `token`, a `member`, an `extension` or the `founder`. */
                 is: string;
                 /** @description The public key, in hexadecimal. */
                 key: string;
                 /** @description Its name. */
                 name: string;
             }[];
+        };
+        /**
+         * Ping
+         * @description A text to get back.
+         */
+        QueryNodePingV1Input: {
+            /**
+             * @description Any text.
+             * @default
+             */
+            text: string;
+        };
+        /**
+         * Pong
+         * @description The answer to a ping.
+         */
+        QueryNodePingV1Output: {
+            /** @description The public key whose grants count for the caller. */
+            key: string;
+            /** @description The text of the input. */
+            text: string;
         };
         /** Nothing */
         QueryOperationListV1Input: Record<string, never>;
@@ -6244,6 +9664,273 @@ export interface components {
                 /** @description The name for people. It may be empty. */
                 name: string;
             }[];
+        };
+        /**
+         * EntryInput
+         * @description An entry.
+         */
+        QueryVdfsGetEntryV1Input: {
+            /** @description Its UUID, or its path. */
+            entry: string;
+        };
+        /**
+         * Entry
+         * @description An entry of the tree.
+         */
+        QueryVdfsGetEntryV1Output: {
+            /** @description The media type of a capsule. Absent for plain bytes. */
+            content_type?: string | null;
+            /** @description The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes. */
+            entry_type: string;
+            /** @description Names the bytes that a read gives. */
+            hash: string;
+            /** @description The UUID. New content and `move_entry` keep it. */
+            id: string;
+            /** @description Fields by namespace. */
+            metadata: {
+                [key: string]: {
+                    [key: string]: unknown;
+                };
+            };
+            /**
+             * Format: uint64
+             * @description The time at which a capsule was put, in microseconds since the Unix epoch.
+             */
+            modified_us?: number | null;
+            /** @description The name for people. Default: the last part of the path. */
+            name: string;
+            /** @description The path. */
+            path: string;
+            /**
+             * Format: uint64
+             * @description Index of the log entry that wrote the content.
+             */
+            revision: number;
+            /**
+             * Format: uint64
+             * @description Bytes of the content.
+             */
+            size: number;
+        };
+        /**
+         * ListInput
+         * @description A page of a folder.
+         */
+        QueryVdfsListEntriesV1Input: {
+            /** @description The `next` of the page before. */
+            after?: string | null;
+            /**
+             * Format: uint
+             * @description Most entries and folders to return, up to 1,000. Default: 100.
+             */
+            limit?: number | null;
+            /**
+             * @description The folder. Default: `/`.
+             * @default
+             */
+            path: string;
+            /**
+             * @description List the entries of deeper folders too, and no folders.
+             * @default false
+             */
+            recursive: boolean;
+        };
+        /**
+         * EntryPage
+         * @description Entries and folders, each in the order of their paths.
+         */
+        QueryVdfsListEntriesV1Output: {
+            /** @description The entries. */
+            entries: {
+                /** @description The media type of a capsule. Absent for plain bytes. */
+                content_type?: string | null;
+                /** @description The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes. */
+                entry_type: string;
+                /** @description Names the bytes that a read gives. */
+                hash: string;
+                /** @description The UUID. New content and `move_entry` keep it. */
+                id: string;
+                /** @description Fields by namespace. */
+                metadata: {
+                    [key: string]: {
+                        [key: string]: unknown;
+                    };
+                };
+                /**
+                 * Format: uint64
+                 * @description The time at which a capsule was put, in microseconds since the Unix epoch.
+                 */
+                modified_us?: number | null;
+                /** @description The name for people. Default: the last part of the path. */
+                name: string;
+                /** @description The path. */
+                path: string;
+                /**
+                 * Format: uint64
+                 * @description Index of the log entry that wrote the content.
+                 */
+                revision: number;
+                /**
+                 * Format: uint64
+                 * @description Bytes of the content.
+                 */
+                size: number;
+            }[];
+            /** @description The folders, each with a slash at its end. */
+            folders: string[];
+            /** @description If there is another page, its `after`. A short or empty page may have one, too. */
+            next?: string | null;
+        };
+        /**
+         * EntryInput
+         * @description An entry.
+         */
+        QueryVdfsListSidecarsV1Input: {
+            /** @description Its UUID, or its path. */
+            entry: string;
+        };
+        /**
+         * Sidecars
+         * @description The sidecars of an entry.
+         */
+        QueryVdfsListSidecarsV1Output: {
+            /** @description The sidecars, by writer and name. */
+            sidecars: {
+                /**
+                 * Format: uint64
+                 * @description The time of the write, in microseconds since the Unix epoch.
+                 */
+                modified_us: number;
+                /** @description The name that its writer gave. */
+                name: string;
+                /** @description Its key in the tree, for `althing kv del`. */
+                path: string;
+                /**
+                 * Format: uint64
+                 * @description The number of bytes.
+                 */
+                size: number;
+                /** @description `extension:NAME` or `key:HEX`. */
+                writer: string;
+            }[];
+        };
+        /**
+         * ReadInput
+         * @description A piece of a sidecar.
+         */
+        QueryVdfsReadSidecarV1Input: {
+            /** @description The UUID or the path of the entry. */
+            entry: string;
+            /**
+             * Format: uint
+             * @description Most bytes to return, up to 1 MiB, which is the default.
+             */
+            length?: number | null;
+            /** @description The name of the sidecar. */
+            name: string;
+            /**
+             * Format: uint64
+             * @description The first byte. Default: 0.
+             * @default 0
+             */
+            offset: number;
+            /** @description `extension:NAME` or `key:HEX`. Default: the caller. */
+            writer?: string | null;
+        };
+        /**
+         * Piece
+         * @description Some bytes of a capsule or a sidecar.
+         */
+        QueryVdfsReadSidecarV1Output: {
+            /** @description The bytes, in base64. */
+            data_base64: string;
+            /** @description Names all bytes. If two pieces differ here, a writer came between them. */
+            hash: string;
+            /**
+             * Format: uint64
+             * @description If more bytes follow, their `offset`.
+             */
+            next?: number | null;
+        };
+        /**
+         * SearchInput
+         * @description A page of the entries that meet all conditions.
+         */
+        QueryVdfsSearchV1Input: {
+            /** @description The `next` of the page before. */
+            after?: string | null;
+            /** @description The type. */
+            entry_type?: string | null;
+            /**
+             * Format: uint
+             * @description Most entries to return, up to 1,000. Default: 100.
+             */
+            limit?: number | null;
+            /**
+             * @description Namespaces that the entry has, each with the fields that must be equal.
+             * @default {}
+             */
+            metadata: {
+                [key: string]: {
+                    [key: string]: unknown;
+                };
+            };
+            /**
+             * @description The folder, with all folders in it. Default: `/`.
+             * @default
+             */
+            path: string;
+            /**
+             * @description Text in the name, in the path or in a text of the metadata, in any letter case.
+             * @default
+             */
+            text: string;
+        };
+        /**
+         * EntryPage
+         * @description Entries and folders, each in the order of their paths.
+         */
+        QueryVdfsSearchV1Output: {
+            /** @description The entries. */
+            entries: {
+                /** @description The media type of a capsule. Absent for plain bytes. */
+                content_type?: string | null;
+                /** @description The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes. */
+                entry_type: string;
+                /** @description Names the bytes that a read gives. */
+                hash: string;
+                /** @description The UUID. New content and `move_entry` keep it. */
+                id: string;
+                /** @description Fields by namespace. */
+                metadata: {
+                    [key: string]: {
+                        [key: string]: unknown;
+                    };
+                };
+                /**
+                 * Format: uint64
+                 * @description The time at which a capsule was put, in microseconds since the Unix epoch.
+                 */
+                modified_us?: number | null;
+                /** @description The name for people. Default: the last part of the path. */
+                name: string;
+                /** @description The path. */
+                path: string;
+                /**
+                 * Format: uint64
+                 * @description Index of the log entry that wrote the content.
+                 */
+                revision: number;
+                /**
+                 * Format: uint64
+                 * @description Bytes of the content.
+                 */
+                size: number;
+            }[];
+            /** @description The folders, each with a slash at its end. */
+            folders: string[];
+            /** @description If there is another page, its `after`. A short or empty page may have one, too. */
+            next?: string | null;
         };
         /** @description The answer to a request that failed. */
         Refusal: {

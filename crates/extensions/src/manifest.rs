@@ -92,23 +92,28 @@ impl Limits {
         reply_bytes_max: 16 << 20,
     };
 
-    fn named(self) -> [(&'static str, u32); 6] {
+    /// Key, value and words of each limit.
+    fn each(self) -> [(&'static str, u32, String); 6] {
+        let seconds = |key, ms, of| (key, ms, format!("{} s {of}", f64::from(ms) / 1e3));
+        let size = |key, bytes: u32, of| match bytes.is_multiple_of(1 << 20) {
+            true => (key, bytes, format!("{} MiB {of}", bytes >> 20)),
+            false => (key, bytes, format!("{bytes} bytes {of}")),
+        };
+        let calls = self.calls_per_minute;
         [
-            ("calls_per_minute", self.calls_per_minute),
-            ("memory_bytes_max", self.memory_bytes_max),
-            ("cpu_ms_max", self.cpu_ms_max),
-            ("wall_ms_max", self.wall_ms_max),
-            ("payload_bytes_max", self.payload_bytes_max),
-            ("reply_bytes_max", self.reply_bytes_max),
+            ("calls_per_minute", calls, format!("{calls} calls a minute")),
+            size("memory_bytes_max", self.memory_bytes_max, "of memory"),
+            seconds("cpu_ms_max", self.cpu_ms_max, "of computing for an event"),
+            seconds("wall_ms_max", self.wall_ms_max, "in all for an event"),
+            size("payload_bytes_max", self.payload_bytes_max, "for a payload"),
+            size("reply_bytes_max", self.reply_bytes_max, "for a reply"),
         ]
     }
 
-    /// The name of each limit, with its value here and in `other`.
-    pub(crate) fn beside(self, other: Self) -> impl Iterator<Item = (&'static str, u32, u32)> {
-        self.named()
-            .into_iter()
-            .zip(other.named())
-            .map(|((name, own), (_, other))| (name, own, other))
+    /// The limits that are higher than in `old`, in words.
+    pub(crate) fn beyond(self, old: Self) -> Vec<String> {
+        let pairs = self.each().into_iter().zip(old.each());
+        pairs.filter_map(|((_, new, words), (_, old, _))| (new > old).then_some(words)).collect()
     }
 }
 
@@ -123,7 +128,9 @@ impl Manifest {
             return refuse(format!("has more than {MANIFEST_BYTES_MAX} bytes; shorten it"));
         }
         check_name(&self.name)?;
-        for (name, value, most) in self.limits.beside(Limits::MOST) {
+        for ((name, value, _), (_, most, _)) in
+            self.limits.each().into_iter().zip(Limits::MOST.each())
+        {
             if !(1..=most).contains(&value) {
                 return refuse(format!("limits.{name} is {value}; use 1 to {most}"));
             }

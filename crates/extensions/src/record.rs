@@ -46,14 +46,21 @@ impl Version {
             old.iter().flat_map(|old| old.permits()).any(|old| old.covers(&new.need()))
         };
         let grants = permit::words(self.permits().filter(|new| !was_asked(new)));
-        let mut news: Vec<_> = grants.iter().map(|words| format!("It asks to {words}.")).collect();
+        grants
+            .iter()
+            .map(|words| format!("It asks to {words}."))
+            .chain(self.cautions(old))
+            .collect()
+    }
+
+    /// The news that are no grants.
+    pub(crate) fn cautions(&self, old: Option<&Self>) -> Vec<String> {
         let limits = self
             .manifest
             .limits
-            .beside(old.map_or_else(Limits::default, |old| old.manifest.limits));
-        let raised = limits.filter(|(_, new, old)| new > old);
-        news.extend(
-            raised.map(|(name, new, old)| format!("It raises {name} from {old} to {new}.")),
+            .beyond(old.map_or_else(Limits::default, |old| old.manifest.limits));
+        let mut news = Vec::from_iter(
+            (!limits.is_empty()).then(|| format!("It wants higher limits: {}.", limits.join(", "))),
         );
         if let Some(old) = old.filter(|old| old.publisher != self.publisher) {
             let [new, old] =

@@ -34,6 +34,8 @@ pub struct Extension {
     pub staged: Option<VersionShown>,
     /// The things to which the owner must agree before the staged version runs, a sentence each.
     pub waits_for: Vec<String>,
+    /// The sentences of `waits_for` that are about limits or the publisher, and not about grants.
+    pub cautions: Vec<String>,
     /// The versions for a rollback. The version that was active last comes first.
     pub earlier: Vec<VersionShown>,
     /// The settings of the active version.
@@ -150,6 +152,11 @@ impl Extension {
                 .staged
                 .iter()
                 .flat_map(|staged| staged.news(record.active.as_ref()))
+                .collect(),
+            cautions: record
+                .staged
+                .iter()
+                .flat_map(|staged| staged.cautions(record.active.as_ref()))
                 .collect(),
             earlier: record.earlier.iter().map(shown).collect(),
             settings: record.settings(),

@@ -112,8 +112,8 @@ impl Project {
         let manifest = dir.join(FILE);
         if !manifest.is_file() {
             return Err(Error::not_found(format!(
-                "{}: holds no project, for it has no {FILE}; `althing new contract NAME`, or \
-                 `althing new actor NAME`, makes one",
+                "{}: holds no project, for it has no {FILE}; `althing new contract NAME`, \
+                 `althing new actor NAME` or `althing extension new NAME` makes one",
                 dir.display()
             )));
         }

@@ -62,7 +62,7 @@ pub struct Sidecar {
     pub name: String,
     /// `extension:NAME` or `key:HEX`.
     pub writer: String,
-    /// Its key in the tree, for `althing capsule get` and `althing kv del`.
+    /// Its key in the tree, for `althing kv del`.
     pub path: String,
     /// The number of bytes.
     pub size: u64,

@@ -320,7 +320,7 @@ pub struct Sidecar {
     pub modified_us: u64,
     /// The name that its writer gave.
     pub name: String,
-    /// Its key in the tree, for `althing capsule get` and `althing kv del`.
+    /// Its key in the tree, for `althing kv del`.
     pub path: String,
     /// The number of bytes.
     pub size: u64,

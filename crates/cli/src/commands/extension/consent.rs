@@ -8,8 +8,6 @@ use std::io::{IsTerminal as _, stdin};
 
 /// An author's text must not push the node's words off the screen.
 const AUTHOR_CHARS_MAX: usize = 300;
-/// A sentence of `waits_for` that begins so repeats a request.
-const REPEATS_A_REQUEST: &str = "It asks to ";
 
 /// The answers of a script.
 #[derive(Clone, Debug, Default, PartialEq, clap::Args)]
@@ -56,10 +54,9 @@ impl Answers {
         if extension.waits_for.is_empty() {
             return self.unattended().to_requests(staged);
         }
-        let mut changes = extension.waits_for.clone();
-        changes.retain(|sentence| !sentence.starts_with(REPEATS_A_REQUEST));
+        let changes = &extension.cautions;
         if is_asked {
-            introduce(&extension.name, staged, &changes);
+            introduce(&extension.name, staged, changes);
         }
         let Some(grants) = self.to_requests(staged)? else { return Ok(None) };
         let is_doubtful = extension

@@ -74,7 +74,7 @@ async fn an_upgrade_waits_if_it_asks_for_more_or_has_another_publisher() {
     for (manifest, signature, words) in [
         (json!({"grants": may_write("/ab")}), Value::Null, "under /ab"),
         (json!({"events": ["/"]}), Value::Null, "in the whole realm"),
-        (json!({"limits": {"cpu_ms_max": 9_000}}), Value::Null, "raises cpu_ms_max"),
+        (json!({"limits": {"cpu_ms_max": 9_000}}), Value::Null, "9 s of computing"),
         (json!({"version": "2"}), signature, "another publisher"),
     ] {
         let mut shown = notes.try_stage(&probe(), manifest, signature).json();

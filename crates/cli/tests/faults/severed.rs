@@ -89,6 +89,10 @@ async fn without_a_majority_nothing_is_decided_until_there_is_one() {
     let mut load = Load::start(cluster.clients(brisk()).await);
     load.more(WRITES).await;
     cluster.running().user.says(&["kv", "put", "/state", "known"]);
+    // A follower may apply the write after its acknowledgement. A linearizable read waits for that.
+    for machine in &cluster.machines {
+        machine.user.says(&["kv", "get", "/state", "--read", "linearizable"]);
+    }
     (0..3).for_each(|place| network.cut(place));
     for place in 0..3 {
         let refused = state(&cluster, place).await.unwrap_err();

@@ -96,8 +96,8 @@ async fn a_put_streams_and_a_body_that_breaks_off_makes_no_capsule() {
     until("the upload goes on", async || {
         let offset = http.call("query:capsule.upload.v1", json!({"path": "/a", "upload": "u"}));
         let offset = offset["offset"].as_u64().unwrap() as usize;
-        assert!(offset >= 4 * MIB);
-        http.put(&format!("/a?upload=u&offset={offset}"), &bytes[offset..]).status == 200
+        offset >= 4 * MIB
+            && http.put(&format!("/a?upload=u&offset={offset}"), &bytes[offset..]).status == 200
     })
     .await;
     http.call("action:capsule.put.v1", finish);

@@ -32,7 +32,12 @@ fn the_sample_folder_becomes_totals() {
     let folder = user.path("receipts").display().to_string();
     user.says(&["receipts", "samples", &folder, "--seed", "1", "--count", "3"]);
     user.says(&["capsule", "put", &folder, "/"]);
-    user.says(&["extension", "install", EXTENSION, "--grant", "all"]);
+    for command in ["list", "csv"] {
+        assert!(user.run(&["receipts", command]).err.contains("3 files not read yet"));
+    }
+    user.run(&["extension", "install", EXTENSION]);
+    assert!(user.fails(&["receipts", "totals"]).2.contains("extension grant receipts"));
+    user.says(&["extension", "grant", "receipts", "--grant", "all"]);
 
     // The two PDFs need no model.
     assert!(totals(&user, 2)["waiting"].as_str().unwrap().contains("althing models install ocr"));
@@ -69,6 +74,15 @@ fn check_corrections(user: &User) {
     assert_eq!(csv.lines().count(), 2);
     assert!(csv.contains("2020-01-31,\"'=A1,\"\"x\"\"\",") && csv.contains(",-7.50,"), "{csv}");
     assert_eq!(list(user, &["--from", "2021", "--currency", "eur"]).len(), 1);
+    assert!(user.says(&["receipts", "list", "--review"]).contains("tax: the tax does not fit"));
+    let notes = user.run(&["receipts", "csv"]).err;
+    assert!(notes.contains("1 file exported with") && !notes.contains("not read"), "{notes}");
+
+    user.says(&["receipts", "correct", "002-fr.jpg", "--total", "7.2", "--date", "2020-12-31"]);
+    let sums = |from| user.json(&["receipts", "totals", "--from", from, "--to", "2020"]);
+    until("the sum", || (sums("2020")["sums"][0]["total"] == "-0.30").then_some(()));
+    assert_eq!(sums("2020-02")["sums"][0]["total"], "7.20");
+    user.says(&["receipts", "correct", "002-fr.jpg", "--undo"]);
 
     correct(&["--ignore"]);
     totals(user, 2);

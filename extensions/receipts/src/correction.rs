@@ -1,6 +1,7 @@
 //! A person's correction. It has a namespace of its own, which the extension never writes.
 
 use crate::{
+    read::tax_fits,
     receipt::{self, Doubt, Field, Receipt, Subject},
     settings::currency_code,
 };
@@ -29,9 +30,22 @@ pub(crate) fn apply(
     receipt.needs_review.retain(|doubt| !corrected.contains(&doubt.field));
     if corrected.contains(&Subject::Total) {
         ask_for_the_rest(receipt);
+        if !corrected.contains(&Subject::Tax) {
+            check_tax(receipt);
+        }
     }
     receipt.needs_review.extend(faults.iter().map(|fault| Doubt::new(Subject::Correction, fault)));
     corrected
+}
+
+/// The tax was read for another total.
+fn check_tax(receipt: &mut Receipt) {
+    if let (Some(tax), Some(total)) = (&receipt.tax, &receipt.total)
+        && !tax_fits(tax.value, total.value)
+    {
+        let doubt = Doubt::new(Subject::Tax, "the tax does not fit the corrected total");
+        receipt.needs_review.push(doubt.between([tax.value]));
+    }
 }
 
 /// A person has typed the total of an unreadable file. Only the missing values remain in doubt.

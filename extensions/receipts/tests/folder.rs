@@ -116,6 +116,17 @@ fn a_correction_outlives_a_move_new_settings_and_new_bytes() {
 }
 
 #[test]
+fn a_corrected_total_that_contradicts_the_tax_marks_the_tax() {
+    let mut folder = Folder::new();
+    folder.put("a", "Corner Shop\n2025-03-24\nTotal £12.00\nVAT 2.00");
+    for (total, doubted) in [("13", None), ("-12", Some("tax")), ("1.20", Some("tax"))] {
+        let summary = folder.correct("a", json!({"total": total}));
+        assert_eq!(summary["needs_review"][0]["field"].as_str(), doubted, "{total}");
+    }
+    assert_eq!(folder.correct("a", json!({"tax": "2"}))["review"], false);
+}
+
+#[test]
 fn a_wrong_correction_changes_nothing_and_needs_review() {
     let mut folder = Folder::new();
     folder.put("a", BREAD);

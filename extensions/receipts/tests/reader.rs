@@ -61,6 +61,9 @@ fn amounts_are_read_in_every_spelling() {
             ("Total CHF 1’234.50", "1234.50 CHF"),
             ("Total Rs. 1,23,456.00", "123456.00 INR"),
             ("Grand Total  Rs 1840", "1840.00 INR"),
+            ("Total Rs. 815/-", "815.00 INR"),
+            ("Total Fr. 31.50", "31.50 CHF"),
+            ("Cap 31.50|Total 31.50|Mo-Fr 8.00", "31.50 -?"),
             ("Summe 12,- €", "12.00 EUR"),
             ("Total 12€50", "12.50 EUR"),
             ("Summe EUR 0,00", "0.00 EUR"),
@@ -99,6 +102,87 @@ fn other_amounts_are_not_the_total() {
             ("Total Care Paste 3.00|Soap 2.00|Total 5.00|Card 5.00", "5.00 -"),
             ("Pizza Base 3.00|Soap 2.00|Jam 1.50|Total 6.50", "6.50 -"),
             ("Summe netto 100,00|zzgl. 19% USt 19,00|Rechnungsbetrag 119,00", "119.00 19.00"),
+        ],
+    );
+}
+
+#[test]
+fn the_total_is_the_price_of_this_purchase() {
+    check(
+        "total",
+        &[
+            ("Total of last bill 80.00|Payment -80.00|Gas 61.00|New charges 61.00", "61.00"),
+            ("Total 30.00|Gift card -12.00|To pay 18.00|Cash 20.00|Change 2.00", "30.00"),
+            ("Sofa 900,00|Summe 900,00|Anzahlung 300,00|Zu zahlen 600,00", "900.00"),
+            ("Bezahlt 14.02.25 18.30|Garderobe 2,00", "2.00?"),
+            ("Rinse Total 500ml 4.00|Comb 1.00|T O T A L 5.00", "5.00"),
+        ],
+    );
+}
+
+#[test]
+fn a_tip_counts_if_it_was_paid() {
+    check(
+        "total",
+        &[
+            ("Stew 30.00|Total 30.00|Tip 5.00|Visa 35.00", "35.00"),
+            ("Stew 30.00|Total 30.00|Tip 5.00", "30.00?"),
+            ("Total 30.00|Tip guide|10% 3.00 Total 33.00|15% 4.50 Total 34.50", "30.00"),
+        ],
+    );
+}
+
+#[test]
+fn a_refund_without_a_sign_needs_title_and_text() {
+    check(
+        "total",
+        &[
+            ("Rechnungskorrektur|Summe 8,00|Wir erstatten Ihnen die Summe", "-8.00"),
+            ("Rechnungskorrektur|Summe 8,00", "-8.00?"),
+            ("Total 8.00|Refunded to your card", "8.00?"),
+        ],
+    );
+}
+
+#[test]
+fn taxes_come_from_tables_and_add_up() {
+    check(
+        "total tax",
+        &[
+            ("CGST 6.00|SGST 6.00|Total 112.00", "112.00 12.00"),
+            ("CGST 6.00|SGST 6.00|GST 12.00|Total 112.00", "112.00 12.00"),
+            ("VAT 6.00|Total 112.00|VAT 6.00", "112.00 6.00"),
+            ("3/14/25 Tax 8.00|3/15/25 Tax 8.00|Total 176.00", "176.00 16.00"),
+            ("Total 560.00|Code  Taxable  Tax|Total  500.00  60.00", "560.00 60.00"),
+            ("Total 54.05|MWST%  Total  MWST|8.10  54.05  4.05", "54.05 4.05"),
+            ("Net  VAT  Gross|Total  50.00  10.00  60.00", "60.00 10.00"),
+        ],
+    );
+}
+
+#[test]
+fn other_days_are_not_the_date() {
+    check(
+        "date",
+        &[
+            (
+                "Arrival 3/14/25|Departure 3/16/25|Date  Charges|3/14/25  9.00|3/16/25  Visa 9.00",
+                "2025-03-16",
+            ),
+            ("Zur Rechnung 7 vom 14.03.25|Datum 16.03.25|Summe 9,00", "2025-03-16"),
+            ("16.03.25|Zeitraum 01.02.25 - 28.02.25|Summe 9,00", "2025-03-16"),
+        ],
+    );
+}
+
+#[test]
+fn a_weak_choice_of_the_merchant_needs_review() {
+    check(
+        "merchant",
+        &[
+            ("Verkauft von Lampenwerk GmbH|Summe 9,00", "Lampenwerk GmbH"),
+            ("xq|Mill|Total 9.00", "Mill?"),
+            ("PAPER CORNER|1 Elm St|Tel 123|Invoice|No 7|Quill Ltd|Total 9.00", "Quill Ltd?"),
         ],
     );
 }

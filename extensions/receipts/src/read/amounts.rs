@@ -88,7 +88,7 @@ fn amount(text: &str, span: Range<usize>) -> Option<Amount> {
         Some((whole, part)) if part.len() == 2 || (part.len() == 3 && has_mils) => (whole, part),
         Some((whole, part)) if part.len() == 1 && mark.is_some() => (whole, part),
         None if number.len() == 2 && before.ends_with(" .") => ("0", number),
-        _ if after.starts_with(",-") || after.starts_with(".-") => (number, ""),
+        _ if [",-", ".-", "/-"].iter().any(|dash| after.starts_with(dash)) => (number, ""),
         // Without decimals, only a currency or the label makes a number an amount.
         _ if mark.is_some() && !has_mils && !after.starts_with(['/', '-', ':']) => (number, ""),
         _ if after.is_empty() && is_bare_total(before) => (number, ""),

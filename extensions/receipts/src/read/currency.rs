@@ -107,6 +107,8 @@ fn marks<'a>(rows: &'a [Row], total: &Source) -> BTreeMap<&'static str, (usize, 
         for word in row.text.split(is_outside_mark).filter(|word| !word.is_empty()) {
             // OCR may join a sign to its label. Far from amounts, "Euro" and "BHD" are in names.
             let codes = meanings(word).or_else(|| meanings(word.trim_matches(char::is_alphabetic)));
+            // In other rows, "Fr." is Friday.
+            let codes = codes.or((word == "Fr" && Some(row.line) == total.line).then_some("CHF"));
             let may_be_name =
                 row.amounts.is_empty() && (word.contains(char::is_lowercase) || word == "BHD");
             let Some(codes) = codes.filter(|_| !may_be_name) else { continue };

@@ -27,10 +27,13 @@ const MONTHS: [&str; 12] = [
 const ISSUED: &str = "invoice date|date of issue|issue*|bill date|receipt date|rechnungsdatum|\
     belegdatum|factuurdatum|date de factur*|date de la facture|date factur*|emission|emision|\
     data fattura|wystawienia";
-const DATED: &str = "date*|datum|fecha|data|dato|tarikh|invoice|rechnung|facture|factuur";
+const DATED: &str = "date*|datum|fecha|data|dato|tarikh|invoice|*rechnung|facture|factuur";
 const OTHER: &str = "due|valid*|expir*|exp|until|before|by|from|period*|deliver*|ship*|order date|\
     return*|check in|check out|fallig*|zahlbar|bis|*liefer*|leistung*|bestell*|*zeitraum|echeance|\
-    limite|livraison|commande|avant|jusqu*|au|verval*|orderdatum|lever*|vencimiento|scadenza";
+    limite|livraison|commande|avant|jusqu*|au|verval*|orderdatum|lever*|vencimiento|scadenza|\
+    arrival|anreise|zur rechnung|original*";
+/// Below these headings, a date is the day of one item.
+const ITEM_COLUMNS: &str = "description|charges|beschreibung|bezeichnung|leistung|designation";
 
 /// A date with a lower score has the label of another day, or stands inside a code.
 const SCORE_MIN: i32 = -1;
@@ -91,6 +94,11 @@ fn shown_order(dates: &[Printed]) -> Option<Leaning> {
     (is_day_first != is_month_first).then_some(Leaning { order, is_sure: true })
 }
 
+/// A reading of the first date in `row`.
+pub(super) fn first(row: &Row) -> Option<Date> {
+    of_row(row, None).first().and_then(|date| date.day_first.or(date.month_first))
+}
+
 fn of_row<'a>(row: &'a Row, above: Option<&Row>) -> Vec<Printed<'a>> {
     let text = &row.text;
     let mut dates = Vec::new();
@@ -104,6 +112,7 @@ fn of_row<'a>(row: &'a Row, above: Option<&Row>) -> Vec<Printed<'a>> {
         let (before, after) = (&text[from..a.start], &text[c.end()..]);
         let column = text[..a.start].matches("  ").count();
         let heading = above.filter(|above| !above.text.contains(char::is_numeric));
+        let heading = heading.filter(|above| !above.words.has(ITEM_COLUMNS));
         let heading = heading.and_then(|above| above.cells().nth(column));
         let beside = before.rsplit("  ").find(|cell| cell.contains(char::is_alphabetic));
         let label = [beside, heading].into_iter().flatten().map(label_score).find(|s| *s != 0);
@@ -113,6 +122,9 @@ fn of_row<'a>(row: &'a Row, above: Option<&Row>) -> Vec<Printed<'a>> {
         let score = label.unwrap_or(0) + 2 * i32::from(stamp::clock(text).is_some())
             - 3 * i32::from(is_in_code)
             - i32::from(is_short || is_split);
+        // The end of a period has the label of its start.
+        let start = dates.last().filter(|_| ["-", "to"].contains(&before.trim()));
+        let score = start.map_or(score, |start: &Printed| start.score);
         dates.push(Printed { row, day_first, month_first, score });
         from = c.end();
     }

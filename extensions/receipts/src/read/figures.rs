@@ -7,10 +7,12 @@ use crate::money::Money;
 const FIGURES_MAX: usize = 600;
 /// Rows below its heading that a table of taxes may have.
 const TAX_TABLE_ROWS_MAX: usize = 5;
+/// Rows of a list of suggested tips.
+const SUGGESTIONS_MAX: usize = 5;
 
 const TOTAL: &str = "*total*|tota|tot|ttl|totaal*|*summe|*gesamt*|betrag|bedrag|montant|\
     importe|importo|suma|summa|sum|razem|celkem|i alt|yhteensa|osszesen|toplam|jumlah|brutto*|\
-    合計|合计";
+    合計|合计|new charges|current charges|this month s charges";
 const FINAL: &str = "grand total*|net total*|nett|total rounded*|rounded total*|payable|to pay|\
     invoice total|invoice amount|final total|ttc|a payer|zu zahlen*|endbetrag|endsumme|\
     rechnungsbetrag|gesamtbetrag|te betalen|factuurbedrag|factuur totaal|a pagar|da pagare|\
@@ -21,6 +23,8 @@ const NET: &str = "sub tota*|sub ttl|zwischensumme|zw summe|sous total|ht|hors t
     *excl*|exkl*|ex vat|ex btw|before|ohne|imponib*|untaxed|taxable|net amount|net|小計";
 pub(super) const TAX: &str = "tax|taxe|taxes|vat|*gst|gst*|gsi|sst|hst|pst|qst|mwst*|ust|*steuer|\
     steuerbetrag|tva|btw|iva|moms|mva|alv|ptu|dph|afa|kdv|*消費税*";
+const TAX_COLUMNS: &str =
+    "*summary|analysis|amount|amt|net*|brut*|ht|base|rate|taux|excl*|over|taxable|total";
 const WITH: &str = "*incl*|inc|inci|inkl*|with|after|mit|compris*";
 const CASH: &str = "cash*|tender*|bar|bargeld|barzahlung|gegeben|geg|especes|contant*|efectivo|\
     entregado|dinheiro|kontant*|gotowka|hotovost|tunai|received";
@@ -32,9 +36,13 @@ const CHANGE: &str = "change*|ruckgeld|rueckgeld|zuruck|wechselgeld|retourgeld|r
 const ROUNDING: &str = "round*|rnd|adj|adjustment|rundung*|arrondi|afronding|arrotond*|*avrund*";
 const DISCOUNT: &str = "disc|discount*|saving*|saved|*rabatt*|nachlass|skonto|gespart|remise*|\
     abschlage|korting|descuento|sconto|coupon|voucher";
-const ASIDE: &str = "points|punkte|capital|previous|suggested|voordeel|weight|*gewicht";
-const EXTRA: &str = "deposit|*pfand*|leergut|consigne|statiegeld|tip|gratuity|\
-    zuschlage|trinkgeld";
+const ASIDE: &str = "points|punkte|capital|previous|suggested|voordeel|weight|*gewicht|\
+    last bill|last invoice|letzte rechnung|letzten rechnung|brought forward";
+const EXTRA: &str = "deposit|*pfand*|leergut|consigne|statiegeld|zuschlage";
+pub(super) const TIP: &str = "tip|gratuity|trinkgeld|pourboire|fooi|propina|mancia";
+const PREPAID: &str = "gift*|geschenk*|gutscheinkarte|*cadeau*|regalo|advance|prepa*|deposit paid|\
+    anzahlung*|vorauszahlung*|acompte|aanbetaling|anticipo|acconto";
+const SIZES: &str = "ml|cl|mg|oz";
 const COUNT: &str = "qty|quantity|item|items|artikel|article|articles";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,6 +52,8 @@ pub(super) enum Role {
     Total,
     /// Often the total, but a prepayment or a count may hide behind the label.
     Due,
+    /// The part of the total that a gift card or an advance payment leaves.
+    Rest,
     /// A sum before tax or discount.
     Net,
     Tax,
@@ -94,6 +104,11 @@ pub(super) fn of(rows: &[Row]) -> Vec<Figure<'_>> {
             greatest = greatest.max(Some(amount.value));
             let role = match role {
                 _ if is_in_table => Role::TaxTable,
+                _ if has_total && is_suggestion(&rows[..=at]) => Role::Aside,
+                Role::Final | Role::Total | Role::Due if is_rest(&figures, amount.value) => {
+                    Role::Rest
+                }
+                Role::Cash | Role::Paid if pays_old_bill(&figures, amount.value) => Role::Aside,
                 Role::Tax if is_greatest && row.words.position(TOTAL) == Some(0) => Role::Total,
                 Role::Due if row.words.has("balance") && is_overpaid(&figures) => Role::Change,
                 role => role,
@@ -117,10 +132,25 @@ fn is_overpaid(figures: &[Figure]) -> bool {
     })
 }
 
-fn is_tax_heading(row: &Row) -> bool {
-    row.amounts.is_empty()
-        && row.words.has(TAX)
-        && row.words.has("*summary|analysis|amount|amt|net*|brut*|ht|base|rate|taux|excl*|over")
+/// Whether the last figures are a total and a prepaid part of it, and leave `value`.
+fn is_rest(figures: &[Figure], value: Money) -> bool {
+    let [.., total, part] = figures else { return false };
+    total.role.is_total() && total.value - part.value == value && part.row.words.has(PREPAID)
+}
+
+fn pays_old_bill(figures: &[Figure], payment: Money) -> bool {
+    figures.last().is_some_and(|bill| bill.role == Role::Aside && bill.value == -payment)
+}
+
+/// Whether the last row is in a list of percentages below a heading about tips.
+fn is_suggestion(rows: &[Row]) -> bool {
+    let mut upwards = rows.iter().rev().take(SUGGESTIONS_MAX + 1);
+    let heading = upwards.find(|row| !row.text.contains('%') || row.words.has(TAX));
+    heading.is_some_and(|row| row.amounts.is_empty() && row.words.has(TIP))
+}
+
+pub(super) fn is_tax_heading(row: &Row) -> bool {
+    row.amounts.is_empty() && row.words.has(TAX) && row.words.has(TAX_COLUMNS)
 }
 
 /// The role of each amount of `row`.
@@ -160,7 +190,10 @@ pub(super) fn from_one_label(row: &Row) -> bool {
 
 /// Whether `text` has a word that is neither a currency nor the letter of a tax rate.
 pub(super) fn has_words(text: &str) -> bool {
-    text.split(|c: char| !c.is_alphabetic()).any(|word| word.len() > 1 && !currency::is_mark(word))
+    let words = || text.split(|c: char| !c.is_alphabetic());
+    // Tills stress a label with blanks: "T O T A L".
+    let is_spaced = words().filter(|word| word.len() == 1).count() > 4;
+    is_spaced || words().any(|word| word.len() > 1 && !currency::is_mark(word))
 }
 
 fn of_label(label: &str) -> Role {
@@ -187,11 +220,13 @@ fn of_words(label: &Words) -> Role {
     }
     let rules = [
         (label.count() > 9, Role::Plain),
+        // A product may have "Total" in its name.
+        (label.position(TOTAL) > Some(0) && label.has(SIZES), Role::Plain),
         (label.has(ASIDE), Role::Aside),
         (is_total && label.has("after|nach|apres|rounded"), Role::Final),
         (is_total && label.has(WITH) && !label.has(NET), Role::Total),
         (label.has(DISCOUNT), Role::Discount),
-        (label.has(EXTRA), Role::Plain),
+        (label.has(EXTRA) || label.has(TIP), Role::Plain),
         (label.has(CHANGE), Role::Change),
         (label.has(ROUNDING), if is_total { Role::Total } else { Role::Rounding }),
         (label.has("reste a payer|nog te betalen"), Role::Due),

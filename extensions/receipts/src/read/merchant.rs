@@ -8,7 +8,9 @@ use std::{cmp::Reverse, collections::BTreeSet};
 const HEAD_ROWS: usize = 12;
 const FOOT_ROWS: usize = 15;
 /// A name with a lower score is a guess.
-const SCORE_MIN: i32 = 5;
+const SCORE_MIN: i32 = 6;
+/// Lines that a name and its address take. A company below them may be the buyer.
+const LETTERHEAD_LINES: usize = 5;
 
 const LEGAL_FORMS: &str = "*gmbh|ag|kg|ohg|gbr|ug|ltd|limited|llc|llp|inc|corp|corporation|plc|\
     *bhd|sdn|berhad|s b|sarl|sas|eurl|s a|b v|n v|vof|srl|s p a|s l|lda|oy|aps|sp z o o";
@@ -23,8 +25,19 @@ const BUYERS: &str = "bill to|billed to|ship to|sold to|attn|t a v|customer|clie
     kaufer|herr*|frau|billing address|shipping address";
 const SEATS: &str = "siege social|registered office|sitz der gesellschaft|sede legale";
 /// Phrases that the seller's name follows.
-const INTRODUCTIONS: [&str; 6] =
-    ["sold by", "welcome to", "shopping at", "willkommen bei", "bienvenue chez", "welkom bij"];
+const INTRODUCTIONS: [&str; 11] = [
+    "sold by",
+    "verkauft von",
+    "vendu par",
+    "verkocht door",
+    "vendido por",
+    "venduto da",
+    "welcome to",
+    "shopping at",
+    "willkommen bei",
+    "bienvenue chez",
+    "welkom bij",
+];
 
 pub(super) fn find(rows: &[Row], doubts: &mut Vec<Doubt>) -> Option<Field<String>> {
     let domains = domains(rows);
@@ -48,11 +61,24 @@ pub(super) fn find(rows: &[Row], doubts: &mut Vec<Doubt>) -> Option<Field<String
         }
     }
     names.sort_by_key(|(score, _)| Reverse(*score));
-    if names.first().is_none_or(|(score, _)| *score < SCORE_MIN) {
-        let doubt = Doubt::new(Subject::Merchant, "no line looks like the seller's name");
+    if let Some(reason) = weakness(&names) {
+        let doubt = Doubt::new(Subject::Merchant, reason);
         doubts.push(doubt.between(names.iter().take(3).map(|(_, name)| &name.value)));
     }
     names.into_iter().next().map(|(_, name)| name)
+}
+
+/// The reason to doubt the first of `names`, which are sorted by their scores.
+fn weakness(names: &[(i32, Field<String>)]) -> Option<&'static str> {
+    let Some((_, best)) = names.first().filter(|(score, _)| *score >= SCORE_MIN) else {
+        return Some("no line looks like the seller's name");
+    };
+    let is_rival = |(score, name): &(i32, Field<String>)| {
+        *score > SCORE_MIN
+            && name.source.line.map(|line| line + LETTERHEAD_LINES) <= best.source.line
+            && !are_alike(&name.value, &best.value)
+    };
+    names.iter().any(is_rival).then_some("another name stands further up")
 }
 
 /// The cell without greeting, address and register number; and whether a greeting was there.

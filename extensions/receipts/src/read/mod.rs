@@ -4,6 +4,7 @@
 //!   rows, words, amounts   the text, taken apart
 //!   figures                each amount with the role that its label gives it
 //!   total, checks, tax     the amounts that labels and arithmetic agree on
+//!   tip                    a tip that was paid on top of the total
 //!   region, currency       where the receipt is from
 //!   dates, stamp           when it was printed, and its number
 //!   merchant, items, category
@@ -24,15 +25,17 @@ mod region;
 mod rows;
 mod stamp;
 mod tax;
+mod tip;
 mod total;
 mod words;
 mod xml;
 
 pub(crate) use merchant::are_alike;
+pub(crate) use tax::fits as tax_fits;
 
 use crate::{
     money::Money,
-    receipt::{Doubt, Receipt, Subject, value},
+    receipt::{Doubt, Field, Receipt, Subject, value},
     settings::Settings,
 };
 use rows::{ROWS_MAX, Row};
@@ -63,7 +66,10 @@ pub struct Attachment {
 }
 
 const CREDIT_NOTES: &str = "credit note|credit memo|refund receipt|gutschrift|stornorechnung|\
-    avoir|facture d avoir|note de credit|creditnota|creditfactuur|nota di credito|nota de credito";
+    avoir|facture d avoir|note de credit|creditnota|creditfactuur|nota di credito|nota de credito|\
+    rechnungskorrektur|korrekturrechnung";
+const REFUNDED: &str = "wird ihnen erstattet|betrag wird erstattet|wir erstatten ihnen|\
+    has been refunded|refunded to your|vous sera rembourse";
 
 /// Reads a receipt. Each value that is not sure has an entry in `needs_review`.
 pub fn read(scan: &Scan, settings: &Settings) -> Receipt {
@@ -87,6 +93,21 @@ pub fn read(scan: &Scan, settings: &Settings) -> Receipt {
     receipt
 }
 
+/// Makes the total of a credit note negative. Only title and text together leave no doubt.
+fn sign_refund(rows: &[Row], total: &mut Field<Money>) -> Option<Doubt> {
+    let mut head = rows.iter().take(25).flat_map(Row::cells);
+    let is_titled = head.any(|cell| words::Words::of(cell).is_titled(CREDIT_NOTES));
+    if is_titled {
+        total.value = -total.value;
+    }
+    let reason = match (is_titled, rows.iter().any(|row| row.words.has(REFUNDED))) {
+        (true, false) => "the title says credit note, the total has no sign",
+        (false, true) => "the text names a refund, the total has no sign",
+        _ => return None,
+    };
+    Some(Doubt::new(Subject::Total, reason).between([total.value, -total.value]))
+}
+
 fn printed(rows: &[Row], settings: &Settings) -> Receipt {
     let figures = figures::of(rows);
     let mut doubts = Vec::new();
@@ -95,12 +116,9 @@ fn printed(rows: &[Row], settings: &Settings) -> Receipt {
         return Receipt::unread("the file shows no amount of money; it may be no receipt");
     };
     let mut tax = tax::find(rows, &figures, total.value.abs(), &mut doubts);
-    let is_title =
-        |row: &Row| row.cells().any(|cell| words::Words::of(cell).is_titled(CREDIT_NOTES));
-    if total.value > Money::ZERO && rows.iter().take(25).any(is_title) {
-        total.value = -total.value;
-        let doubt = Doubt::new(Subject::Total, "the title says credit note, the total has no sign");
-        doubts.push(doubt.between([total.value, -total.value]));
+    total = tip::paid_with(&total, &figures, &mut doubts).unwrap_or(total);
+    if total.value > Money::ZERO {
+        doubts.extend(sign_refund(rows, &mut total));
     }
     if let Some(tax) = tax.as_mut().filter(|_| total.value < Money::ZERO) {
         tax.value = -tax.value;

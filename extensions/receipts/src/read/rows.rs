@@ -3,6 +3,7 @@
 use super::{
     Scan,
     amounts::{self, Amount},
+    dates,
     words::Words,
 };
 use crate::receipt::{Field, Source};
@@ -56,7 +57,26 @@ pub(super) fn of(scan: &Scan) -> Vec<Row> {
         });
         Row { line, words: Words::of(&text), amounts: amounts::of(&text), text, is_faint }
     });
-    rows.filter(|row| !row.text.is_empty()).collect()
+    let mut rows: Vec<_> = rows.filter(|row| !row.text.is_empty()).collect();
+    drop_times(&mut rows);
+    rows
+}
+
+/// If the amounts have a decimal comma, "18.30" beside a date is a time.
+fn drop_times(rows: &mut [Row]) {
+    let has_comma = |row: &Row| {
+        let mut numbers = row.amounts.iter().map(|amount| row.text[amount.span.clone()].as_bytes());
+        numbers.any(|number| matches!(number, [.., b',', _, _]))
+    };
+    if !rows.iter().any(has_comma) {
+        return;
+    }
+    for row in rows.iter_mut().filter(|row| dates::first(row).is_some()) {
+        row.amounts.retain(|amount| {
+            let number = row.text[amount.span.clone()].as_bytes();
+            !matches!(number, [b'0'..=b'2', _, b'.', b'0'..=b'5', _])
+        });
+    }
 }
 
 fn plain(c: char) -> char {

@@ -1,11 +1,12 @@
 //! Finds the tax, summed over all rates.
 
 use super::{
-    amounts,
-    figures::{Figure, Role},
+    amounts, dates,
+    figures::{Figure, Role, is_tax_heading},
     rows::Row,
 };
 use crate::{
+    date::Date,
     money::Money,
     receipt::{Doubt, Field, Subject},
 };
@@ -13,6 +14,12 @@ use crate::{
 /// No sales tax is a greater share of the total.
 const SHARE_MAX: f64 = 0.3;
 const RATES_MAX: usize = 16;
+
+/// Whether `tax` can be the tax in `total`.
+pub(crate) fn fits(tax: Money, total: Money) -> bool {
+    let most = total.times(SHARE_MAX);
+    (most.min(Money::ZERO)..=most.max(Money::ZERO)).contains(&tax)
+}
 
 pub(super) fn find(
     rows: &[Row],
@@ -34,12 +41,14 @@ pub(super) fn find(
             && gross.role.is_total()
             && net.value + tax.value == gross.value
         {
-            tabled.extend(by_rate(row, &rates));
+            let above = rows[..rows.partition_point(|above| above.line < tax.row.line)].last();
+            tabled
+                .extend(by_rate(row, &rates).or(above.is_some_and(is_tax_heading).then_some(tax)));
         }
     }
     let mut readings: Vec<_> = [&labelled, &tabled].into_iter().flat_map(|of| sums(of)).collect();
     let first = readings.first()?.value;
-    readings.retain(|tax| tax.value <= total.times(SHARE_MAX));
+    readings.retain(|tax| fits(tax.value, total));
     if readings.is_empty() && first != total {
         let doubt = Doubt::new(Subject::Tax, "the tax is too high for the total");
         doubts.push(doubt.between([first]));
@@ -62,15 +71,21 @@ fn by_rate<'a>(row: &'a [Figure<'a>], rates: &[f64]) -> Option<&'a Figure<'a>> {
     })
 }
 
+/// Equal amounts are separate taxes if they are of different days, or if one goes to the state.
+fn occasion(row: &Row) -> (Option<Date>, bool) {
+    (dates::first(row), row.words.has("sgst|utgst|pst|state"))
+}
+
 /// The ways to sum `taxes`, the likeliest first. A row may repeat another row, or sum the others.
 fn sums(taxes: &[&Figure]) -> Vec<Field<Money>> {
     let Some(greatest) = taxes.iter().max_by_key(|tax| tax.value) else { return Vec::new() };
-    let mut values: Vec<_> = taxes.iter().map(|tax| tax.value).collect();
-    let all = values.iter().copied().sum();
-    values.sort();
-    values.dedup();
-    let distinct: Money = values.into_iter().sum();
-    let has_sum = distinct - greatest.value == greatest.value;
+    let all = taxes.iter().map(|tax| tax.value).sum();
+    let mut charges: Vec<_> = taxes.iter().map(|tax| (tax.value, occasion(tax.row))).collect();
+    charges.sort();
+    charges.dedup();
+    let values = || charges.iter().map(|(value, _)| *value);
+    let distinct: Money = values().sum();
+    let has_sum = values().filter(|value| *value < greatest.value).sum::<Money>() == greatest.value;
     let likeliest = if has_sum { greatest.value } else { distinct };
     let sums = [likeliest, all].map(|sum| greatest.row.field(sum));
     sums.into_iter().chain(taxes.iter().map(|tax| tax.row.field(tax.value))).collect()

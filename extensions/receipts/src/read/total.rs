@@ -53,7 +53,7 @@ fn weigh<'a>(figures: &'a [Figure], at: usize, settled: &[Money], items: Money) 
         Role::Due => 5,
         Role::Net | Role::Paid => 2,
         Role::Cash | Role::Rounding => 1,
-        Role::Plain | Role::TaxTable => 0,
+        Role::Plain | Role::Rest | Role::TaxTable => 0,
         Role::Tax | Role::Change | Role::Discount | Role::Aside => -3,
     };
     let is_sum = figure.role.is_total() || figure.role == Role::Due;
@@ -120,9 +120,10 @@ fn contradiction(
     items: &Items,
 ) -> Option<Objection> {
     let total = best.figure.value;
-    if let Some(rest) =
-        settled.first().filter(|rest| !best.is_paid && !checks::is_rounded(total, **rest))
-    {
+    let is_owed = |paid: Money| {
+        checks::is_rounded(total, paid) || values(figures, Role::Rest).any(|rest| rest == paid)
+    };
+    if let Some(rest) = settled.first().filter(|rest| !best.is_paid && !is_owed(**rest)) {
         return Some((format!("the money given less the change is {rest}"), Some(*rest)));
     }
     let sum = items.sum.abs();

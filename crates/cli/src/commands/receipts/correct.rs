@@ -125,7 +125,9 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         let mut summary = metadata[SUMMARY].take();
         if summary["correction"] == *metadata.get(CORRECTION).unwrap_or(&json!({})) {
             summary["path"] = path.into();
-            return context.out.show(&summary, || list::as_table(std::slice::from_ref(&summary)));
+            return context
+                .out
+                .show(&summary, || list::with_reasons(std::slice::from_ref(&summary)));
         }
         tokio::time::sleep(PAUSE).await;
     }

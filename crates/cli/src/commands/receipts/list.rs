@@ -1,14 +1,14 @@
 //! The query: receipts as a table and as CSV.
 
-use super::{FOLDER, SUMMARY, cell, currency, day};
+use super::{SUMMARY, cell, check_range, currency, day, is_within, search, show, unread};
 use crate::{
     commands::{readings::csv, rows, text},
-    context::Context,
+    context::{Context, Remote},
     exit::Outcome,
     output::{counted, printable, table},
 };
-use althing_protocol::{Error, Result};
-use althing_vdfs::{EntryPage, limits::PAGE_ITEMS_MAX};
+use althing_protocol::Result;
+use althing_vdfs::Entry;
 use serde_json::{Map, Value, json};
 
 const COLUMNS: [&str; 9] =
@@ -48,11 +48,6 @@ fn period(text: &str) -> Result<String, String> {
     exists.then(|| text.into()).ok_or_else(|| "wants 2026, 2026-03 or 2026-03-24".into())
 }
 
-/// Whether `date` lies in the period `last` or before it.
-fn is_until(date: &str, last: &str) -> bool {
-    date <= last || date.starts_with(last)
-}
-
 impl Filter {
     /// The conditions that the node checks.
     fn equal_fields(&self) -> Map<String, Value> {
@@ -66,51 +61,49 @@ impl Filter {
     /// The other conditions.
     fn takes(&self, receipt: &Value) -> bool {
         let (date, merchant) = (receipt["date"].as_str(), text(receipt, "merchant").to_lowercase());
-        self.from.as_deref().is_none_or(|from| date.is_some_and(|date| date >= from))
-            && self.to.as_ref().is_none_or(|to| date.is_some_and(|date| is_until(date, to)))
+        is_within(date, self.from.as_deref(), self.to.as_deref())
             && self.merchant.as_ref().is_none_or(|part| merchant.contains(&part.to_lowercase()))
     }
 }
 
 /// The summaries that meet the filter, each with its `path`, by date.
-async fn find(context: &Context, filter: &Filter) -> Result<Vec<Value>> {
-    if let (Some(from), Some(to)) = (&filter.from, &filter.to)
-        && !is_until(from, to)
-    {
-        return Err(Error::invalid(format!("--from {from}: is after --to {to}; swap them")));
-    }
-    let remote = context.remote().await?;
-    let metadata = json!({SUMMARY: filter.equal_fields()});
-    let mut input = json!({"path": FOLDER, "metadata": metadata, "limit": PAGE_ITEMS_MAX});
-    let mut receipts = Vec::new();
-    loop {
-        let page: EntryPage = remote.ask("query:vdfs.search.v1", input.clone()).await?;
-        let summaries = page.entries.into_iter().filter_map(|mut entry| {
-            let mut summary = entry.metadata.remove(SUMMARY)?;
-            summary.insert("path".into(), entry.path.into());
-            Some(Value::Object(summary))
-        });
-        receipts.extend(summaries.filter(|receipt| filter.takes(receipt)));
-        let Some(next) = page.next else { break };
-        input["after"] = next.into();
-    }
+async fn find(remote: &Remote, filter: &Filter) -> Result<Vec<Value>> {
+    check_range(filter.from.as_deref(), filter.to.as_deref())?;
+    let summary = |mut entry: Entry| {
+        let mut summary = entry.metadata.remove(SUMMARY)?;
+        summary.insert("path".into(), entry.path.into());
+        Some(Value::Object(summary)).filter(|receipt| filter.takes(receipt))
+    };
+    let mut receipts = search(remote, json!({SUMMARY: filter.equal_fields()}), summary).await?;
     receipts.sort_by_cached_key(|receipt| text(receipt, "date"));
     Ok(receipts)
 }
 
 pub(super) async fn list(context: &Context, filter: &Filter) -> Outcome {
-    let output = json!({"receipts": find(context, filter).await?});
-    context.out.show(&output, || as_table(rows(&output, "receipts")))
+    let remote = context.remote().await?;
+    let output = json!({"receipts": find(&remote, filter).await?});
+    let layout = if filter.review { with_reasons } else { as_table };
+    context.out.show(&output, || layout(rows(&output, "receipts")))?;
+    Ok(unread::note(context, &remote).await?)
 }
 
-pub(super) fn as_table(receipts: &[Value]) -> String {
+/// The table, and below it the reason of each doubt.
+pub(super) fn with_reasons(receipts: &[Value]) -> String {
+    let reasons = receipts.iter().flat_map(|receipt| {
+        let doubts = rows(receipt, "needs_review").iter();
+        doubts.map(move |doubt| vec![text(receipt, "path"), show::question(doubt)])
+    });
+    format!("{}\n\n{}", as_table(receipts), table(&["FILE", "REASON"], reasons, ""))
+}
+
+fn as_table(receipts: &[Value]) -> String {
     let row = |receipt: &Value| {
-        let fields = ["date", "merchant", "total", "currency", "category", "status"];
+        let fields = ["date", "merchant", "total", "tax", "currency", "category", "status"];
         let rest = [doubted(receipt), text(receipt, "path")];
         fields.iter().map(|field| cell(receipt, field)).chain(rest).collect()
     };
-    let titles = ["DATE", "MERCHANT", "TOTAL", "", "CATEGORY", "STATUS", "REVIEW", "FILE"];
-    table(&titles, receipts.iter().map(row), "no receipts")
+    let titles = ["DATE", "MERCHANT", "TOTAL", "TAX", "", "CATEGORY", "STATUS", "REVIEW", "FILE"];
+    table(&titles, receipts.iter().map(row), "no results")
 }
 
 /// The names of the fields that need review.
@@ -122,18 +115,22 @@ fn doubted(receipt: &Value) -> String {
 }
 
 pub(super) async fn csv(context: &Context, filter: &Filter) -> Outcome {
-    let (receipts, others): (Vec<_>, Vec<_>) = find(context, filter)
+    let remote = context.remote().await?;
+    let (receipts, others): (Vec<_>, Vec<_>) = find(&remote, filter)
         .await?
         .into_iter()
         .partition(|receipt| receipt["status"] == "counted");
     if context.out.json() {
         return context.out.show(&json!({"receipts": receipts}), String::new);
     }
-    let open = others.iter().filter(|receipt| receipt["review"] == true).count() as u64;
-    if open > 0 {
-        let files = counted(open, "file");
-        context.out.note(&format!("{files} left out; see `althing receipts list --review`"));
+    for (group, fate) in [(&others, "left out"), (&receipts, "exported with values to review")] {
+        let open = group.iter().filter(|receipt| receipt["review"] == true).count() as u64;
+        if open > 0 {
+            let files = counted(open, "file");
+            context.out.note(&format!("{files} {fate}; see `althing receipts list --review`"));
+        }
     }
+    unread::note(context, &remote).await?;
     // The mark at the beginning tells a spreadsheet that the text is UTF-8.
     let mut lines = format!("\u{feff}{}\r\n", COLUMNS.join(","));
     lines.extend(receipts.iter().map(line));

@@ -7,7 +7,9 @@ mod correct;
 mod list;
 mod samples;
 mod show;
+mod sums;
 mod totals;
+mod unread;
 
 use super::text;
 use crate::{
@@ -17,6 +19,7 @@ use crate::{
 use althing_capsules::operations::bytes::Piece;
 use althing_operations::text::decode_base64;
 use althing_protocol::{Error, Result};
+use althing_vdfs::{Entry, EntryPage, limits::PAGE_ITEMS_MAX};
 use serde_json::{Value, json};
 
 const FOLDER: &str = "/receipts/";
@@ -29,14 +32,14 @@ const SUMMARY: &str = "receipts";
 Examples:
   althing extension install receipts
   althing capsule put bakery.jpg /receipts/
-  althing receipts totals
+  althing receipts totals --from 2026 --to 2026
   althing receipts list --review
   althing receipts correct bakery.jpg --date 2026-04-03
   althing receipts csv --from 2026-01 --to 2026-03 > quarter.csv")]
 pub(crate) enum Command {
     /// List receipts by date
     List(list::Filter),
-    /// Print the totals of each month and currency
+    /// Print the totals of each month and currency, and the sum of these months
     Totals(totals::Args),
     /// Print the receipts that count, as CSV for a spreadsheet
     Csv(list::Filter),
@@ -70,6 +73,22 @@ async fn entry(remote: &Remote, file: &str) -> Result<Value> {
     remote.call("query:vdfs.get_entry.v1", json!({"entry": format!("{FOLDER}{name}")})).await
 }
 
+/// The results of `pick` for the entries of the folder that have this `metadata`.
+async fn search<T>(
+    remote: &Remote,
+    metadata: Value,
+    pick: impl Fn(Entry) -> Option<T>,
+) -> Result<Vec<T>> {
+    let mut input = json!({"path": FOLDER, "metadata": metadata, "limit": PAGE_ITEMS_MAX});
+    let mut picked = Vec::new();
+    loop {
+        let page: EntryPage = remote.ask("query:vdfs.search.v1", input.clone()).await?;
+        picked.extend(page.entries.into_iter().filter_map(&pick));
+        let Some(next) = page.next else { return Ok(picked) };
+        input["after"] = next.into();
+    }
+}
+
 /// All pieces of a capsule or a sidecar.
 async fn read(remote: &Remote, operation: &str, mut input: Value) -> Result<Vec<u8>> {
     let (mut bytes, mut hash) = (Vec::new(), None);
@@ -94,6 +113,26 @@ fn day(text: &str) -> Result<String, String> {
     exists
         .then(|| text.into())
         .ok_or_else(|| "wants a day from 1970 to 2099, like 2026-03-24".into())
+}
+
+/// Whether `date` lies in the period `last` or before it.
+fn is_until(date: &str, last: &str) -> bool {
+    date <= last || date.starts_with(last)
+}
+
+/// A missing date is only in the range without ends.
+fn is_within(date: Option<&str>, from: Option<&str>, to: Option<&str>) -> bool {
+    from.is_none_or(|from| date.is_some_and(|date| date >= from))
+        && to.is_none_or(|to| date.is_some_and(|date| is_until(date, to)))
+}
+
+fn check_range(from: Option<&str>, to: Option<&str>) -> Result<()> {
+    match from.zip(to) {
+        Some((from, to)) if !is_until(from, to) => {
+            Err(Error::invalid(format!("--from {from}: is after --to {to}; swap them")))
+        }
+        _ => Ok(()),
+    }
 }
 
 fn currency(text: &str) -> Result<String, String> {

@@ -1,6 +1,6 @@
 //! One receipt, from its sidecars.
 
-use super::{SUMMARY, cell, entry, read};
+use super::{SUMMARY, cell, entry, read, unread};
 use crate::{
     commands::{rows, shown, text},
     context::Context,
@@ -23,7 +23,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let remote = context.remote().await?;
     let entry = entry(&remote, &args.file).await?;
     if entry["metadata"][SUMMARY]["content"] != entry["hash"] {
-        let remedy = "`althing extension list` shows the state of the extension";
+        let remedy = unread::reason(&remote).await;
         let message = format!("receipt {}: is not read yet; {remedy}", entry["path"]);
         return Err(Error::not_found(message).into());
     }
@@ -54,13 +54,16 @@ fn values(receipt: &Value) -> String {
 fn verdict(receipt: &Value) -> String {
     let mut lines = vec![("status", text(receipt, "status"))];
     lines.extend(receipt["same_as"].as_str().map(|path| ("same as", path.to_owned())));
-    for doubt in rows(receipt, "needs_review") {
-        let mut line = format!("{}: {}", text(doubt, "field"), text(doubt, "reason"));
-        let candidates: Vec<_> = rows(doubt, "candidates").iter().map(shown).collect();
-        if !candidates.is_empty() {
-            line += &format!(" ({})", candidates.join(" or "));
-        }
-        lines.push(("review", line));
-    }
+    lines.extend(rows(receipt, "needs_review").iter().map(|doubt| ("review", question(doubt))));
     fields(&lines)
+}
+
+/// A doubt in one line: field, reason and candidates.
+pub(super) fn question(doubt: &Value) -> String {
+    let mut line = format!("{}: {}", text(doubt, "field"), text(doubt, "reason"));
+    let candidates: Vec<_> = rows(doubt, "candidates").iter().map(shown).collect();
+    if !candidates.is_empty() {
+        line += &format!(" ({})", candidates.join(" or "));
+    }
+    line
 }

@@ -1,6 +1,6 @@
 //! The totals by month and currency, from the extension's report.
 
-use super::{cell, read};
+use super::{cell, check_range, day, is_within, read, sums, unread};
 use crate::{
     commands::{number, rows, text},
     context::Context,
@@ -14,26 +14,46 @@ const REPORT: &str = "/reports/receipts/totals.json";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
+    /// The first year or month, like 2026 or 2026-03
+    #[arg(long, value_name = "MONTH", value_parser = period)]
+    from: Option<String>,
+    /// The last year or month
+    #[arg(long, value_name = "MONTH", value_parser = period)]
+    to: Option<String>,
     /// Print a row for each category
     #[arg(long)]
     categories: bool,
 }
 
+fn period(text: &str) -> Result<String, String> {
+    let exists = ["-01", "-01-01"].iter().any(|rest| day(&format!("{text}{rest}")).is_ok());
+    exists.then(|| text.into()).ok_or_else(|| "wants a year or month, like 2026 or 2026-03".into())
+}
+
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
+    let (from, to) = (args.from.as_deref(), args.to.as_deref());
+    check_range(from, to)?;
     let remote = context.remote().await?;
-    let report = read(&remote, "query:capsule.read.v1", json!({"path": REPORT})).await;
-    let report = report.map_err(|error| match error.kind {
-        Kind::NotFound => Error::not_found(
-            "totals: the extension has written none; `althing extension install receipts` installs \
-             it, and `althing extension list` shows its state",
-        ),
-        _ => error,
-    })?;
-    let report = althing_protocol::json::read(REPORT, &report)?;
-    let months = rows(&report, "months");
-    context
-        .out
-        .show(&report, || if args.categories { by_category(months) } else { by_month(months) })?;
+    let report = match read(&remote, "query:capsule.read.v1", json!({"path": REPORT})).await {
+        Err(error) if error.kind == Kind::NotFound => {
+            let reason = unread::reason(&remote).await;
+            return Err(Error::not_found(format!("totals: are not written yet; {reason}")).into());
+        }
+        report => report?,
+    };
+    let report: Value = althing_protocol::json::read(REPORT, &report)?;
+    let mut months = rows(&report, "months").to_vec();
+    months.retain(|month| is_within(month["month"].as_str(), from, to));
+    let sums = sums::by_currency(&months)?;
+    let receipts = sums.iter().map(|sum| number(sum, "receipts")).fold(0, u64::saturating_add);
+    let output = json!({
+        "receipts": receipts, "needs_review": report["needs_review"], "waiting": report["waiting"],
+        "months": months, "sums": sums,
+    });
+    months.extend(sums);
+    let layout = if args.categories { by_category } else { by_month };
+    context.out.show(&output, || layout(&months))?;
+    unread::note(context, &remote).await?;
     if let Some(reason) = report["waiting"].as_str() {
         context.out.note(&format!("some files are not read yet: {reason}"));
     }

@@ -1,0 +1,64 @@
+//! Files that the extension has not read yet, and the reason.
+
+use super::{SUMMARY, search};
+use crate::{
+    context::{Context, Remote},
+    output::counted,
+};
+use althing_extensions::{Extension, ExtensionList, State};
+use althing_protocol::{Kind, Result};
+use althing_vdfs::Entry;
+use serde_json::json;
+
+/// The endings that the extension passes over; see `extensions/receipts/src/worker.rs`.
+const OTHER_ENDINGS: [&str; 9] =
+    ["json", "txt", "md", "csv", "ini", "db", "tmp", "part", "crdownload"];
+const SEE_STATE: &str = "`althing extension list` shows the state of the extension";
+
+/// If the output lacks files that are not read yet, prints a note.
+pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
+    if context.out.json() {
+        return Ok(());
+    }
+    let unread = match search(remote, json!({}), |entry| is_unread(&entry).then_some(())).await {
+        // A key may have a grant for the totals alone.
+        Err(error) if error.kind == Kind::Denied => 0,
+        found => found?.len() as u64,
+    };
+    if unread > 0 {
+        let (files, reason) = (counted(unread, "file"), reason(remote).await);
+        context.out.note(&format!("{files} not read yet; {reason}"));
+    }
+    Ok(())
+}
+
+fn is_unread(Entry { path, metadata, hash, .. }: &Entry) -> bool {
+    let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
+    let is_other =
+        path.ends_with('/') || path.contains("/.") || OTHER_ENDINGS.contains(&ending.as_str());
+    let read = metadata.get(SUMMARY).and_then(|summary| summary.get("content")?.as_str());
+    !is_other && read != Some(hash.as_str())
+}
+
+/// The reason why results are missing, with the remedy.
+pub(super) async fn reason(remote: &Remote) -> &'static str {
+    let Ok(list) = remote.ask::<ExtensionList>("query:extension.list.v1", json!({})).await else {
+        return SEE_STATE;
+    };
+    let Some(extension) = list.extensions.iter().find(|found| found.name == "receipts") else {
+        return "the extension is missing: run `althing extension install receipts`";
+    };
+    match extension.state {
+        State::Disabled => "the extension is disabled: run `althing extension enable receipts`",
+        _ if lacks_grants(extension) => {
+            "the extension waits for its grants: run `althing extension grant receipts`"
+        }
+        State::Starting | State::Running => "the extension is running: try again soon",
+        State::Waiting | State::Failing => SEE_STATE,
+    }
+}
+
+fn lacks_grants(extension: &Extension) -> bool {
+    let active = extension.active.as_ref();
+    active.is_none_or(|version| version.requests.iter().any(|request| !request.granted))
+}

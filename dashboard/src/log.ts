@@ -232,8 +232,8 @@ function isUpkeep({ program, method, args }: Instruction): boolean {
   return method.startsWith("session_") || method === "member_report" || isMeasuring(args);
 }
 
-/** Machines write what they measure every few seconds. The sensors have pages of their own. */
-const MEASURED = /^\/readings(-history)?\//;
+/** Machines write readings and their own progress every few seconds. Other pages show these. */
+const MEASURED = /^\/(readings(-history)?|\.althing\/nodes\/(results|extensions))\//;
 
 function isMeasuring(args: Json | undefined): boolean {
   const keys = keysIn(args);

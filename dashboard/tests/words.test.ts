@@ -55,7 +55,7 @@ test("what machines measure is housekeeping, and what a person writes beside it 
       instructions: args.map((args) => ({ program: "sys", method: "put", args })),
     }).isHousekeeping;
   const [reading, past] = [{ key: "/readings/kitchen/a/b" }, { key: "/readings-history/kitchen" }];
-  assert.ok(isUpkeep(reading, past));
+  assert.ok(isUpkeep(reading, past, { key: "/.althing/nodes/extensions/receipts" }));
   assert.ok(isUpkeep({ conditions: [], success: [{ put: reading }, { delete: past }] }));
   assert.ok(!isUpkeep(reading, { key: "/readings-of-mine" }));
   assert.ok(!isUpkeep({ success: [{ put: reading }, { put: { key: "/notes" } }] }));

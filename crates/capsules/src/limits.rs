@@ -20,6 +20,10 @@ pub const PAGE_ITEMS_MAX: usize = 1_000;
 pub const PUTS_MAX: usize = 64;
 /// Uploads that can be resumed on a node. Each counts as a put.
 pub const UPLOADS_MAX: usize = 32;
+/// Uploads of one caller, beyond which `action:capsule.append.v1` takes no piece of a further one.
+pub const UPLOADS_EACH_MAX: usize = 8;
+/// An upload for the scratch path, in bytes.
+pub const SCRATCH_BYTES_MAX: u64 = 64 << 20;
 /// Transactions that wait for a client's signature on a node.
 pub const UNSIGNED_MAX: usize = 1_024;
 /// A node forgets an upload, or a transaction without signature, that nobody touches for this long.

@@ -5,7 +5,7 @@
 
 use crate::{
     Body, Capsules, Received, access,
-    limits::{IDLE_MAX, STALL_MAX, UPLOADS_MAX},
+    limits::{IDLE_MAX, SCRATCH_BYTES_MAX, STALL_MAX, UPLOADS_EACH_MAX, UPLOADS_MAX},
     path,
     put::Target,
     tasks::{Task, lock, timed},
@@ -80,6 +80,21 @@ impl Uploads {
 
     pub(crate) fn count(&self) -> usize {
         lock(&self.0).len()
+    }
+
+    /// An extension must not take all places of the node.
+    pub(crate) fn check_share(&self, new: &UploadId) -> Result<()> {
+        let all = lock(&self.0);
+        let others = all.iter().filter(|(id, _)| id.caller == new.caller && *id != new);
+        if others.filter(|(_, upload)| upload.touched.elapsed() < STALL_MAX).count()
+            < UPLOADS_EACH_MAX
+        {
+            return Ok(());
+        }
+        let full = format!(
+            "uploads: the caller has {UPLOADS_EACH_MAX} on this node; finish one, or try again"
+        );
+        Err(Error::exhausted(full).retry_after_ms(1_000))
     }
 
     pub(crate) fn forget(&self, id: &UploadId) {
@@ -174,6 +189,13 @@ impl Capsules {
                 return Err(taken_over(id));
             };
             let length = piece.len() as u64;
+            if id.path == path::SCRATCH && offset + length > SCRATCH_BYTES_MAX {
+                self.uploads.forget(id);
+                return Err(Error::invalid(format!(
+                    "upload: has more than {} MiB; use a smaller file",
+                    SCRATCH_BYTES_MAX >> 20
+                )));
+            }
             self.uploads.push(id, offset, place, Some(piece))?;
             offset += length;
         }

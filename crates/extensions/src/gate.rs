@@ -12,6 +12,7 @@ use althing_plugins::State;
 use althing_protocol::{Error, Result, json};
 use althing_realm::now_us;
 use serde_json::{Value, json};
+use std::cell::RefCell;
 use std::sync::{
     Arc,
     atomic::{AtomicU64, Ordering},
@@ -36,7 +37,7 @@ pub(crate) struct Gate {
     extensions: Arc<Extensions>,
     seat: Arc<Seat>,
     code: Arc<Code>,
-    acting: std::cell::RefCell<Option<Arc<Acting>>>,
+    acting: RefCell<Option<Arc<Acting>>>,
     role: String,
     written: Arc<AtomicU64>,
     runtime: Handle,

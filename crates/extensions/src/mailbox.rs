@@ -2,7 +2,7 @@
 
 use crate::{acting::denial, record::Version, seat::Seat, signer::Signer};
 use althing_capsules::{Capsules, path::MODELS};
-use althing_protocol::{Kind, Need, Result, SYS, is_prefix};
+use althing_protocol::{Error, Kind, Need, Result, SYS, is_prefix};
 use althing_realm::{Freshness, LogEntry, View, changed_keys};
 use serde_json::json;
 use std::{collections::VecDeque, sync::Arc};
@@ -23,6 +23,10 @@ pub(crate) struct Letter {
 }
 
 impl Letter {
+    pub(crate) fn is_resync(&self) -> bool {
+        self.topic == "resync"
+    }
+
     pub(crate) fn resync(reason: &str, cursor: u64) -> Self {
         Self {
             topic: "resync",
@@ -107,8 +111,7 @@ impl Mailbox {
             .entries(first, ENTRIES_MAX.min(last + 1 - first), ENTRIES_BYTES_MAX)
             .await?;
         // A snapshot has taken the place of these entries.
-        let read_to =
-            entries.last().ok_or_else(|| althing_protocol::Error::not_found("entries"))?.index;
+        let read_to = entries.last().ok_or_else(|| Error::not_found("entries"))?.index;
         let version = Arc::clone(version);
         self.letters = capsules
             .look(Freshness::Local, move |capsules, view| {
@@ -120,7 +123,7 @@ impl Mailbox {
     }
 }
 
-/// Without the grant for a watched path, the events wait for the grant. Blocks.
+/// If the owner has granted none of the watched paths, the events wait for a grant. Blocks.
 fn letters(
     capsules: &Capsules,
     view: &View,
@@ -130,10 +133,10 @@ fn letters(
     let (signer, paths) =
         (Signer::of(capsules, view, &version.manifest.name)?, &version.manifest.events);
     let to_list = |path: &[u8]| Need::new(SYS, "list").at(path);
-    if let Some(need) =
-        paths.iter().map(|path| to_list(path.as_bytes())).find(|need| !signer.may(need))
+    if let Some(first) = paths.first()
+        && !paths.iter().any(|path| signer.may(&to_list(path.as_bytes())))
     {
-        return Err(denial(version, &need));
+        return Err(denial(version, &to_list(first.as_bytes())));
     }
     let mut letters = VecDeque::new();
     for entry in entries {
@@ -143,7 +146,7 @@ fn letters(
         }
         changes.retain(|change| concerns(paths, &change.key) && !signer.is_own(&change.author));
         let events = althing_vdfs::events(capsules, view, entry.index, &changes)?;
-        // An exclusive grant may hide a part of a watched folder.
+        // The owner may have refused one path, or an exclusive grant may hide a part of one.
         for event in events.into_iter().filter(|event| signer.may(&to_list(event.path.as_bytes())))
         {
             letters.push_back(Letter {

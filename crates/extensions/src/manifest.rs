@@ -135,8 +135,12 @@ impl Manifest {
                 return refuse(format!("limits.{name} is {value}; use 1 to {most}"));
             }
         }
-        if let Some(path) = self.events.iter().find(|path| !path.starts_with('/')) {
-            return refuse(format!("events has {path:?}; use a path like \"/notes\""));
+        if let Some(path) =
+            self.events.iter().find(|path| !path.starts_with('/') || path.contains('*'))
+        {
+            return refuse(format!(
+                "events has {path:?}; use a path like \"/notes\", without a pattern"
+            ));
         }
         if self
             .grants

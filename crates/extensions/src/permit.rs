@@ -65,7 +65,12 @@ impl Permit {
 
     /// Refuses a single permit that no extension can use, or that the owner could misread.
     pub(crate) fn check(&self) -> Result<()> {
-        fence::check(&self.need()).map_err(|closed| Error::invalid(closed.message))?;
+        fence::check(&self.need()).map_err(|closed| {
+            Error::invalid(format!(
+                "{}. The methods for the tree are get, list, put and delete",
+                closed.message
+            ))
+        })?;
         ProgramId::new(&self.program)?;
         let is_method = (1..=METHOD_BYTES_MAX).contains(&self.method.len())
             && self.method.bytes().all(|byte| byte.is_ascii_graphic());
@@ -118,7 +123,11 @@ pub(crate) fn words<'a>(permits: impl IntoIterator<Item = &'a Permit>) -> Vec<St
     for (deed, object) in permits.into_iter().map(Permit::phrase) {
         by_object.entry(object).or_default().insert(deed);
     }
-    let sentence = |(object, mut deeds): (String, BTreeSet<&str>)| {
+    let sentence = |(mut object, mut deeds): (String, BTreeSet<&str>)| {
+        // A list tells more than names.
+        if deeds.contains("list") && !deeds.contains("read") {
+            object += ", and see plain values and metadata there";
+        }
         let last = deeds.pop_last().unwrap_or_default();
         match Vec::from_iter(deeds).join(", ").as_str() {
             "" => format!("{last} {object}"),

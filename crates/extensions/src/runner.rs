@@ -154,11 +154,13 @@ impl Runner {
         self.instance = Some(instance);
         let handled = answer
             .map_err(|reason| Error::guest_failed(format!("event {}: {reason}", letter.subject)))?;
-        (self.progress.trouble, self.pause) = (None, PAUSE_FIRST);
+        self.progress.trouble = None;
         if handled == Handled::More {
-            sleep(BREATH).await
+            // The pause stays. Else a guest that fails at every second step would flood the log with its troubles.
+            sleep(BREATH).await;
         } else {
-            self.finish()
+            self.pause = PAUSE_FIRST;
+            self.finish();
         }
         Ok(())
     }
@@ -171,11 +173,12 @@ impl Runner {
         self.unsaved_since.get_or_insert_with(Instant::now);
     }
 
-    /// One file that makes the guest trap must not hold up all later files for ever.
+    /// One file that makes the guest trap must not hold up all later files for ever. A resync is never skipped,
+    /// because it stands for all files.
     fn crash(&mut self, letter: &Letter, error: &Error) -> Error {
-        self.crashes += 1;
+        self.crashes = self.crashes.saturating_add(1);
         let mut event = format!("event {}", letter.subject);
-        if self.crashes == CRASHES_MAX {
+        if self.crashes == CRASHES_MAX && !letter.is_resync() {
             self.finish();
             self.progress.skipped += 1;
             event += " is skipped";
@@ -208,7 +211,8 @@ impl Runner {
         let is_due = self.unsaved_since.is_some_and(|since| since.elapsed() >= patience)
             || self.progress.cursor / CURSOR_LAG_MAX != self.saved.cursor / CURSOR_LAG_MAX
             || self.progress != Progress { cursor: self.progress.cursor, ..self.saved.clone() };
-        if is_due {
+        // A deposed leader must not overwrite the word of the next one.
+        if is_due && self.extensions.realm().leads() {
             let change =
                 Change::default().put(&Progress::key(&self.seat.name), encode(&self.progress));
             self.extensions.capsules.commit_as_node(change).await?;

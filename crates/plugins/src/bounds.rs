@@ -2,10 +2,12 @@
 
 use crate::limits;
 use rustix::time::{ClockId, clock_gettime};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-/// If one call computes for longer, the guest's thread gets the lowest priority. The system allows no way back.
-const EAGER_MAX: Duration = Duration::from_millis(100);
+/// If the calls that begin within one `WINDOW` compute for longer, the guest's thread gets the lowest priority. The
+/// system allows no way back.
+const EAGER_MAX: Duration = Duration::from_millis(500);
+const WINDOW: Duration = Duration::from_secs(1);
 
 /// The bounds of one guest.
 #[derive(Clone, Copy, Debug)]
@@ -31,33 +33,71 @@ impl Default for Bounds {
 /// Counts on the guest's own thread.
 pub(crate) struct Cpu {
     max: Option<Duration>,
+    /// The thread's time at the start of the call.
     begun: Duration,
+    /// The start of the window, and the thread's time then.
+    window: (Instant, Duration),
     pub(crate) yields: bool,
 }
 
 impl Cpu {
     pub(crate) fn new(max: Option<Duration>) -> Self {
-        Self { max, begun: Duration::ZERO, yields: false }
+        Self { max, begun: Duration::ZERO, window: (Instant::now(), Duration::ZERO), yields: false }
     }
 
     pub(crate) fn begin(&mut self) {
-        self.begun = of_thread();
+        if self.max.is_some() {
+            self.begun = self.look();
+            if self.window.0.elapsed() > WINDOW {
+                self.window = (Instant::now(), self.begun);
+            }
+        }
     }
 
     pub(crate) fn check(&mut self) -> wasmtime::Result<()> {
-        let Some(max) = self.max else { return Ok(()) };
-        let used = of_thread().saturating_sub(self.begun);
-        if used > max {
+        if let Some(max) = self.max
+            && self.look().saturating_sub(self.begun) > max
+        {
             wasmtime::bail!("computed for more than {} ms (limits.cpu_ms_max)", max.as_millis());
         }
+        Ok(())
+    }
+
+    /// Gives the thread's time, and lowers the priority of an eager guest.
+    fn look(&mut self) -> Duration {
+        let now = of_thread();
         // On other systems, the priority would be the priority of the whole process.
-        if used > EAGER_MAX && !self.yields && cfg!(target_os = "linux") {
+        if now.saturating_sub(self.window.1) > EAGER_MAX
+            && !self.yields
+            && cfg!(target_os = "linux")
+        {
             self.yields = rustix::process::setpriority_process(None, 19).is_ok();
         }
-        Ok(())
+        now
     }
 }
 
 fn of_thread() -> Duration {
     clock_gettime(ClockId::ThreadCPUTime).try_into().unwrap_or_default()
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn many_short_calls_lose_the_priority_too() {
+        let guest = std::thread::spawn(|| {
+            let mut cpu = Cpu::new(Some(EAGER_MAX));
+            // On a busy machine, a real window would end first.
+            cpu.window.0 += 3_600 * WINDOW;
+            while cpu.begun <= EAGER_MAX {
+                assert!(!cpu.yields);
+                cpu.begin();
+            }
+            rustix::process::getpriority_process(None).unwrap()
+        });
+        assert_eq!(guest.join().unwrap(), 19);
+    }
 }

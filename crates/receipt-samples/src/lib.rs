@@ -76,6 +76,7 @@ fn pick(choices: &'static str, chance: &mut Chance) -> &'static str {
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]

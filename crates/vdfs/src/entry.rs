@@ -167,9 +167,16 @@ impl Loaded {
     }
 }
 
-/// The id of the entry at `path`, if there is one. Blocks.
-pub(crate) fn id_at(capsules: &Capsules, view: &View, path: &str) -> Result<Option<Uuid>> {
-    let Some(content) = kv::get(view, path)? else { return Ok(None) };
+/// The id of the entry at `path`, if there is one that the log entry `index` knew. Blocks.
+pub(crate) fn id_at(
+    capsules: &Capsules,
+    view: &View,
+    path: &str,
+    index: u64,
+) -> Result<Option<Uuid>> {
+    let Some(content) = kv::get(view, path)?.filter(|content| content.create <= index) else {
+        return Ok(None);
+    };
     Ok(Some(Head::read(capsules, view, path, content.create)?.0.id))
 }
 

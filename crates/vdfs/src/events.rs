@@ -77,11 +77,13 @@ pub fn events(
             changes.iter().map(|change| kind_of(change)).max().unwrap_or(EventType::Metadata);
         let is_deleted = kind == EventType::Deleted;
         let named = |start: &str| {
-            let mut alike = changes.iter().filter(|change| change.value.is_none() == is_deleted);
-            alike.find_map(|change| attached_name(change)?.strip_prefix(start))
+            let alike = changes.iter().filter(|change| change.value.is_none() == is_deleted);
+            let mut names = alike.filter_map(|change| attached_name(change)?.strip_prefix(start));
+            // Of two ids, one is left from an earlier entry at this path.
+            names.next().filter(|_| names.next().is_none())
         };
         let id = match named(ID).and_then(|id| id.parse().ok()) {
-            None if !is_deleted => id_at(capsules, view, path)?,
+            None if !is_deleted => id_at(capsules, view, path, index)?,
             told => told,
         };
         let sidecar = named(SIDECARS).filter(|_| kind == EventType::Sidecar);

@@ -87,7 +87,7 @@ impl Index {
             );
         }
         for path in paths {
-            self.note(&path, id_at(capsules, view, &path)?);
+            self.note(&path, id_at(capsules, view, &path, u64::MAX)?);
         }
         self.position = entries.last().map_or(0, |entry| entry.index);
         Ok(self)
@@ -97,7 +97,7 @@ impl Index {
         let mut index = Self { position: view.applied().index, ..Self::default() };
         kv::each(view, "/", None, |key, _| {
             if let Some(path) = owner(&key).filter(|path| path.len() == key.len()) {
-                index.note(path, id_at(capsules, view, path)?);
+                index.note(path, id_at(capsules, view, path, u64::MAX)?);
             }
             Ok(ControlFlow::Continue(()))
         })?;

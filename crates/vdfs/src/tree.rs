@@ -38,6 +38,11 @@ impl Tree {
         let Ok(id) = entry.parse::<uuid::fmt::Hyphenated>().map(Uuid::from) else {
             return Place::at(context, entry, methods).await;
         };
+        let (grants, now_us) = self.capsules.realm().grants()?;
+        // A caller without any grant must not cause the scan of the tree.
+        if !grants.knows(&context.caller.key, now_us) {
+            context.allow(&need("get", "/")).await?;
+        }
         let path =
             self.ids.path(&self.capsules, id, context.read).await?.ok_or_else(|| missing(entry))?;
         // The usual denial would tell the path.

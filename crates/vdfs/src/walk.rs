@@ -7,7 +7,7 @@ use crate::{
     owner,
     tree::need,
 };
-use althing_capsules::{Capsules, path};
+use althing_capsules::{Capsules, attached, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{View, kv};
@@ -17,6 +17,19 @@ const PAGE_ITEMS_DEFAULT: usize = 100;
 /// `path` with a slash at each end.
 pub(crate) fn folder(path: &str) -> String {
     format!("{}/", path::rooted(path).trim_end_matches('/'))
+}
+
+/// The first key behind `key`, which is no entry. One step leaves a whole reserved folder behind.
+fn behind_hidden(key: Vec<u8>) -> Vec<u8> {
+    let attached = str::from_utf8(&key)
+        .ok()
+        .and_then(attached::split)
+        .map(|(path, _)| attached::key(path, ""));
+    let mut reserved = [folder(path::RESERVED)].into_iter().chain(attached);
+    let leap = reserved
+        .find(|folder| key.starts_with(folder.as_bytes()))
+        .map(|folder| [folder.as_bytes(), &[u8::MAX]].concat());
+    leap.unwrap_or_default().max([key, vec![0]].concat())
 }
 
 pub(crate) struct Walk {
@@ -47,7 +60,7 @@ impl Walk {
             looks += 1;
             let Some(path) = owner(&key).filter(|path| path.len() == key.len()).filter(may_list)
             else {
-                start = [&key[..], &[0]].concat();
+                start = behind_hidden(key);
                 continue;
             };
             let is_full =

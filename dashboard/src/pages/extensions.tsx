@@ -47,7 +47,8 @@ function Item({ extension }: { extension: Extension }) {
       <a href={to.extension(name)}>
         <b class={`dot ${dot}`}>{plain(name)}</b>
         <span class="soft">
-          {plain((active ?? staged)?.description ?? "")}{" "}
+          {plain((active ?? staged)?.description ?? "")}
+          <br />
           <span class="attention">{concernOf(extension)}</span>
         </span>
         <span class="soft">{words}</span>

@@ -1,6 +1,7 @@
 //! An extension that does what its settings say. It does without the SDK, which would keep it from misbehaving.
 //!
 //! Each setting is a list of [`Step`]s in JSON. Its name says when they run: `init`, `cleanup`, or the path of an event.
+//! A resync has the empty path.
 #![cfg(target_arch = "wasm32")]
 
 use althing::extension::host::{self, Level};

@@ -107,6 +107,7 @@ struct AppendInput {
 
 async fn append(capsules: Arc<Capsules>, context: Context, input: AppendInput) -> Result<Uploaded> {
     let id = UploadId::new(&context, &input.path, &input.upload)?;
+    capsules.uploads.check_share(&id)?;
     let body = body_of(text::decode_base64("data", &input.data_base64)?);
     Ok(Uploaded { offset: capsules.append(&context, &id, false, input.offset, body).await? })
 }

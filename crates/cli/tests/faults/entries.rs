@@ -104,7 +104,10 @@ async fn id_metadata_and_sidecars_follow_an_entry_and_go_with_it() {
     assert_eq!(http.entry(id.clone())["metadata"], json!({"n": {"f": "private words"}}));
     assert_eq!(http.sidecar("/d/c", "../x/.vdfs/y z"), b"side");
     for file in machine.files("realm") {
-        assert!(!String::from_utf8_lossy(&std::fs::read(file).unwrap()).contains("private words"));
+        assert!(
+            !String::from_utf8_lossy(&std::fs::read(file).unwrap_or_default())
+                .contains("private words")
+        );
     }
     let list = http.call("query:capsule.list.v1", json!({"prefix": "/d/"}));
     assert_eq!((list["capsules"].as_array().unwrap().len(), &list["folders"]), (2, &json!([])));

@@ -56,6 +56,16 @@ async fn revoke(
     let is_named = |held: &Permit| {
         held.singles().iter().all(|held| named.iter().any(|named| named.covers(&held.need())))
     };
+    let is_wider =
+        |held: &Permit| !is_named(held) && named.iter().any(|named| held.covers(&named.need()));
+    if let Some(wider) =
+        extensions.show(name).await?.grants.iter().find(|held| is_wider(&held.grant))
+    {
+        return Err(Error::conflict(format!(
+            "extension {name}: could still {}; revoke that wider grant, then grant the parts that it should keep",
+            wider.words
+        )));
+    }
     if extensions.revoke(&context, name, is_named).await? == 0 {
         return Err(Error::not_found(format!(
             "extension {name}: has no such grant; `althing extension list {name}` shows its grants"

@@ -7,7 +7,7 @@ use crate::{
     record::{Progress, Record, Version},
 };
 use althing_operations::{Context, Freshness, Operation};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Kind, Result};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
@@ -67,6 +67,27 @@ impl Extensions {
         self.show(name).await
     }
 
+    /// `init` may need the `grants`, so they come first. If the old version stays, they go again.
+    async fn upgrade(
+        &self,
+        context: &Context,
+        name: &str,
+        old: &Record,
+        new: Record,
+        grants: &[Permit],
+    ) -> Result<Extension> {
+        let given = self.grant(context, name, grants).await?;
+        let refusal = match self.try_run(name, old, new).await {
+            Ok(new) => match self.begin_run(context, name, old, new).await {
+                // After `unavailable`, the record may be written yet.
+                Err(error) if error.kind != Kind::Unavailable => error,
+                begun => return begun,
+            },
+            Err(error) => error,
+        };
+        self.revoke(context, name, |held| given.contains(held)).await.and(Err(refusal))
+    }
+
     async fn change(
         &self,
         context: &Context,
@@ -122,14 +143,14 @@ async fn activate(
     }
     new.activate(staged);
     new.set(settings)?;
-    // `init` may need the grants. If the trial fails, the old version must not keep them.
-    let given = extensions.grant(&context, &name, &grants).await?;
-    match extensions.try_run(&name, &old, new).await {
-        Ok(new) => extensions.begin_run(&context, &name, &old, new).await,
-        Err(error) => {
-            extensions.revoke(&context, &name, |held| given.contains(held)).await.and(Err(error))
-        }
-    }
+    // A task, because a client that hangs up must not leave the new grants with the old version.
+    let (tasks, stopping) = (extensions.tasks.clone(), extensions.stopping.clone());
+    let upgrade = async move { extensions.upgrade(&context, &name, &old, new, &grants).await };
+    let ended =
+        tasks.spawn(stopping.run_until_cancelled_owned(Box::pin(upgrade))).await.ok().flatten();
+    ended.ok_or_else(|| {
+        Error::unavailable("node: is stopping; later, look at `althing extension list`")
+    })?
 }
 
 /// An extension, and changes of its settings.

@@ -57,6 +57,7 @@ impl Answers {
         let changes = &extension.cautions;
         if is_asked {
             introduce(&extension.name, staged, changes);
+            extension.active.iter().for_each(|active| recall_refusals(active, staged));
         }
         let Some(grants) = self.to_requests(staged)? else { return Ok(None) };
         let is_doubtful = extension
@@ -119,6 +120,17 @@ fn introduce(name: &str, version: &VersionShown, changes: &[String]) {
     }
     for sentence in changes {
         eprintln!("{}", printable(sentence));
+    }
+}
+
+/// An owner who says yes throughout an upgrade must know that this undoes earlier answers.
+fn recall_refusals(active: &VersionShown, staged: &VersionShown) {
+    for (number, request) in (1..).zip(&staged.requests) {
+        if request.granted {
+            eprintln!("Request {number} is granted already.");
+        } else if active.requests.iter().any(|old| old.grants == request.grants) {
+            eprintln!("Request {number} is not new: you have withheld it from the active version.");
+        }
     }
 }
 

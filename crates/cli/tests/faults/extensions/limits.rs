@@ -2,6 +2,10 @@
 
 use super::{PING, ask, may_write, write};
 use crate::{capsules::alone, machine::until};
+use althing_capsules::{
+    limits::{SCRATCH_BYTES_MAX, UPLOADS_EACH_MAX, UPLOADS_MAX},
+    path::SCRATCH,
+};
 use althing_extensions::limits::JOURNAL_CALLS_MAX;
 use serde_json::{Value, json};
 
@@ -115,4 +119,25 @@ async fn floods_of_lines_and_calls_are_bounded() {
         (calls.len(), &calls[JOURNAL_CALLS_MAX - 1]["count"]),
         (JOURNAL_CALLS_MAX, &json!(30))
     );
+}
+
+#[tokio::test]
+async fn the_grant_for_ocr_takes_neither_all_uploads_nor_the_disk() {
+    let machine = alone(&[]).await;
+    let begin = |number: usize| {
+        ask(
+            "action:capsule.append.v1",
+            &json!({"path": SCRATCH, "upload": number.to_string(), "data_base64": ""}),
+        )
+    };
+    let steps: Value = (0..UPLOADS_MAX).map(begin).collect();
+    let grants = json!([{"operations": ["query:ai.ocr.v1"], "reason": "To test."}]);
+    let answers = machine
+        .http()
+        .probe("greedy")
+        .install(json!({"grants": grants, "settings": {"init": steps}}))
+        .logged("info");
+    assert_eq!(answers.iter().filter(|answer| answer["offset"] == 0).count(), UPLOADS_EACH_MAX);
+    let large = vec![0; SCRATCH_BYTES_MAX as usize + 1];
+    machine.http().put(&format!("{SCRATCH}?upload=u&offset=0"), &large).refused(400, "64 MiB");
 }

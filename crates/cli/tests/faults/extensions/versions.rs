@@ -144,3 +144,17 @@ async fn reloads_and_a_removal_leave_nothing_behind() {
         (before, 0, 0)
     );
 }
+
+#[tokio::test]
+async fn a_client_that_hangs_up_in_a_trial_leaves_no_grant_behind() {
+    let machine = alone(&[]).await;
+    let notes = machine.http().probe("notes").install(json!({}));
+    let slow = json!({"limits": {"wall_ms_max": 2_000}, "settings": {"init": [{"log": ["tried", 1]}, "spin"]}});
+    notes.try_stage(&probe(), slow, Value::Null).ok();
+    let input =
+        json!({"name": "notes", "grants": [{"program": "sys", "method": "get"}]}).to_string();
+    let client = machine.user.start(&["ops", "call", "action:extension.activate.v1", &input]);
+    until("the trial runs", async || notes.lines("info") == ["tried"]).await;
+    drop(client);
+    until("the grant is gone", async || notes.shown()["grants"] == json!([])).await;
+}

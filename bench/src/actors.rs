@@ -181,7 +181,7 @@ fn through_a_node(bench: &mut Bench) -> Result<()> {
     let runtime = tokio::runtime::Handle::clone(bench.runtime.handle());
     let rows = runtime.block_on(async {
         let data = bench.place("actors-node");
-        let node = Node::start(&bench.althing, &data, &[]).await?;
+        let node = Node::start(&bench.althing, &data, &[bench.flush_idle()]).await?;
         for guest in ["ledger", "relay"] {
             node.deploy(&bench.guest(guest))?;
         }

@@ -143,6 +143,11 @@ impl Bench {
         full.mul_f64(self.scale).max(Duration::from_millis(300))
     }
 
+    /// The setting for a node whose flush a section waits for. At full size, this is the default of a minute.
+    pub(crate) fn flush_idle(&self) -> String {
+        format!("data.flush_idle_ms={}", self.time(Duration::from_secs(60)).as_millis())
+    }
+
     /// A place for the data of one process.
     pub(crate) fn place(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)

@@ -89,7 +89,7 @@ async fn full(bench: &Bench, idle: Duration) -> Result<Full> {
     let (all, last) = (bench.count(HISTORY, 1_000), bench.count(TO_APPLY, 100));
     say(format_args!("f: a history of {} entries", thousands(all)));
     let data = bench.place("history");
-    let keep = [format!("log.keep_entries={}", 2 * HISTORY)];
+    let keep = [format!("log.keep_entries={}", 2 * HISTORY), bench.flush_idle()];
     let state = data.join("realm").join("state.redb");
     let copy = bench.place("state");
 

@@ -37,7 +37,8 @@ impl Cluster {
             .map(|(at, peers)| Launch {
                 althing: bench.althing.clone(),
                 data: dir.join((at + 1).to_string()),
-                settings: [settings, &[format!("peers.listen={peers}")]].concat(),
+                settings: [&[format!("peers.listen={peers}"), bench.flush_idle()], settings]
+                    .concat(),
                 listen: HERE,
             })
             .collect();

@@ -57,7 +57,7 @@ impl Answers {
         let changes = &extension.cautions;
         if is_asked {
             introduce(&extension.name, staged, changes);
-            extension.active.iter().for_each(|active| recall_refusals(active, staged));
+            recall_answers(extension.active.as_ref(), staged);
         }
         let Some(grants) = self.to_requests(staged)? else { return Ok(None) };
         let is_doubtful = extension
@@ -123,12 +123,19 @@ fn introduce(name: &str, version: &VersionShown, changes: &[String]) {
     }
 }
 
-/// An owner who says yes throughout an upgrade must know that this undoes earlier answers.
-fn recall_refusals(active: &VersionShown, staged: &VersionShown) {
+/// A granted request gets no question. And a yes to a withheld request undoes an earlier answer.
+fn recall_answers(active: Option<&VersionShown>, staged: &VersionShown) {
     for (number, request) in (1..).zip(&staged.requests) {
         if request.granted {
-            eprintln!("Request {number} is granted already.");
-        } else if active.requests.iter().any(|old| old.grants == request.grants) {
+            eprintln!(
+                "Request {number} is granted already: {}.",
+                printable(&request.words.join("; "))
+            );
+        } else if active
+            .iter()
+            .flat_map(|old| &old.requests)
+            .any(|old| old.grants == request.grants)
+        {
             eprintln!("Request {number} is not new: you have withheld it from the active version.");
         }
     }

@@ -54,7 +54,7 @@ fn released_data_opens_whole() {
 }
 
 #[test]
-fn a_released_realm_takes_capsules_after_the_grants_that_up_prints() {
+fn a_released_realm_takes_capsules_and_extensions_after_the_grants_that_up_prints() {
     let user = User::new();
     unpack("data.tar.gz", &user);
     let mut node = user.start_for_people(&["up", "--listen", "127.0.0.1:0"]);
@@ -67,6 +67,10 @@ fn a_released_realm_takes_capsules_after_the_grants_that_up_prints() {
     }
     assert_eq!(put().err, "");
     assert_eq!(user.says(&["capsule", "get", "/letter"]), "abc");
+    let receipts = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/receipts.wasm");
+    user.says(&["extension", "install", receipts, "--grant", "all"]);
+    let report = ["capsule", "get", "/reports/receipts/totals.json"];
+    common::until("the extension writes", || (user.run(&report).code == 0).then_some(()));
 }
 
 /// Its programs have names that a later version may want for its own.

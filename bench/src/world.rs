@@ -113,7 +113,7 @@ impl World {
             instructions: vec![instruction],
         };
         self.sequence += 1;
-        let signed = v1::Signed { envelope: Some(sign(&self.author, batch)) };
+        let signed = v1::Signed::from(sign(&self.author, batch));
         let applied = self.tip.applied().clone();
         let index = applied.index + 1;
         let entry = v1::Entry {

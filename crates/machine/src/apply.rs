@@ -2,19 +2,19 @@
 
 use crate::{
     Context, Fault, Halt, Machine,
-    actor::{self, Actors, At, Told},
-    context::{Events, Logs, digest},
+    context::{Events, digest},
     contract::Work,
-    explain::{DeliveryExplained, Notes},
+    explain::Notes,
     grants::{self, GrantTable},
     machine::{Asked, Verdict},
     native::{Call, Guests},
-    sessions,
+    semantics, sessions,
+    upkeep::HookMemory,
 };
-use althing_protocol::{ACTOR, Batch, Error, Result, entry_seed, limits, v1};
+use althing_protocol::{Batch, Error, Result, entry_seed, limits, v1};
 use althing_state::{Scope, View, Writes};
 use prost::Message;
-use std::mem;
+use std::{mem, sync::Arc};
 
 /// An entry at its place in the log.
 #[derive(Clone, Copy, Debug)]
@@ -58,16 +58,22 @@ pub struct LogLine {
 
 /// One entry while it runs. The scope is absent only while a guest holds it.
 pub(crate) struct EntryRun<'a> {
-    machine: &'a Machine,
-    index: u64,
-    timestamp_us: u64,
-    seed: &'a [u8],
+    pub(crate) machine: &'a Machine,
+    pub(crate) index: u64,
+    pub(crate) timestamp_us: u64,
+    pub(crate) seed: &'a [u8],
+    /// The number in force before the entry. The whole entry runs under this number.
+    pub(crate) semantics: u32,
+    /// The grants after the last instruction.
+    table: Arc<GrantTable>,
+    /// Whether the entry has the field `semantics`.
+    may_switch: bool,
     scope: Option<Scope>,
     /// Sessions and decided outcomes: apart from the scope, so that no instruction's use of its
     /// budget keeps its verdict from being recorded.
     books: Writes,
-    logs: Vec<LogLine>,
-    told: Told,
+    pub(crate) logs: Vec<LogLine>,
+    pub(crate) hooks: HookMemory,
     /// Only when the run is to be explained.
     pub(crate) notes: Option<Box<Notes>>,
 }
@@ -79,53 +85,65 @@ impl Machine {
     /// # Errors
     /// When this node cannot go on. A bad instruction is an outcome.
     pub fn apply(&self, view: View, at: EntryAt<'_>) -> Result<Applied, Halt> {
-        Ok(EntryRun::new(self, view, &at).entry(&at)?.0)
+        Ok(EntryRun::new(self, view, &at)?.entry(&at)?.0)
     }
 }
 
 impl<'a> EntryRun<'a> {
-    pub(crate) fn new(machine: &'a Machine, view: View, at: &EntryAt<'a>) -> Self {
-        Self {
+    pub(crate) fn new(machine: &'a Machine, view: View, at: &EntryAt<'a>) -> Result<Self, Halt> {
+        let table = machine.table_to_run(&view)?;
+        Ok(Self {
             machine,
             index: at.index,
             timestamp_us: at.entry.timestamp_us.max(view.applied().timestamp_us),
             seed: &at.entry.seed,
+            semantics: table.semantics(),
+            table,
+            may_switch: false,
             scope: Some(Scope::new(view)),
             books: Writes::new(),
             logs: Vec::new(),
-            told: Told::default(),
+            hooks: HookMemory::default(),
             notes: None,
-        }
+        })
     }
 
     pub(crate) fn entry(mut self, at: &EntryAt<'_>) -> Result<(Applied, Option<Box<Notes>>), Halt> {
-        let outcomes = match &at.entry.kind {
-            Some(v1::entry::Kind::Signed(signed)) => {
-                let outcomes = self.signed(signed, at.is_verified)?;
-                self.deliveries()?;
-                outcomes
-            }
-            Some(v1::entry::Kind::Tick(_)) => self.tick()?,
-            // What a checkpoint says is compared by the realm.
-            Some(v1::entry::Kind::Checkpoint(_)) | None => Vec::new(),
+        let mut outcomes = match &at.entry.kind {
+            Some(v1::entry::Kind::Signed(signed)) => self.signed(signed, at.is_verified)?,
+            _ => Vec::new(),
         };
-        let mut writes = self.scope.take().ok_or_else(lost_scope)?.into_writes();
+        let mut scope = self.scope.take().ok_or_else(lost_scope)?;
+        match &at.entry.kind {
+            Some(v1::entry::Kind::Signed(_)) => self.after_entry(&mut scope)?,
+            Some(v1::entry::Kind::Tick(_)) => outcomes = self.tick(&mut scope)?,
+            // What a checkpoint says is compared by the realm.
+            Some(v1::entry::Kind::Checkpoint(_)) | None => {}
+        }
+        let mut writes = scope.into_writes();
         writes.merge(self.books);
         let result = v1::Result { outcomes, writes: writes.digest().0.to_vec() };
         let timestamp_us = self.timestamp_us;
         Ok((Applied { writes, result, timestamp_us, logs: self.logs }, self.notes))
     }
 
+    /// The batch of an entry, unless the whole envelope is refused.
+    fn batch(&self, signed: &v1::Signed, is_verified: bool) -> Result<Batch> {
+        let empty = v1::Envelope::default();
+        let envelope = signed.envelope.as_ref().unwrap_or(&empty);
+        let batch = Batch::decode(envelope)?;
+        if !is_verified {
+            althing_protocol::verify(envelope, &batch.author)?;
+        }
+        self.machine.check_realm(&batch)?;
+        semantics::check_field(signed.semantics, &batch)?;
+        Ok(batch)
+    }
+
     fn signed(&mut self, signed: &v1::Signed, is_verified: bool) -> Result<Vec<v1::Outcome>, Halt> {
-        let envelope = signed.envelope.clone().unwrap_or_default();
-        let checked = Batch::decode(&envelope).and_then(|batch| {
-            if !is_verified {
-                althing_protocol::verify(&envelope, &batch.author)?;
-            }
-            self.machine.check_realm(&batch)?;
-            Ok(batch)
-        });
-        let batch = match checked {
+        self.machine.check_runs(signed.semantics)?;
+        self.may_switch = signed.semantics != 0;
+        let batch = match self.batch(signed, is_verified) {
             Ok(batch) => batch,
             Err(error) => return Ok(vec![self.failed(&error)]),
         };
@@ -134,13 +152,12 @@ impl<'a> EntryRun<'a> {
             Err(error) => return Ok(vec![self.failed(&error); batch.instructions.len()]),
         };
         let key = sessions::session_key(&batch.author, batch.session);
-        let mut table = self.machine.contracts.grants.get(self.scope()?)?;
         let mut outcomes = Vec::with_capacity(batch.instructions.len());
         for (position, instruction) in (0..).zip(&batch.instructions) {
-            let outcome = self.instruction(&batch, &table, &mut session, position, instruction)?;
+            let outcome = self.instruction(&batch, &mut session, position, instruction)?;
             outcomes.push(outcome);
             if grants::is_touched(self.scope()?) {
-                table = self.machine.contracts.grants.get(self.scope()?)?;
+                self.table = self.machine.contracts.grants.get(self.scope()?)?;
             }
             // An instruction may have closed the session it is in: then nothing of it is kept, and
             // the rest of the batch is refused.
@@ -160,31 +177,30 @@ impl<'a> EntryRun<'a> {
     fn instruction(
         &mut self,
         batch: &Batch,
-        table: &GrantTable,
         session: &mut v1::SessionState,
         position: u32,
         instruction: &v1::Instruction,
     ) -> Result<v1::Outcome, Halt> {
         let sequence = batch.sequence + u64::from(position);
         let (highest, now_us) = (session.highest, self.timestamp_us);
-        let asked = Asked { batch, highest, sequence, instruction, now_us };
-        let verdict = self.machine.verdict(self.scope()?, table, &asked)?;
+        let asked =
+            Asked { batch, highest, sequence, instruction, now_us, may_switch: self.may_switch };
+        let verdict = self.machine.verdict(self.scope()?, &self.table, &asked)?;
         let outcome = match &verdict {
             Verdict::Decided(outcome) => outcome.clone(),
             Verdict::Unseated(error) | Verdict::Refused(error) => self.failed(error),
             Verdict::Run(image) => self.run(batch, position, instruction, image.as_ref())?,
         };
         if let Some(notes) = &mut self.notes {
-            notes.instruction(self.machine, table, &asked, &verdict, &outcome);
+            notes.instruction(self.machine, &self.table, &asked, &verdict, &outcome);
         }
-        if matches!(verdict, Verdict::Run(_) | Verdict::Refused(_)) {
-            session.highest = session.highest.max(sequence);
-            session.used = self.index;
-            let digest = digest(instruction);
-            let books = &mut self.books;
-            sessions::decide(books, &batch.author, batch.session, sequence, digest, &outcome);
+        if matches!(verdict, Verdict::Decided(_) | Verdict::Unseated(_)) {
+            return Ok(outcome);
         }
-        Ok(outcome)
+        session.highest = session.highest.max(sequence);
+        session.used = self.index;
+        let (books, digest) = (&mut self.books, digest(instruction));
+        Ok(sessions::decide(books, &batch.author, batch.session, sequence, digest, outcome))
     }
 
     /// Runs one admitted instruction: all of it, or nothing of it, reaches the scope.
@@ -201,6 +217,7 @@ impl<'a> EntryRun<'a> {
             position,
             timestamp_us: self.timestamp_us,
             seed: entry_seed(self.seed, self.index, position),
+            semantics: self.semantics,
         };
         let mut work = Work::new(self.scope.take().ok_or_else(lost_scope)?);
         work.trace = self.notes.as_mut().map(|notes| mem::take(&mut notes.trace));
@@ -208,7 +225,8 @@ impl<'a> EntryRun<'a> {
         let (mut work, fuel, result) = self.program(work, &context, instruction, image)?;
         let result = result.and_then(|output| within_limit(output, &work.events));
         if result.is_ok() {
-            self.tell(&mut work, &instruction.program_id)?;
+            let Work { scope, logs, events, .. } = &mut work;
+            self.after_instruction(scope, logs, &instruction.program_id, &events.list)?;
         }
         if let Some(notes) = &mut self.notes {
             notes.trace = work.trace.take().unwrap_or_default();
@@ -246,7 +264,7 @@ impl<'a> EntryRun<'a> {
     ) -> Result<(Work, u64, Result<Vec<u8>>), Halt> {
         let contracts = &self.machine.contracts;
         let program = instruction.program_id.as_str();
-        let Some(native) = self.machine.natives.get(program) else {
+        let Some(native) = self.machine.natives.find(self.semantics, instruction) else {
             let image = image.ok_or_else(|| Halt::new("a program without an image runs"))?;
             let (work, finished) = contracts.apply(work, context, instruction, image)?;
             return Ok((work, finished.fuel_used, finished.output));
@@ -259,68 +277,11 @@ impl<'a> EntryRun<'a> {
         Ok((work, fuel, Fault::outcome(result)?))
     }
 
-    /// Tells actors what an instruction that succeeded emitted and changed.
-    fn tell(&mut self, work: &mut Work, program: &str) -> Result<(), Halt> {
-        let mut actors = Actors {
-            scope: &mut work.scope,
-            contracts: &self.machine.contracts,
-            at: At { index: self.index, timestamp_us: self.timestamp_us },
-            logs: &mut work.logs,
-            fuel: 0,
-        };
-        actors.tell(program, &work.events.list, &mut self.told)
-    }
-
-    /// Delivers mail, when instructions of this entry brought some.
-    fn deliveries(&mut self) -> Result<(), Halt> {
-        if !actor::has_mail(self.scope()?)? {
-            return Ok(());
-        }
-        let (deliveries, fuel) = (limits::ENTRY_DELIVERIES_MAX, limits::DELIVERIES_FUEL_MAX);
-        self.actors(|actors, _, seen| actors.deliver(deliveries, fuel, seen))?;
-        Ok(())
-    }
-
-    /// Does what is due. What it emits for its part is the outcome of no instruction, but of the tick.
-    fn tick(&mut self) -> Result<Vec<v1::Outcome>, Halt> {
-        let mut events = Events::default();
-        let fuel = self.actors(|actors, told, seen| {
-            actors.tick(&mut events, seen)?;
-            Ok(actors.tell(ACTOR, &events.list, told)?)
-        })?;
-        if events.list.is_empty() {
-            return Ok(Vec::new());
-        }
-        let (index, events) = (self.index, events.list);
-        let result = Some(v1::outcome::Result::Output(Vec::new()));
-        Ok(vec![v1::Outcome { index, result, events, fuel }])
-    }
-
-    /// Has something done that no instruction asks for. Gives the fuel that it took.
-    fn actors(
-        &mut self,
-        run: impl FnOnce(&mut Actors<'_>, &mut Told, Seen<'_>) -> Result<(), Fault>,
-    ) -> Result<u64, Halt> {
-        let mut logs = Logs::default();
-        let mut actors = Actors {
-            scope: self.scope.as_mut().ok_or_else(lost_scope)?,
-            contracts: &self.machine.contracts,
-            at: At { index: self.index, timestamp_us: self.timestamp_us },
-            logs: &mut logs,
-            fuel: 0,
-        };
-        let seen = self.notes.as_mut().map(|notes| &mut notes.deliveries);
-        actor::settled(run(&mut actors, &mut self.told, seen))?;
-        let fuel = actors.fuel;
-        self.logs.extend(logs.into_lines(self.index, ACTOR));
-        Ok(fuel)
-    }
-
     fn scope(&self) -> Result<&Scope, Halt> {
         self.scope.as_ref().ok_or_else(lost_scope)
     }
 
-    fn failed(&self, error: &Error) -> v1::Outcome {
+    pub(crate) fn failed(&self, error: &Error) -> v1::Outcome {
         v1::Outcome {
             index: self.index,
             result: Some(v1::outcome::Result::Failure(error.into())),
@@ -328,9 +289,6 @@ impl<'a> EntryRun<'a> {
         }
     }
 }
-
-/// Where it is noted what became of messages, when a run is to be explained.
-type Seen<'a> = Option<&'a mut Vec<DeliveryExplained>>;
 
 fn within_limit(output: Vec<u8>, events: &Events) -> Result<Vec<u8>> {
     let bytes = output.len() + events.bytes;

@@ -24,7 +24,7 @@ impl<T> Cached<T> {
         key: &Key,
         load: impl FnOnce(&S) -> Result<T, Halt>,
     ) -> Result<Arc<T>, Halt> {
-        let version = state.read(key)?.unwrap_or_default();
+        let version = state.read_often(key)?.unwrap_or_default();
         let mut cached = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some((of, content)) = &*cached
             && *of == version

@@ -16,6 +16,8 @@ pub struct Context {
     pub timestamp_us: u64,
     /// 32 bytes that nobody could know before the entry was proposed.
     pub seed: [u8; 32],
+    /// The number of the semantics in force.
+    pub semantics: u32,
 }
 
 /// Events of one instruction, within their limits.

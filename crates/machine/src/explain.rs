@@ -147,7 +147,7 @@ impl Notes {
     ) {
         let trace = mem::take(&mut *self.trace);
         let author = asked.batch.author;
-        let needs = machine.needs(asked.instruction).unwrap_or_default();
+        let needs = machine.needs(table.semantics(), asked).unwrap_or_default();
         let granting = |need: Need| {
             let grant = table.granting(&author, &need, asked.now_us).ok()?.clone();
             Some(GrantUsed { need, grant })
@@ -173,7 +173,7 @@ impl Machine {
     /// # Errors
     /// When this node cannot run it.
     pub fn explain(&self, view: View, at: EntryAt<'_>) -> Result<Explained, Halt> {
-        let mut run = EntryRun::new(self, view, &at);
+        let mut run = EntryRun::new(self, view, &at)?;
         run.notes = Some(Box::default());
         let (applied, notes) = run.entry(&at)?;
         let Notes { instructions, deliveries, .. } =

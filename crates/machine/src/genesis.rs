@@ -2,7 +2,8 @@
 
 use crate::{Fault, Halt, grants, keyspace, members, programs};
 use althing_protocol::{
-    Error, FORMAT, NODE_ROLE, PublicKey, Result, SEMANTICS, SYS, decode, limits, v1,
+    Error, FORMAT, NODE_ROLE, PublicKey, Result, SEMANTICS, SEMANTICS_FIRST, SYS, decode, limits,
+    v1,
 };
 use althing_state::{Key, Scope, View, Writes};
 use prost::Message;
@@ -23,10 +24,10 @@ pub fn check_genesis(bytes: &[u8]) -> Result<v1::Genesis> {
         )));
     }
     let genesis: v1::Genesis = decode("genesis", bytes)?;
-    if genesis.format != FORMAT || genesis.semantics != SEMANTICS {
+    if genesis.format != FORMAT || !(SEMANTICS_FIRST..=SEMANTICS).contains(&genesis.semantics) {
         return Err(Error::unavailable(format!(
             "genesis of realm {:?}: format {} and semantics {}; this binary runs format {FORMAT} \
-             and semantics {SEMANTICS}; use one that matches",
+             and semantics {SEMANTICS_FIRST} to {SEMANTICS}; use one that matches",
             genesis.name, genesis.format, genesis.semantics
         )));
     }
@@ -80,6 +81,7 @@ pub fn genesis_writes(genesis: &[u8]) -> Result<Writes> {
     let member = members::first(&node);
     writes.put(members::key(member.id), member.encode_to_vec());
     writes.put(grants::role_key(NODE_ROLE, &node), Vec::new());
+    writes.put_semantics(genesis.semantics);
     Ok(writes)
 }
 

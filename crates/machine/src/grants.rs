@@ -12,7 +12,7 @@ use crate::{
 use althing_protocol::{
     Error, Need, ProgramId, PublicKey, Result, TOKEN_ROLE, is_prefix, limits, v1,
 };
-use althing_state::{Key, Scope, StateError, Value, View};
+use althing_state::{Key, Scope, StateError, Value, View, decode_semantics};
 use prost::Message;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -21,7 +21,7 @@ use std::{
     sync::Arc,
 };
 
-/// Value that names the table's content; changes with every grant, revocation and role.
+/// Value that names the table's content; changes with every grant, revocation, role and switch.
 const VERSION: &[u8] = b"grants";
 
 /// Of a path that an error names: all of it, if it is an actor's id.
@@ -31,6 +31,11 @@ const PATH_BYTES_SHOWN: usize = limits::ACTOR_ID_BYTES_MAX;
 pub(crate) trait Read {
     fn read(&self, key: &Key) -> Result<Option<Value>, StateError>;
     fn pairs(&self, keyspace: &str, prefix: &[u8], limit: usize) -> Result<Pairs, StateError>;
+
+    /// See [`View::get_often`].
+    fn read_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
+        self.read(key)
+    }
 }
 
 pub(crate) type Pairs = Vec<(Vec<u8>, Value)>;
@@ -38,6 +43,10 @@ pub(crate) type Pairs = Vec<(Vec<u8>, Value)>;
 impl Read for View {
     fn read(&self, key: &Key) -> Result<Option<Value>, StateError> {
         self.get(key)
+    }
+
+    fn read_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
+        self.get_often(key)
     }
 
     fn pairs(&self, keyspace: &str, prefix: &[u8], limit: usize) -> Result<Pairs, StateError> {
@@ -48,6 +57,10 @@ impl Read for View {
 impl Read for Scope {
     fn read(&self, key: &Key) -> Result<Option<Value>, StateError> {
         self.get(key)
+    }
+
+    fn read_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
+        self.get_often(key)
     }
 
     fn pairs(&self, keyspace: &str, prefix: &[u8], limit: usize) -> Result<Pairs, StateError> {
@@ -89,26 +102,51 @@ impl<'a> From<&'a PublicKey> for Subject<'a> {
 /// All grants and roles of one state, ready to be asked.
 #[derive(Debug, Default)]
 pub struct GrantTable {
-    by_subject: BTreeMap<String, Vec<v1::Grant>>,
+    by_key: BTreeMap<PublicKey, Vec<v1::Grant>>,
+    by_role: BTreeMap<String, Vec<v1::Grant>>,
+    by_program: BTreeMap<String, Vec<v1::Grant>>,
+    to_any: Vec<v1::Grant>,
     exclusive: Vec<v1::Grant>,
     roles: BTreeMap<PublicKey, BTreeSet<String>>,
+    /// Here because the door and apply hold the table for every entry: the number costs them no read.
+    semantics: u32,
 }
 
 impl GrantTable {
     pub(crate) fn load(state: &impl Read) -> Result<Self, Halt> {
-        let mut table = Self::default();
+        let semantics = decode_semantics(state.read(&Key::semantics())?.as_deref())?;
+        let mut table = Self { semantics, ..Self::default() };
         for (_, bytes) in state.pairs(keyspace::GRANT, b"", usize::MAX)? {
             let grant: v1::Grant = decode_stored("grant", &bytes)?;
             if grant.exclusive {
                 table.exclusive.push(grant.clone());
             }
-            table.by_subject.entry(grant.subject.clone()).or_default().push(grant);
+            table.list_for(&grant.subject)?.push(grant);
         }
         for (key, _) in state.pairs(keyspace::ROLE, b"", usize::MAX)? {
             let (role, member) = split_role(&key)?;
             table.roles.entry(member).or_default().insert(role);
         }
         Ok(table)
+    }
+
+    /// Every stored subject has passed [`check_subject`].
+    fn list_for(&mut self, subject: &str) -> Result<&mut Vec<v1::Grant>, Halt> {
+        let malformed = || Halt::new(format!("state: subject {subject:?} of a grant is malformed"));
+        Ok(match subject.split_once(':') {
+            Some(("key", key)) => {
+                self.by_key.entry(key.parse().map_err(|_| malformed())?).or_default()
+            }
+            Some(("role", role)) => self.by_role.entry(role.to_owned()).or_default(),
+            Some(("program", id)) => self.by_program.entry(id.to_owned()).or_default(),
+            None if subject == "any" => &mut self.to_any,
+            _ => return Err(malformed()),
+        })
+    }
+
+    /// The number of the semantics that the next entry runs under.
+    pub fn semantics(&self) -> u32 {
+        self.semantics
     }
 
     /// Whether `subject` may do what `need` says at time `now_us`.
@@ -181,7 +219,7 @@ impl GrantTable {
     /// Whether somebody gave `key` itself a role, or a grant that holds. What is granted to everybody does not
     /// count. The role that names a token counts until the token's grants have ended.
     pub fn names(&self, key: &PublicKey, now_us: u64) -> bool {
-        let own = self.by_subject.get(&Subject::Key(key).to_string());
+        let own = self.by_key.get(key);
         let own = own.map_or(&[][..], Vec::as_slice);
         let is_more = |role: &str| own.is_empty() || !role.starts_with(TOKEN_ROLE);
         own.iter().any(|grant| is_live(grant, now_us)) || self.roles(key).any(is_more)
@@ -194,7 +232,7 @@ impl GrantTable {
 
     /// When the last grant that `key` itself has ends, in microseconds since 1970; 0 for never, none without one.
     pub fn ends_us(&self, key: &PublicKey) -> Option<u64> {
-        let own = self.by_subject.get(&Subject::Key(key).to_string())?.iter();
+        let own = self.by_key.get(key)?.iter();
         let ends = own.map(|grant| grant.expires_us);
         ends.max_by_key(|ends| if *ends == 0 { u64::MAX } else { *ends })
     }
@@ -214,30 +252,21 @@ impl GrantTable {
     }
 
     fn grants_of(&self, subject: Subject<'_>) -> impl Iterator<Item = &v1::Grant> {
-        let roles = match subject {
-            Subject::Key(key) => self.roles.get(key),
-            Subject::Program(_) => None,
+        let (own, roles) = match subject {
+            Subject::Key(key) => (self.by_key.get(key), self.roles.get(key)),
+            Subject::Program(program) => (self.by_program.get(program), None),
         };
-        let roles = roles.into_iter().flatten().map(|role| format!("role:{role}"));
-        [subject.to_string(), "any".to_owned()]
-            .into_iter()
-            .chain(roles)
-            .filter_map(|subject| self.by_subject.get(&subject))
-            .flatten()
+        let of_roles = roles.into_iter().flatten().filter_map(|role| self.by_role.get(role));
+        own.into_iter().chain([&self.to_any]).chain(of_roles).flatten()
     }
 
     /// Whether a key could still change the grants at `now_us`: nobody may lock everybody out.
     pub(crate) fn has_grantor(&self) -> bool {
         let need = Need::new(althing_protocol::SYS, "grant");
         let lasting = |grant: &v1::Grant| grant.expires_us == 0 && covers(grant, &need);
-        self.by_subject.iter().any(|(subject, grants)| {
-            let held = match subject.split_once(':') {
-                Some(("key", _)) => true,
-                Some(("role", role)) => self.roles.values().any(|roles| roles.contains(role)),
-                _ => false,
-            };
-            held && grants.iter().any(lasting)
-        })
+        let is_held = |role: &str| self.roles.values().any(|roles| roles.contains(role));
+        self.by_key.values().flatten().any(lasting)
+            || self.by_role.iter().any(|(role, grants)| grants.iter().any(lasting) && is_held(role))
     }
 }
 

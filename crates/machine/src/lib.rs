@@ -10,7 +10,10 @@
 //!     | grants     who may do what, and where: one table, the door's and apply's
 //!     | programs   which images run
 //!     | members    which nodes the realm is to have
-//!     |-- Native   trait of programs in Rust; `sys` is one
+//!     | semantics  which number of the rules is in force, and the switch to a higher one
+//!     | proposal   the questions of the door, before an entry exists
+//!     | upkeep     work that no instruction asks for: ticks, and the hooks behind instructions
+//!     |-- Native   trait of programs in Rust; `sys` is one, and so is each family of its methods
 //!     |-- actor    another one: actors, their mail and their history
 //!     |-- contract a WASM program, its keyspace given by the scope of the instruction; it may call
 //!     |            others, each within its own part of that scope
@@ -33,12 +36,16 @@ mod keyspace;
 mod machine;
 mod members;
 mod native;
+mod natives;
 mod programs;
+mod proposal;
 mod query;
+mod semantics;
 mod sessions;
 pub mod sys;
+mod upkeep;
 
-pub use actor::{ActorDifference, ActorLetters, ActorPage, ActorReplay, ActorState, Due};
+pub use actor::{ActorDifference, ActorLetters, ActorPage, ActorReplay, ActorState};
 pub use apply::{Applied, EntryAt, LogLine};
 pub use context::Context;
 pub use explain::{
@@ -48,7 +55,9 @@ pub use explain::{
 pub use genesis::{adoption_writes, check_genesis, genesis_writes};
 pub use grants::{GrantTable, Subject};
 pub use halt::{Fault, Halt};
-pub use machine::{Admission, Images, Machine};
+pub use machine::{Images, Machine};
 pub use native::{Call, Native};
+pub use proposal::{Admission, Handling, Prerequisite, is_entry_full};
 pub use query::KvPage;
 pub use sessions::Session;
+pub use upkeep::{Budget, Due, Tick, Upkeep};

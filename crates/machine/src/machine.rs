@@ -2,17 +2,18 @@
 
 use crate::{
     Halt, Native,
-    actor::{Actor, TopicCache},
+    actor::TopicCache,
     contract::Contracts,
     grants::{GrantCache, GrantTable, Read},
+    natives::{self, Natives},
     programs,
+    semantics::is_switch,
     sessions::{self, Seat},
-    sys::Sys,
 };
-use althing_protocol::{Batch, Error, Hash, Need, RealmId, Result, v1};
+use althing_protocol::{Batch, Error, Hash, Need, RealmId, Result, SEMANTICS, v1};
 use althing_sandbox::Image;
 use althing_state::View;
-use std::{collections::BTreeMap, fmt, sync::Arc};
+use std::{fmt, sync::Arc};
 
 /// Where images come from. The realm sees to it that an image is there before it is needed.
 pub trait Images: Send + Sync {
@@ -26,17 +27,10 @@ pub trait Images: Send + Sync {
 /// The deterministic core of one realm.
 pub struct Machine {
     pub(crate) realm: RealmId,
-    pub(crate) natives: BTreeMap<&'static str, Box<dyn Native>>,
+    pub(crate) natives: Natives,
     pub(crate) contracts: Arc<Contracts>,
-}
-
-/// What the door does with a batch.
-#[derive(Debug, PartialEq)]
-pub enum Admission {
-    /// Propose it.
-    Propose,
-    /// It is a retry of a batch whose instructions are all decided: these are their outcomes.
-    Decided(Vec<v1::Outcome>),
+    /// The highest number of the semantics that this machine runs.
+    pub(crate) semantics_max: u32,
 }
 
 /// One instruction before its verdict.
@@ -48,6 +42,8 @@ pub(crate) struct Asked<'a> {
     pub(crate) sequence: u64,
     pub(crate) instruction: &'a v1::Instruction,
     pub(crate) now_us: u64,
+    /// Whether its entry has the field `semantics`, or can still get the field.
+    pub(crate) may_switch: bool,
 }
 
 /// The verdict on one instruction, given at the door and again at apply, where it counts.
@@ -62,26 +58,20 @@ pub(crate) enum Verdict {
 }
 
 impl Machine {
-    /// A machine with `sys`, `actor` and the given native programs.
+    /// A machine with `sys`, `actor` and the given families of methods of `sys`.
     ///
     /// # Panics
-    /// When two native programs have the same id.
-    pub fn new(realm: RealmId, images: Arc<dyn Images>, natives: Vec<Box<dyn Native>>) -> Self {
-        let mut table: BTreeMap<_, Box<dyn Native>> = BTreeMap::new();
-        let sys: Box<dyn Native> = Box::new(Sys::new(realm, Arc::clone(&images)));
-        for native in [sys, Box::new(Actor)].into_iter().chain(natives) {
-            let id = native.id();
-            assert!(table.insert(id, native).is_none(), "two native programs named {id}");
-        }
-        let natives = table.keys().copied().collect();
+    /// When the id of a family is taken or malformed, or a family claims the first number of the semantics.
+    pub fn new(realm: RealmId, images: Arc<dyn Images>, families: Vec<Box<dyn Native>>) -> Self {
+        let natives = Natives::new(realm, Arc::clone(&images), families);
         let (grants, topics) = (GrantCache::default(), TopicCache::default());
-        let contracts = Contracts { images, grants, topics, natives };
-        Self { realm, natives: table, contracts: Arc::new(contracts) }
+        let contracts = Contracts { images, grants, topics, natives: natives::PROGRAMS.into() };
+        Self { realm, natives, contracts: Arc::new(contracts), semantics_max: SEMANTICS }
     }
 
     /// Whether `program` is part of the binary.
     pub fn is_native(&self, program: &str) -> bool {
-        self.natives.contains_key(program)
+        natives::PROGRAMS.contains(&program)
     }
 
     /// The grant table of `view`.
@@ -90,38 +80,6 @@ impl Machine {
     /// When this node's disk fails.
     pub fn grants(&self, view: &View) -> Result<Arc<GrantTable>, Halt> {
         self.contracts.grants.get(view)
-    }
-
-    /// What the door asks before it proposes a batch whose signature is good: the checks of apply,
-    /// on the state of now. The inner error refuses the whole batch.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
-    pub fn admit(
-        &self,
-        view: &View,
-        batch: &Batch,
-        now_us: u64,
-    ) -> Result<Result<Admission>, Halt> {
-        if let Err(error) = self.check_realm(batch) {
-            return Ok(Err(error));
-        }
-        let mut highest = match sessions::find(view, &batch.author, batch.session)? {
-            Ok(session) => session.highest,
-            Err(error) => return Ok(Err(error)),
-        };
-        let table = self.contracts.grants.get(view)?;
-        let mut decided = Vec::new();
-        for (sequence, instruction) in (batch.sequence..).zip(&batch.instructions) {
-            let asked = Asked { batch, highest, sequence, instruction, now_us };
-            match self.verdict(view, &table, &asked)? {
-                Verdict::Run(_) => highest = highest.max(sequence),
-                Verdict::Decided(outcome) => decided.push(outcome),
-                Verdict::Unseated(error) | Verdict::Refused(error) => return Ok(Err(error)),
-            }
-        }
-        let all = decided.len() == batch.instructions.len();
-        Ok(Ok(if all { Admission::Decided(decided) } else { Admission::Propose }))
     }
 
     pub(crate) fn check_realm(&self, batch: &Batch) -> Result<()> {
@@ -141,7 +99,7 @@ impl Machine {
         table: &GrantTable,
         asked: &Asked<'_>,
     ) -> Result<Verdict, Halt> {
-        let Asked { batch, highest, sequence, instruction, now_us } = *asked;
+        let Asked { batch, highest, sequence, instruction, now_us, .. } = *asked;
         let author = &batch.author;
         match sessions::seat(state, author, batch.session, highest, sequence, instruction)? {
             Ok(Seat::Free) => {}
@@ -162,7 +120,7 @@ impl Machine {
                 false => Verdict::Unseated(stranger(author)),
             });
         }
-        let needs = match self.needs(instruction) {
+        let needs = match self.needs(table.semantics(), asked) {
             Ok(needs) => needs,
             Err(error) => return Ok(Verdict::Refused(error)),
         };
@@ -183,13 +141,18 @@ impl Machine {
         })
     }
 
-    /// What the author of `instruction` must be granted.
+    /// What the author of an instruction must be granted.
     ///
     /// # Errors
     /// `invalid` or `not-found`, when a native program refuses method or args.
-    pub fn needs(&self, instruction: &v1::Instruction) -> Result<Vec<Need>> {
-        match self.natives.get(instruction.program_id.as_str()) {
-            Some(native) => native.needs(&instruction.method, &instruction.args),
+    pub(crate) fn needs(&self, semantics: u32, asked: &Asked<'_>) -> Result<Vec<Need>> {
+        let instruction = asked.instruction;
+        // A binary from before the switch runs this entry too, and must find the same outcome.
+        if !asked.may_switch && is_switch(instruction) {
+            return Err(self.natives.sys.unknown(semantics, &instruction.method));
+        }
+        match self.natives.find(semantics, instruction) {
+            Some(native) => native.needs(semantics, &instruction.method, &instruction.args),
             None => programs::call_need(&instruction.program_id, &instruction.method),
         }
     }
@@ -208,6 +171,6 @@ fn stranger(author: &althing_protocol::PublicKey) -> Error {
 
 impl fmt::Debug for Machine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "Machine of realm {}, native: {:?}", self.realm, self.natives.keys())
+        write!(f, "Machine of realm {}, up to semantics {}", self.realm, self.semantics_max)
     }
 }

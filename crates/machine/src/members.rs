@@ -7,11 +7,11 @@
 //! that was removed never comes back: a node that lost its disk might vote twice under its old name.
 
 use crate::{
-    Halt, Machine,
+    Applied, Halt, Machine,
     grants::{Read, decode_stored},
     keyspace,
 };
-use althing_protocol::{PublicKey, Result, limits, v1};
+use althing_protocol::{PublicKey, Result, SYS, limits, v1};
 use althing_state::{Key, View};
 
 /// The id of the first member.
@@ -75,5 +75,13 @@ impl Machine {
     /// When this node's disk fails.
     pub fn invites(&self, view: &View) -> Result<Vec<(PublicKey, v1::Invite)>, Halt> {
         invites(view)
+    }
+}
+
+impl Applied {
+    /// Whether the entry added, changed or removed a member.
+    pub fn changes_members(&self) -> bool {
+        let mut events = self.result.outcomes.iter().flat_map(|outcome| &outcome.events);
+        events.any(|event| event.program == SYS && event.topic.starts_with("member."))
     }
 }

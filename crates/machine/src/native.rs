@@ -1,34 +1,114 @@
 //! Programs in Rust: no sandbox, the same rules.
 
 use crate::{
-    Context, Fault,
+    Context, Due, Fault, Halt, Handling, Prerequisite, Tick, Upkeep,
     actor::{Actors, At},
     context::{Events, Logs},
     contract::Contracts,
     explain::Trace,
 };
-use althing_protocol::{Need, Result};
-use althing_state::Scope;
+use althing_protocol::{Need, PublicKey, Result, v1};
+use althing_state::{Scope, View};
 use std::{fmt, sync::Arc};
 
 /// A program that is part of the binary. Like every program it must give the same outcome on every
 /// node: it reads the scope and the context, nothing else.
+///
+/// `sys` and `actor` are the only native program ids, because a user's program may have any other id. Every
+/// other implementation is a *family* of methods of `sys`. The family `jobs` answers `sys/jobs.request`, gets
+/// the whole name `jobs.request` as `method`, emits events as `sys`, and keeps keyspaces like `jobs.ready`.
 pub trait Native: Send + Sync {
-    /// What instructions name.
+    /// The id of the program; for a family, the part of its methods' names before the dot.
     fn id(&self) -> &'static str;
+
+    /// The first number of the semantics that has this code. Under a lower number the code never runs.
+    fn since(&self) -> u32;
 
     /// What the author needs to be granted for this call. Checks the args as well: what this
     /// refuses is not proposed.
     ///
     /// # Errors
     /// `invalid` or `not-found`, naming method or field.
-    fn needs(&self, method: &str, args: &[u8]) -> Result<Vec<Need>>;
+    fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<Need>>;
 
     /// Runs a call that was admitted. Whatever it wrote is undone when it fails.
     ///
     /// # Errors
     /// An outcome, or a halt of this node.
     fn apply(&self, call: &mut Call<'_>, method: &str, args: &[u8]) -> Result<Vec<u8>, Fault>;
+
+    /// How a node treats calls of `method` before the log has them. Decides no outcome.
+    fn handling(&self, _method: &str) -> Handling {
+        Handling::default()
+    }
+
+    /// The keys of `sys` that the call may write, if a node may merge the call with other calls into one
+    /// entry. None for a call that is prepared, emits events, or changes who may do what. Decides no outcome.
+    fn footprint(&self, _method: &str, _args: &[u8]) -> Option<Vec<Vec<u8>>> {
+        None
+    }
+
+    /// Refuses args that apply must go on accepting, because a log may have them. Decides no outcome.
+    ///
+    /// # Errors
+    /// `invalid`, naming the field.
+    fn check_proposal(&self, _method: &str, _args: &[u8]) -> Result<()> {
+        Ok(())
+    }
+
+    /// The conditions outside the state that must hold before this call is proposed. The machine asks only
+    /// about methods that are [prepared](Handling::is_prepared). Decides no outcome.
+    ///
+    /// # Errors
+    /// A refusal of the call, or a halt of this node.
+    fn prerequisites(
+        &self,
+        _view: &View,
+        _author: &PublicKey,
+        _method: &str,
+        _args: &[u8],
+    ) -> Result<Vec<Prerequisite>, Fault> {
+        Ok(Vec::new())
+    }
+
+    /// When [`tick`](Self::tick) has work. While the answer is [`Due::Now`] the leader proposes ticks, so
+    /// each tick must do some of the work.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    fn due(&self, _view: &View, _now_us: u64) -> Result<Due, Halt> {
+        Ok(Due::Never)
+    }
+
+    /// Does due work within the budget of `tick`. Runs only if work was due when the tick began.
+    ///
+    /// # Errors
+    /// A halt of this node; or an outcome, which undoes this part of the tick and no other part.
+    fn tick(&self, _tick: &mut Tick<'_>) -> Result<(), Fault> {
+        Ok(())
+    }
+
+    /// Runs after each instruction, and each part of a tick, that succeeded. `program` emitted `events`, and
+    /// [`Scope::changes`] has its writes. Every put comes here, so return early.
+    ///
+    /// # Errors
+    /// When this node cannot go on. The hook cannot fail the instruction.
+    fn after_instruction(
+        &self,
+        _upkeep: &mut Upkeep<'_>,
+        _program: &str,
+        _events: &[v1::Event],
+    ) -> Result<(), Halt> {
+        Ok(())
+    }
+
+    /// Runs after the last instruction of a signed entry.
+    ///
+    /// # Errors
+    /// When this node cannot go on.
+    fn after_entry(&self, _upkeep: &mut Upkeep<'_>) -> Result<(), Halt> {
+        Ok(())
+    }
 }
 
 /// What a native program works with.

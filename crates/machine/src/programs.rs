@@ -19,7 +19,7 @@ pub(crate) fn key(program: &str) -> Key {
 }
 
 pub(crate) fn find(state: &impl Read, program: &str) -> Result<Option<v1::ProgramInfo>, Halt> {
-    let bytes = state.read(&key(program))?;
+    let bytes = state.read_often(&key(program))?;
     bytes.map(|bytes| decode_stored("program", &bytes)).transpose()
 }
 
@@ -68,15 +68,26 @@ fn not_manager(author: &PublicKey, info: &v1::ProgramInfo) -> Error {
     ))
 }
 
+/// The fields of [`v1::ProgramInfo`] that a call needs. Decoding skips the rest, so a call does not get
+/// slower with each earlier version of the program.
+#[derive(prost::Message)]
+struct Route {
+    #[prost(message, optional, tag = "2")]
+    active: Option<v1::ImageInfo>,
+    #[prost(message, optional, tag = "7")]
+    disabled: Option<v1::Disabled>,
+}
+
 /// The image that calls of `program` run.
 ///
 /// # Errors
 /// `not-found`, saying whether the program is unknown or only staged; `conflict` while it is
 /// disabled.
 pub(crate) fn active(state: &impl Read, program: &str) -> Result<Result<v1::ImageInfo>, Halt> {
-    let Some(info) = find(state, program)? else {
+    let Some(bytes) = state.read_often(&key(program))? else {
         return Ok(Err(unknown(program)));
     };
+    let info: Route = decode_stored("program", &bytes)?;
     if let Some(disabled) = &info.disabled {
         return Ok(Err(not_running(program, disabled)));
     }
@@ -120,15 +131,13 @@ pub(crate) fn not_running(program: &str, disabled: &v1::Disabled) -> Error {
 
 /// Limits of one call, of what the manifest asks for and the realm allows.
 pub(crate) fn call_limits(image: &v1::ImageInfo) -> (u64, u64) {
-    let manifest = image.manifest.clone().unwrap_or_default();
+    let manifest = image.manifest.as_ref();
+    let (fuel, memory_bytes) =
+        manifest.map_or((0, 0), |asks| (asks.fuel_max, asks.memory_bytes_max));
     let or = |wanted, default, max| if wanted == 0 { default } else { u64::min(wanted, max) };
     (
-        or(manifest.fuel_max, limits::FUEL_DEFAULT, limits::FUEL_MAX),
-        or(
-            manifest.memory_bytes_max,
-            limits::GUEST_MEMORY_BYTES_DEFAULT,
-            limits::GUEST_MEMORY_BYTES_MAX,
-        ),
+        or(fuel, limits::FUEL_DEFAULT, limits::FUEL_MAX),
+        or(memory_bytes, limits::GUEST_MEMORY_BYTES_DEFAULT, limits::GUEST_MEMORY_BYTES_MAX),
     )
 }
 

@@ -110,6 +110,7 @@ impl Machine {
         deadline: Deadline,
     ) -> Result<(Vec<u8>, u64, Vec<LogLine>), Fault> {
         let context = Context {
+            semantics: self.grants(&view)?.semantics(),
             author: caller,
             index: view.applied().index,
             position: 0,

@@ -61,6 +61,10 @@ pub(crate) fn seat(
     if sequence + limits::SESSION_WINDOW <= highest {
         return Ok(Err(decided()));
     }
+    // Every record raises `highest` to its number, so the usual case needs no read.
+    if sequence > highest {
+        return Ok(Ok(Seat::Free));
+    }
     let Some(bytes) = state.read(&decided_key(author, session, sequence))? else {
         return Ok(Ok(Seat::Free));
     };
@@ -98,17 +102,18 @@ pub(crate) fn not_open(author: &PublicKey, session: u64) -> Error {
     ))
 }
 
-/// Records what was decided for `sequence`.
+/// Records what was decided for `sequence`, and gives the outcome back.
 pub(crate) fn decide(
     writes: &mut Writes,
     author: &PublicKey,
     session: u64,
     sequence: u64,
     digest: Vec<u8>,
-    outcome: &v1::Outcome,
-) {
-    let record = v1::Decided { sequence, digest, outcome: Some(outcome.clone()) };
+    outcome: v1::Outcome,
+) -> v1::Outcome {
+    let record = v1::Decided { sequence, digest, outcome: Some(outcome) };
     writes.put(decided_key(author, session, sequence), record.encode_to_vec());
+    record.outcome.unwrap_or_default()
 }
 
 /// All sessions of `author` but session 0, by number.
@@ -129,13 +134,17 @@ pub(crate) fn session_key(author: &PublicKey, session: u64) -> Key {
 }
 
 /// Prefix of the decided instructions of a session.
-pub(crate) fn session_bytes(author: &PublicKey, session: u64) -> Vec<u8> {
-    [author.as_bytes().as_slice(), &session.to_be_bytes()].concat()
+pub(crate) fn session_bytes(author: &PublicKey, session: u64) -> [u8; 40] {
+    let mut bytes = [0; 40];
+    bytes[..32].copy_from_slice(author.as_bytes());
+    bytes[32..].copy_from_slice(&session.to_be_bytes());
+    bytes
 }
 
 fn decided_key(author: &PublicKey, session: u64, sequence: u64) -> Key {
     let slot = (sequence % limits::SESSION_WINDOW) as u16;
-    let mut bytes = session_bytes(author, session);
-    bytes.extend(slot.to_be_bytes());
+    let mut bytes = [0; 42];
+    bytes[..40].copy_from_slice(&session_bytes(author, session));
+    bytes[40..].copy_from_slice(&slot.to_be_bytes());
     Key::new(keyspace::DECIDED, &bytes)
 }

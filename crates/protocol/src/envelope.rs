@@ -66,6 +66,13 @@ impl Batch {
     }
 }
 
+/// For an entry that does not switch the semantics.
+impl From<v1::Envelope> for v1::Signed {
+    fn from(envelope: v1::Envelope) -> Self {
+        Self { envelope: Some(envelope), semantics: 0 }
+    }
+}
+
 /// Signs `batch`. The author of the batch must be `key`'s public half.
 ///
 /// # Panics
@@ -98,6 +105,12 @@ pub fn verify_all(
     envelopes: &[(&v1::Envelope, PublicKey)],
     rng: impl rand_core::CryptoRng,
 ) -> Vec<Result<()>> {
+    let one_by_one =
+        || envelopes.iter().map(|(envelope, author)| verify(envelope, author)).collect();
+    // A batch has a fixed cost of about one signature.
+    if envelopes.len() < 2 {
+        return one_by_one();
+    }
     let mut verifier = batch::Verifier::new();
     let mut well_formed = true;
     for (envelope, author) in envelopes {
@@ -113,7 +126,7 @@ pub fn verify_all(
     if well_formed && verifier.verify(rng).is_ok() {
         return vec![Ok(()); envelopes.len()];
     }
-    envelopes.iter().map(|(envelope, author)| verify(envelope, author)).collect()
+    one_by_one()
 }
 
 fn message(body: &[u8]) -> Vec<u8> {

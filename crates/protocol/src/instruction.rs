@@ -232,6 +232,11 @@ pub mod sys {
     pub fn member_leave() -> v1::Instruction {
         instruction("member_leave", &v1::MemberLeave {})
     }
+
+    /// Raises the number of the semantics. With `anyway`, learners that cannot follow stay behind.
+    pub fn semantics(to: u32, anyway: bool) -> v1::Instruction {
+        instruction("semantics", &v1::Semantics { to, anyway })
+    }
 }
 
 #[cfg(test)]

@@ -49,8 +49,12 @@ pub use text::text_of;
 /// The custom section of a component in which a contract says what its calls and queries take, as JSON.
 pub const DESCRIPTION_SECTION: &str = "althing:description";
 
-/// Number of the semantics this binary runs: engine features, fuel table, limits.
-pub const SEMANTICS: u32 = 1;
+/// The highest number of the semantics that this binary runs. A number fixes every outcome: methods,
+/// texts of errors, engine features, fuel table, limits.
+pub const SEMANTICS: u32 = 2;
+
+/// The lowest number of the semantics. This binary runs every number from here to [`SEMANTICS`].
+pub const SEMANTICS_FIRST: u32 = 1;
 
 /// Version of the formats that are signed and stored.
 pub const FORMAT: u32 = 1;

@@ -174,6 +174,8 @@ pub const DELIVERIES_FUEL_MAX: u64 = 200_000_000;
 pub const DELIVERIES_WRITES_BYTES_MAX: usize = 16 << 20;
 /// Messages delivered by a tick.
 pub const TICK_DELIVERIES_MAX: usize = 256;
+/// Bytes of writes that the families of `sys` share in a tick.
+pub const TICK_FAMILIES_BYTES_MAX: usize = 8 << 20;
 /// Timers that one tick fires.
 pub const TICK_TIMERS_MAX: usize = 256;
 /// Bytes of writes after which a tick fires no more timers.

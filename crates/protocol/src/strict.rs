@@ -11,7 +11,7 @@ use prost::Message;
 pub fn decode<M: Message + Default>(what: &str, bytes: &[u8]) -> Result<M> {
     let message = M::decode(bytes)
         .map_err(|e| Error::invalid(format!("{what}: not a valid message: {e}")))?;
-    if message.encoded_len() != bytes.len() || message.encode_to_vec() != bytes {
+    if message.encode_to_vec() != bytes {
         return Err(Error::invalid(format!(
             "{what}: has unknown fields or is not in canonical form; encode the fields in order, \
              once, without defaults"

@@ -26,7 +26,7 @@ fn envelope() -> v1::Envelope {
 }
 
 fn entry() -> Vec<u8> {
-    let signed = v1::Signed { envelope: Some(envelope()) };
+    let signed = v1::Signed::from(envelope());
     v1::Entry {
         timestamp_us: 1_800_000_000_000_000,
         seed: vec![5; 16],

@@ -4,7 +4,7 @@
 //! instructions that free space are taken.
 
 use crate::realm::Core;
-use althing_protocol::{Batch, Error, Result, SYS, v1};
+use althing_protocol::{Batch, Error, Result};
 use std::{
     path::Path,
     sync::atomic::{AtomicU64, Ordering},
@@ -12,8 +12,6 @@ use std::{
 
 /// How long a leader that hands over asks callers to wait, in milliseconds.
 const HAND_OVER_RETRY_MS: u64 = 500;
-/// Instructions of `sys` that free space, and those without which their author could not send them.
-const FREEING: [&str; 4] = ["delete", "remove", "session_open", "session_close"];
 
 /// How much is free, as of the last look.
 #[derive(Debug)]
@@ -88,8 +86,7 @@ impl Core {
     /// # Errors
     /// As [`check_disk`](Self::check_disk).
     pub(crate) fn check_disk_for(&self, batch: &Batch) -> Result<()> {
-        let frees =
-            |i: &v1::Instruction| i.program_id == SYS && FREEING.contains(&i.method.as_str());
+        let frees = |instruction| self.machine.handling(instruction).frees_space;
         if !self.disk.is_full() && batch.instructions.iter().all(frees) {
             return Ok(());
         }

@@ -11,13 +11,23 @@ use crate::{
 };
 use arc_swap::ArcSwapOption;
 use redb::{ReadOnlyTable, ReadableDatabase, ReadableTableMetadata};
-use std::sync::Arc;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, PoisonError, RwLock},
+};
+
+/// Keys that [`Disk::get_often`] remembers.
+const REMEMBERED_KEYS_MAX: usize = 256;
+/// A longer value is read again each time.
+const REMEMBERED_VALUE_BYTES_MAX: usize = 16 << 10;
 
 type StateTable = ReadOnlyTable<&'static [u8], &'static [u8]>;
 
 struct Tables {
     state: StateTable,
     results: ReadOnlyTable<u64, &'static [u8]>,
+    /// Never stale, because the tables of one transaction never change.
+    remembered: RwLock<BTreeMap<Key, Option<Value>>>,
 }
 
 /// The state as of one flush. While it lives, redb keeps its pages, so it can be told to
@@ -42,7 +52,11 @@ impl Disk {
     fn open_unguarded(db: &Arc<Engine>, generation: u64) -> Result<Self, StateError> {
         let txn = db.begin_read()?;
         let head = read_head(&txn)?;
-        let tables = Tables { state: txn.open_table(STATE)?, results: txn.open_table(RESULTS)? };
+        let tables = Tables {
+            state: txn.open_table(STATE)?,
+            results: txn.open_table(RESULTS)?,
+            remembered: RwLock::default(),
+        };
         Ok(Self {
             generation,
             genesis: head.genesis.into(),
@@ -59,6 +73,25 @@ impl Disk {
                 return Ok(None);
             };
             Ok(Some(unseal("state", key.as_bytes(), row.value())?.into()))
+        })
+    }
+
+    /// As [`get`](Self::get), but remembers the answer, even that the key is absent.
+    pub(crate) fn get_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
+        self.read(|Tables { remembered, .. }| {
+            if let Some(value) = remembered.read().unwrap_or_else(PoisonError::into_inner).get(key)
+            {
+                return Ok(value.clone());
+            }
+            let value = self.get(key)?;
+            if value.as_ref().is_none_or(|value| value.len() <= REMEMBERED_VALUE_BYTES_MAX) {
+                let mut remembered = remembered.write().unwrap_or_else(PoisonError::into_inner);
+                if remembered.len() >= REMEMBERED_KEYS_MAX {
+                    remembered.clear();
+                }
+                remembered.insert(key.clone(), value.clone());
+            }
+            Ok(value)
         })
     }
 

@@ -14,7 +14,7 @@ const INLINE_BYTES: usize = 56;
 ///
 /// A keyspace's name has no zero byte, so a keyspace is a contiguous range, and no key of one
 /// keyspace can be read as a key of another.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Key(SmallVec<[u8; INLINE_BYTES]>);
 
 impl Key {
@@ -23,17 +23,21 @@ impl Key {
     /// # Panics
     /// When `keyspace` is empty, has a zero byte or is longer than [`KEYSPACE_BYTES_MAX`]: names
     /// of keyspaces come from checked program ids, never from a guest.
+    #[inline]
     pub fn new(keyspace: &str, key: &[u8]) -> Self {
         let name = keyspace.as_bytes();
         assert!(
             !name.is_empty() && name.len() <= KEYSPACE_BYTES_MAX && !name.contains(&0),
             "keyspace {keyspace:?}: wants 1 to {KEYSPACE_BYTES_MAX} bytes, none of them zero"
         );
-        let mut bytes = SmallVec::with_capacity(name.len() + 1 + key.len());
-        bytes.extend_from_slice(name);
-        bytes.push(0);
-        bytes.extend_from_slice(key);
-        Self(bytes)
+        let length = name.len() + 1 + key.len();
+        if length > INLINE_BYTES {
+            return Self(SmallVec::from_vec([name, &[0], key].concat()));
+        }
+        let mut bytes = [0; INLINE_BYTES];
+        bytes[..name.len()].copy_from_slice(name);
+        bytes[name.len() + 1..length].copy_from_slice(key);
+        Self(SmallVec::from_buf_and_len(bytes, length))
     }
 
     /// A key as stored, if it is well formed.
@@ -57,6 +61,7 @@ impl Key {
     }
 
     /// All of it, as it is ordered and stored.
+    #[inline]
     pub fn as_bytes(&self) -> &[u8] {
         &self.0
     }
@@ -77,7 +82,16 @@ pub(crate) fn shown(bytes: &[u8]) -> String {
     }
 }
 
+/// `SmallVec` clones byte by byte, and a write after a publication clones every key on a path of the map.
+impl Clone for Key {
+    #[inline]
+    fn clone(&self) -> Self {
+        Self(SmallVec::from_slice(&self.0))
+    }
+}
+
 impl Borrow<[u8]> for Key {
+    #[inline]
     fn borrow(&self) -> &[u8] {
         &self.0
     }
@@ -106,6 +120,15 @@ mod tests {
     fn a_stored_key_without_a_keyspace_is_refused() {
         for bytes in [&b""[..], b"\0key", b"no separator", &[b'a'; 200], b"\xff\0key"] {
             assert_eq!(Key::from_stored(bytes), None, "{bytes:?}");
+        }
+    }
+
+    #[test]
+    fn keys_on_both_sides_of_the_inline_size_keep_their_bytes() {
+        for length in 0..2 * INLINE_BYTES {
+            let key = Key::new("k", &vec![7; length]);
+            assert_eq!(key.as_bytes(), [b"k\0".to_vec(), vec![7; length]].concat());
+            assert_eq!(key.clone(), key);
         }
     }
 

@@ -6,7 +6,7 @@
 //! | part | bytes |
 //! |---|---|
 //! | magic | `althsnap` |
-//! | format version | u32: 1 |
+//! | format version | u32: the number of the semantics in force |
 //! | header | u32 length of the genesis, genesis; u32 length of the position, position (as in [`tables`]); state hash (32); pairs (u64) |
 //! | pairs | one zstd frame: for each, in key order, u32 length of the key, keyspace ‖ 0 ‖ key; u32 length of the value, value |
 //! | check | BLAKE3 (32) of all bytes before it |
@@ -20,17 +20,17 @@
 //! with a checkpoint it trusts.
 
 use crate::{
-    Applied, KEYSPACE_BYTES_MAX, Key, Options, StateError, Store, Value, View, digest::StateSum,
-    key::shown, scope::check_pair, tables,
+    Applied, KEYSPACE_BYTES_MAX, Key, Options, StateError, Store, Value, View, decode_semantics,
+    digest::StateSum, key::shown, scope::check_pair, tables,
 };
-use althing_protocol::{Hash, limits};
+use althing_protocol::{Hash, SEMANTICS, SEMANTICS_FIRST, limits};
 use std::{
     io::{self, BufRead, BufReader, Read, Write},
     path::Path,
 };
 
-/// Version of the stream's format.
-pub const FORMAT: u32 = 1;
+/// The newest version that this program reads. All versions up to it have the same layout.
+pub const FORMAT: u32 = SEMANTICS;
 
 const MAGIC: &[u8; 8] = b"althsnap";
 const GENESIS_BYTES_MAX: usize = limits::VALUE_BYTES_MAX;
@@ -102,6 +102,8 @@ type Result<T> = std::result::Result<T, SnapshotError>;
 /// What a snapshot says about itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Header {
+    /// The number of the semantics in force, which is the format version.
+    pub semantics: u32,
     /// The realm's encoded genesis.
     pub genesis: Vec<u8>,
     /// The last entry in the state.
@@ -120,6 +122,7 @@ pub struct Header {
 pub fn write(view: &View, out: impl Write) -> Result<Header> {
     let (sum, pairs) = view.tally()?;
     let header = Header {
+        semantics: view.semantics()?,
         genesis: view.genesis().to_vec(),
         applied: view.applied().clone(),
         state_hash: sum.hash(),
@@ -127,7 +130,7 @@ pub fn write(view: &View, out: impl Write) -> Result<Header> {
     };
     let mut out = Hashing::new(out);
     out.write_all(MAGIC)?;
-    out.write_all(&FORMAT.to_le_bytes())?;
+    out.write_all(&header.semantics.to_le_bytes())?;
     header.write(&mut out)?;
 
     let mut frame = zstd::stream::write::Encoder::new(out, ZSTD_LEVEL)?;
@@ -181,7 +184,7 @@ pub fn restore(
 pub fn check(input: impl Read, genesis: Option<&[u8]>) -> Result<Header> {
     let Unpacking { header, input } = Unpacking::begin(input, genesis)?;
     let mut sum = StateSum::empty();
-    read_pairs(input, header.pairs, |key, value| {
+    read_pairs(input, &header, |key, value| {
         sum.add(key, value);
         Ok(())
     })?;
@@ -195,7 +198,7 @@ pub fn check(input: impl Read, genesis: Option<&[u8]>) -> Result<Header> {
 /// When the snapshot is damaged. `take` may have got damaged pairs by then.
 pub fn each(input: impl Read, mut take: impl FnMut(&Key, &[u8])) -> Result<()> {
     let Unpacking { header, input } = Unpacking::begin(input, None)?;
-    read_pairs(input, header.pairs, |key, value| {
+    read_pairs(input, &header, |key, value| {
         take(key, value);
         Ok(())
     })
@@ -233,9 +236,9 @@ impl<R: Read> Unpacking<R> {
         keeps: impl Fn(&Key) -> bool,
     ) -> Result<()> {
         let mut sum = StateSum::empty();
-        read_pairs(self.input, self.header.pairs, |key, value| {
+        read_pairs(self.input, &self.header, |key, value| {
             sum.add(key, value);
-            if keeps(key) {
+            if keeps(key) || *key == Key::semantics() {
                 filler.put(key, value)?;
             }
             Ok(())
@@ -247,18 +250,23 @@ impl<R: Read> Unpacking<R> {
 /// Reads the frame and all after it.
 fn read_pairs<R: BufRead>(
     input: Hashing<R>,
-    pairs: u64,
+    header: &Header,
     mut put: impl FnMut(&Key, &[u8]) -> Result<()>,
 ) -> Result<()> {
     let mut frame = zstd::stream::read::Decoder::with_buffer(input)?.single_frame();
     frame.window_log_max(ZSTD_WINDOW_LOG_MAX)?;
     let mut last: Option<Key> = None;
+    let (pairs, semantics_key) = (header.pairs, Key::semantics());
+    let mut semantics = None;
     for _ in 0..pairs {
         let (key, value) = read_pair(&mut frame)?;
         if last.is_some_and(|last| last >= key) {
             return Err(SnapshotError::Damaged(format!("key {key:?} is out of order")));
         }
         put(&key, &value)?;
+        if key == semantics_key {
+            semantics = Some(value);
+        }
         last = Some(key);
     }
     if frame.read(&mut [0]).map_err(in_frame)? != 0 {
@@ -274,6 +282,10 @@ fn read_pairs<R: BufRead>(
     }
     if input.inner.read(&mut [0])? != 0 {
         return Err(SnapshotError::Damaged("bytes after its end".to_owned()));
+    }
+    if decode_semantics(semantics.as_deref()).ok() != Some(header.semantics) {
+        let reason = "its format version is not the number of its semantics";
+        return Err(SnapshotError::Damaged(reason.to_owned()));
     }
     Ok(())
 }
@@ -311,8 +323,9 @@ impl Header {
         if magic != *MAGIC {
             return Err(SnapshotError::NotSnapshot);
         }
-        match u32::from_le_bytes(read_array(input)?) {
-            FORMAT => {}
+        let semantics = u32::from_le_bytes(read_array(input)?);
+        match semantics {
+            SEMANTICS_FIRST..=FORMAT => {}
             0 => return Err(SnapshotError::Damaged("format version 0".to_owned())),
             found => {
                 return Err(SnapshotError::NewerFormat { found, known: FORMAT });
@@ -324,7 +337,7 @@ impl Header {
             .ok_or_else(|| SnapshotError::Damaged("its position is too short".to_owned()))?;
         let state_hash = Hash(read_array(input)?);
         let pairs = u64::from_le_bytes(read_array(input)?);
-        Ok(Self { genesis, applied, state_hash, pairs })
+        Ok(Self { semantics, genesis, applied, state_hash, pairs })
     }
 }
 

@@ -21,8 +21,8 @@
 //! [`check_file`]: crate::check_file
 //!
 //! Rows of `head`:
-//! - `format`: the version of this layout, u32 little-endian; this row and its check stay as they
-//!   are in every version, so that any program can refuse what it does not know.
+//! - `format`: the number of the semantics in force, u32 little-endian. This row and its check have
+//!   the same form in every version, so that any program can refuse a version that it does not know.
 //! - `genesis`: the realm's encoded genesis.
 //! - `applied`: `index, term, node, timestamp_us` (u64 little-endian each), entry chain, result
 //!   chain (32 bytes each), membership (the rest).
@@ -33,11 +33,14 @@
 //! replaces goes in the one transaction in which the other comes, its results and checkpoints with
 //! it: the pages of the old one are free for later writes once no view reads them any more.
 
-use crate::{Applied, Key, StateError, digest::StateSum, key::shown, local};
-use redb::{Database, Durability, ReadTransaction, Table, TableDefinition, WriteTransaction};
+use crate::{Applied, Key, StateError, decode_semantics, digest::StateSum, key::shown, local};
+use althing_protocol::{SEMANTICS, SEMANTICS_FIRST};
+use redb::{
+    Database, Durability, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction,
+};
 
-/// Version of the layout.
-pub const FORMAT: u32 = 1;
+/// The newest version that this program reads. All versions up to it have the same layout.
+pub const FORMAT: u32 = SEMANTICS;
 
 pub(crate) const HEAD: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("head");
 pub(crate) const STATE: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("state");
@@ -86,7 +89,7 @@ pub(crate) fn write<T, E: From<StateError>>(
     Ok(done)
 }
 
-/// Writes where the state stands.
+/// Writes where the state stands, and the format version that its pairs call for.
 pub(crate) fn write_position(
     txn: &WriteTransaction,
     applied: &Applied,
@@ -96,7 +99,16 @@ pub(crate) fn write_position(
     let mut row = Vec::new();
     head.insert("applied", seal(&mut row, b"applied", &applied.encode()))?;
     head.insert("sum", seal(&mut row, b"sum", &sum.to_bytes()))?;
+    head.insert("format", seal(&mut row, b"format", &semantics(txn)?.to_le_bytes()))?;
     Ok(())
+}
+
+/// The number of the semantics among the pairs that `txn` commits.
+fn semantics(txn: &WriteTransaction) -> Result<u32, StateError> {
+    let (state, key) = (txn.open_table(STATE)?, Key::semantics());
+    let row = state.get(key.as_bytes())?;
+    let value = row.as_ref().map(|row| unseal("state", key.as_bytes(), row.value()));
+    decode_semantics(value.transpose()?)
 }
 
 /// Adds the pairs of a new store.
@@ -156,6 +168,8 @@ fn fill_state<E: From<StateError>>(
     let state = txn.open_table(STATE).map_err(StateError::from)?;
     let mut filler = Filler { state, row: Vec::new(), sum: StateSum::empty() };
     fill(&mut filler)?;
+    // redb opens a table only once at a time.
+    drop(filler.state);
     write_position(txn, applied, &filler.sum)?;
     Ok(filler.sum)
 }
@@ -176,7 +190,6 @@ fn create_tables(txn: &WriteTransaction, genesis: &[u8]) -> Result<(), StateErro
     txn.open_table(META)?;
     let mut head = txn.open_table(HEAD)?;
     let mut row = Vec::new();
-    head.insert("format", seal(&mut row, b"format", &FORMAT.to_le_bytes()))?;
     head.insert("genesis", seal(&mut row, b"genesis", genesis))?;
     Ok(())
 }
@@ -202,7 +215,7 @@ pub(crate) fn read_head(txn: &ReadTransaction) -> Result<Head, StateError> {
     };
     let format = row("format")?.try_into().map(u32::from_le_bytes);
     match format {
-        Ok(FORMAT) => {}
+        Ok(SEMANTICS_FIRST..=FORMAT) => {}
         Ok(found) if found > FORMAT => {
             return Err(StateError::NewerFormat { found, known: FORMAT });
         }

@@ -116,7 +116,10 @@ impl Tip {
             self.load.instructions += 1;
             self.results.insert(index, row.into());
         }
-        self.applied = Arc::new(applied);
+        match Arc::get_mut(&mut self.applied) {
+            Some(unshared) => *unshared = applied,
+            None => self.applied = Arc::new(applied),
+        }
         self.unplaced = false;
     }
 
@@ -210,7 +213,7 @@ impl Tip {
         self.replace_with(input, meta, |_| true)
     }
 
-    /// The same, with only some keys of the snapshot.
+    /// The same, with only some keys of the snapshot. The number of the semantics is always kept.
     ///
     /// # Errors
     /// As [`replace`](Self::replace).

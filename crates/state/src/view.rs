@@ -67,12 +67,22 @@ impl View {
     /// # Errors
     /// When the disk fails, or the store closed this view.
     pub fn get(&self, key: &Key) -> Result<Option<Value>, StateError> {
+        self.in_memory(key).map_or_else(|| self.0.base.disk.get(key), Ok)
+    }
+
+    /// The same value, for one of the few keys that nearly every entry reads and few entries write. Between
+    /// two flushes, only the first read of such a key searches the file.
+    ///
+    /// # Errors
+    /// As [`get`](Self::get).
+    pub fn get_often(&self, key: &Key) -> Result<Option<Value>, StateError> {
+        self.in_memory(key).map_or_else(|| self.0.base.disk.get_often(key), Ok)
+    }
+
+    /// The newest write to `key` that is not on disk yet.
+    fn in_memory(&self, key: &Key) -> Option<Option<Value>> {
         let Layers { base, fresh, .. } = &*self.0;
-        let frozen = || base.frozen.as_ref().and_then(|frozen| frozen.writes.get(key));
-        match fresh.get(key).or_else(frozen) {
-            Some(value) => Ok(value.clone()),
-            None => base.disk.get(key),
-        }
+        fresh.get(key).or_else(|| base.frozen.as_ref()?.writes.get(key)).cloned()
     }
 
     /// The pairs of `keyspace` whose keys begin with `prefix`, from `start` on.

@@ -187,7 +187,7 @@ pub(crate) fn info(state: &impl Read, actor: &str) -> Result<Option<v1::ActorInf
 
 /// What is known of all actors.
 pub(crate) fn queue(state: &impl Read) -> Result<v1::ActorQueue, Halt> {
-    Ok(record(state, "queue of actors", &queue_key())?.unwrap_or_default())
+    decode_stored("queue of actors", state.read_often(&queue_key())?.as_deref().unwrap_or_default())
 }
 
 /// What is known of the actors of a program.

@@ -40,12 +40,14 @@ pub(crate) use query::upgrading_to;
 pub use query::{ActorLetters, ActorPage, ActorState};
 pub use replay::{ActorDifference, ActorReplay};
 pub(crate) use tell::Told;
-pub use tick::Due;
-pub(crate) use topics::TopicCache;
+pub(crate) use topics::{TopicCache, topics_of};
 
-use crate::{Fault, Halt, Native, context::Logs, contract::Contracts, native::Call};
-use althing_protocol::{ACTOR, Need, PublicKey, Result};
-use althing_state::Scope;
+use crate::{
+    DeliveryExplained, Due, Fault, Halt, Native, Tick, Upkeep, context::Logs, contract::Contracts,
+    native::Call,
+};
+use althing_protocol::{ACTOR, Need, PublicKey, Result, SEMANTICS_FIRST, limits, v1};
+use althing_state::{Scope, View};
 use args::Args;
 use prost::Message;
 use std::sync::Arc;
@@ -77,7 +79,11 @@ impl Native for Actor {
         ACTOR
     }
 
-    fn needs(&self, method: &str, args: &[u8]) -> Result<Vec<Need>> {
+    fn since(&self) -> u32 {
+        SEMANTICS_FIRST
+    }
+
+    fn needs(&self, _semantics: u32, method: &str, args: &[u8]) -> Result<Vec<Need>> {
         Args::decode(method, args)?.needs(method)
     }
 
@@ -94,6 +100,46 @@ impl Native for Actor {
         }
         Ok(output)
     }
+
+    fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {
+        tick::due(view, now_us)
+    }
+
+    fn tick(&self, tick: &mut Tick<'_>) -> Result<(), Fault> {
+        let (mut actors, _, seen) = split(&mut tick.upkeep);
+        settled(actors.tick(tick.budget, &mut tick.events, seen))?;
+        tick.fuel = actors.fuel;
+        Ok(())
+    }
+
+    fn after_instruction(
+        &self,
+        upkeep: &mut Upkeep<'_>,
+        program: &str,
+        events: &[v1::Event],
+    ) -> Result<(), Halt> {
+        let (mut actors, told, _) = split(upkeep);
+        actors.tell(program, events, told)
+    }
+
+    /// Delivers mail, if instructions of this entry brought some.
+    fn after_entry(&self, upkeep: &mut Upkeep<'_>) -> Result<(), Halt> {
+        if !has_mail(upkeep.scope)? {
+            return Ok(());
+        }
+        let (mut actors, _, seen) = split(upkeep);
+        settled(actors.deliver(limits::ENTRY_DELIVERIES_MAX, limits::DELIVERIES_FUEL_MAX, seen))
+    }
+}
+
+/// The actors as a hook finds them, the topics of the entry, and the notes of a run that is explained.
+fn split<'a>(
+    upkeep: &'a mut Upkeep<'_>,
+) -> (Actors<'a>, &'a mut Told, Option<&'a mut Vec<DeliveryExplained>>) {
+    let at = At { index: upkeep.index, timestamp_us: upkeep.timestamp_us };
+    let Upkeep { scope, contracts, logs, memory, notes, .. } = upkeep;
+    let seen = notes.as_mut().map(|notes| &mut notes.deliveries);
+    (Actors { scope, contracts, at, logs, fuel: 0 }, &mut memory.told, seen)
 }
 
 /// What a call gives, and the event of it: a topic, and the actor.
@@ -133,7 +179,7 @@ impl Actors<'_> {
 
 /// Whether instructions since the view of `scope` gave an actor a place in the queue. Without any
 /// that concerned actors, nothing is read.
-pub(crate) fn has_mail(scope: &Scope) -> Result<bool, Halt> {
+fn has_mail(scope: &Scope) -> Result<bool, Halt> {
     if scope.writes().get(&books::queue_key()).is_none() {
         return Ok(false);
     }
@@ -142,7 +188,7 @@ pub(crate) fn has_mail(scope: &Scope) -> Result<bool, Halt> {
 
 /// Behind the instructions there is nobody to whom an error could be told: delivery makes a dead
 /// letter of what a message fails with, and within its limits nothing else can fail.
-pub(crate) fn settled<T>(done: Result<T, Fault>) -> Result<T, Halt> {
+fn settled<T>(done: Result<T, Fault>) -> Result<T, Halt> {
     Fault::outcome(done)?.map_err(|error| {
         Halt::new(format!("mail of actors: {}: a defect of the machine", error.message))
     })

@@ -8,8 +8,9 @@ use super::{books, topics};
 use crate::{
     Halt,
     grants::{Read, decode_stored},
+    natives,
 };
-use althing_protocol::{ACTOR, Need, PublicKey, v1};
+use althing_protocol::{ACTOR, Need, PublicKey, SYS, limits, v1};
 use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 
 /// A subscription.
@@ -50,6 +51,24 @@ impl Topics {
     /// Those to a topic, if there are any.
     pub(super) fn of(&self, program: &str, topic: &str) -> Option<&Subscribers> {
         self.0.get(program)?.get(topic)
+    }
+
+    /// Whether an actor subscribed to the events of any contract. A contract may call every other one.
+    pub(crate) fn watch_contracts(&self) -> bool {
+        self.0.keys().any(|program| !natives::PROGRAMS.contains(&program.as_str()))
+    }
+
+    /// Whether a subscription reaches one of `keys`, or finding that out takes more looks than each
+    /// instruction of a full entry can have.
+    pub(crate) fn watch_keys(&self, keys: &[Vec<u8>]) -> bool {
+        let Some(subscribers) = self.of(SYS, topics::KV) else { return false };
+        let mut looks = 0;
+        keys.iter().any(|key| {
+            let (reached, more) = subscribers.reached(key);
+            looks += more;
+            !reached.is_empty()
+                || looks > limits::ENTRY_TOPIC_LOOKS_MAX / limits::BATCH_PAYLOADS_MAX
+        })
     }
 
     /// Adds a subscription, in the place of the same one of another author.

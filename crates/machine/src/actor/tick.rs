@@ -3,57 +3,40 @@
 //! A tick has no work list: what is due stands in the state, and is done in the order of its keys, as far
 //! as a tick may. What it leaves is due again, and one that finds nothing changes nothing. Timers,
 //! deliveries and upgrades have a part of its writes each; they cannot take it from each other. Fuel is
-//! used by deliveries and upgrades: together what [`limits::DELIVERIES_FUEL_MAX`] says, and one run more.
+//! used by deliveries and upgrades: together the fuel of the [`Budget`], and one run more.
 
 use super::{Actors, books, timers};
-use crate::{DeliveryExplained, Fault, Halt, Machine, context::Events};
-use althing_protocol::limits;
+use crate::{Budget, DeliveryExplained, Due, Fault, Halt, context::Events};
 use althing_state::View;
 
-/// When there is something to do for a tick.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Due {
-    /// Now.
-    Now,
-    /// At this time of the log's clock, in microseconds since the Unix epoch.
-    At(u64),
-    /// Not until an instruction changes something.
-    Never,
-}
-
-impl Machine {
-    /// When a tick has something to do, at the time `now_us` after the entry of `view`. Whenever this says
-    /// now, a tick does some of it: mail of actors that do not run now has no place in the queue.
-    ///
-    /// # Errors
-    /// When this node's disk fails.
-    pub fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {
-        let queue = books::queue(view)?;
-        if queue.ready > 0 || queue.upgrading > 0 {
-            return Ok(Due::Now);
-        }
-        if queue.timers == 0 {
-            return Ok(Due::Never);
-        }
-        let now_us = now_us.max(view.applied().timestamp_us);
-        Ok(match timers::next_due(view)? {
-            Some(due_us) if due_us <= now_us => Due::Now,
-            Some(due_us) => Due::At(due_us),
-            None => Due::Never,
-        })
+/// When a tick has work for actors. Whenever this says now, a tick does some of the work: mail of actors that
+/// do not run now has no place in the queue.
+pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
+    let queue = books::queue(view)?;
+    if queue.ready > 0 || queue.upgrading > 0 {
+        return Ok(Due::Now);
     }
+    if queue.timers == 0 {
+        return Ok(Due::Never);
+    }
+    Ok(match timers::next_due(view)? {
+        Some(due_us) if due_us <= now_us => Due::Now,
+        Some(due_us) => Due::At(due_us),
+        None => Due::Never,
+    })
 }
 
 impl Actors<'_> {
     /// Does what is due. `seen` gets what became of the messages that it delivers.
     pub(crate) fn tick(
         &mut self,
+        budget: Budget,
         events: &mut Events,
         seen: Option<&mut Vec<DeliveryExplained>>,
     ) -> Result<(), Fault> {
         self.fire_timers()?;
         let mut queue = self.queue()?;
-        let (deliveries, fuel) = (limits::TICK_DELIVERIES_MAX, limits::DELIVERIES_FUEL_MAX);
+        let (deliveries, fuel) = (budget.steps, budget.fuel);
         if queue.upgrading == 0 {
             return self.deliver(deliveries, fuel, seen);
         }

@@ -24,6 +24,11 @@ pub(super) const KV: &str = "kv";
 /// The last ones used.
 pub(crate) type TopicCache = Cached<Topics>;
 
+/// All subscriptions of `state`.
+pub(crate) fn topics_of(cache: &TopicCache, state: &impl Read) -> Result<Arc<Topics>, Halt> {
+    cache.get(state, &version_key(), Topics::load)
+}
+
 fn version_key() -> Key {
     Key::new(books::META, b"topics")
 }
@@ -174,6 +179,6 @@ impl Actors<'_> {
     }
 
     pub(super) fn topics(&self) -> Result<Arc<Topics>, Halt> {
-        self.contracts.topics.get(&*self.scope, &version_key(), Topics::load)
+        topics_of(&self.contracts.topics, &*self.scope)
     }
 }

@@ -5,11 +5,19 @@ mod kv;
 mod lifecycle;
 mod members;
 mod programs;
+mod proposal;
 mod sessions;
 mod txn;
 
-use crate::{Fault, Images, Native, native::Call};
-use althing_protocol::{Error, Need, ProgramId, RealmId, Result, SYS, decode, v1};
+use crate::{
+    Fault, Handling, Images, Native, Prerequisite,
+    native::Call,
+    semantics::{self, SWITCH},
+};
+use althing_protocol::{
+    Error, Need, ProgramId, PublicKey, RealmId, Result, SEMANTICS_FIRST, SYS, decode, v1,
+};
+use althing_state::View;
 use prost::Message;
 use std::sync::Arc;
 
@@ -19,11 +27,31 @@ pub use kv::{Pair, decode_pair, encode_pair};
 pub(crate) struct Sys {
     realm: RealmId,
     images: Arc<dyn Images>,
+    /// Names of methods and families, each with the first number that lists it.
+    methods: Vec<(u32, String)>,
 }
 
 impl Sys {
-    pub(crate) fn new(realm: RealmId, images: Arc<dyn Images>) -> Self {
-        Self { realm, images }
+    /// `families` has the first number and the id of each family.
+    pub(crate) fn new(
+        realm: RealmId,
+        images: Arc<dyn Images>,
+        families: impl Iterator<Item = (u32, &'static str)>,
+    ) -> Self {
+        let own = METHODS.into_iter().map(|(since, names)| (since, names.to_owned()));
+        let methods = own.chain(families.map(|(since, id)| (since, format!("{id}.*")))).collect();
+        Self { realm, images, methods }
+    }
+
+    /// The refusal of a method that does not exist, in the words of the number `semantics`.
+    pub(crate) fn unknown(&self, semantics: u32, method: &str) -> Error {
+        let known = self.methods.iter().filter(|(since, _)| *since <= semantics);
+        let known = known.map(|(_, names)| names.as_str()).collect::<Vec<_>>().join(", ");
+        Error::not_found(format!("method {method} of sys: does not exist; there are {known}"))
+    }
+
+    fn args(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Args> {
+        Args::decode(method, args)?.ok_or_else(|| self.unknown(semantics, method))
     }
 }
 
@@ -53,18 +81,27 @@ enum Args {
     MemberReport(v1::MemberReport),
     MemberRemove(v1::MemberId),
     MemberLeave,
+    Semantics(v1::Semantics),
 }
 
-/// The methods of `sys`, for people who mistyped one.
-const METHODS: &str = "put, delete, compare_and_swap, txn, session_open, session_close, grant, \
-                       revoke, role_add, role_remove, stage, activate, rollback, disable, enable, remove, \
-                       program_rules, member_invite, member_uninvite, member_join, member_set, \
-                       member_report, member_remove, member_leave";
+/// The methods that each number of the semantics adds to the list for people who mistyped one. The list is
+/// part of an outcome, so the line of a released number never changes.
+const METHODS: [(u32, &str); 2] = [
+    (
+        1,
+        "put, delete, compare_and_swap, txn, session_open, session_close, grant, revoke, role_add, \
+         role_remove, stage, activate, rollback, disable, enable, remove, program_rules, \
+         member_invite, member_uninvite, member_join, member_set, member_report, member_remove, \
+         member_leave",
+    ),
+    (2, SWITCH),
+];
 
 impl Args {
-    fn decode(method: &str, args: &[u8]) -> Result<Self> {
+    /// None if `sys` has no such method.
+    fn decode(method: &str, args: &[u8]) -> Result<Option<Self>> {
         let what = "args of sys";
-        Ok(match method {
+        Ok(Some(match method {
             "put" => Self::Put(decode(what, args)?),
             "delete" => Self::Delete(decode(what, args)?),
             "compare_and_swap" => Self::CompareAndSwap(decode(what, args)?),
@@ -92,12 +129,9 @@ impl Args {
                 decode::<v1::MemberLeave>(what, args)?;
                 Self::MemberLeave
             }
-            _ => {
-                return Err(Error::not_found(format!(
-                    "method {method} of sys: does not exist; there are {METHODS}"
-                )));
-            }
-        })
+            SWITCH => Self::Semantics(decode(what, args)?),
+            _ => return Ok(None),
+        }))
     }
 
     fn needs(&self, realm: &RealmId) -> Result<Vec<Need>> {
@@ -174,6 +208,7 @@ impl Args {
             }
             Self::MemberRemove(_) => at("member_remove", b""),
             Self::MemberLeave => at("member_leave", b""),
+            Self::Semantics(_) => at(SWITCH, b""),
         })
     }
 }
@@ -189,13 +224,17 @@ impl Native for Sys {
         SYS
     }
 
-    fn needs(&self, method: &str, args: &[u8]) -> Result<Vec<Need>> {
-        Args::decode(method, args)?.needs(&self.realm)
+    fn since(&self) -> u32 {
+        SEMANTICS_FIRST
+    }
+
+    fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<Need>> {
+        self.args(semantics, method, args)?.needs(&self.realm)
     }
 
     fn apply(&self, call: &mut Call<'_>, method: &str, args: &[u8]) -> Result<Vec<u8>, Fault> {
         let images = &*self.images;
-        Ok(match Args::decode(method, args)? {
+        Ok(match self.args(call.context.semantics, method, args)? {
             Args::Put(put) => kv::put(call, put)?.encode_to_vec(),
             Args::Delete(delete) => kv::delete(call, &delete.key)?.encode_to_vec(),
             Args::CompareAndSwap(args) => kv::compare_and_swap(call, args)?.encode_to_vec(),
@@ -220,6 +259,30 @@ impl Native for Sys {
             Args::MemberReport(args) => members::report(call, args)?.encode_to_vec(),
             Args::MemberRemove(args) => members::remove(call, args.id)?.encode_to_vec(),
             Args::MemberLeave => members::leave(call)?.encode_to_vec(),
+            Args::Semantics(args) => semantics::switch(call, args.to)?,
         })
+    }
+
+    fn handling(&self, method: &str) -> Handling {
+        proposal::handling(method)
+    }
+
+    fn footprint(&self, method: &str, args: &[u8]) -> Option<Vec<Vec<u8>>> {
+        proposal::footprint(Args::decode(method, args).ok()??)
+    }
+
+    fn check_proposal(&self, method: &str, args: &[u8]) -> Result<()> {
+        proposal::check(method, args)
+    }
+
+    fn prerequisites(
+        &self,
+        view: &View,
+        author: &PublicKey,
+        method: &str,
+        args: &[u8],
+    ) -> Result<Vec<Prerequisite>, Fault> {
+        let Some(args) = Args::decode(method, args)? else { return Ok(Vec::new()) };
+        proposal::prerequisites(view, author, args)
     }
 }

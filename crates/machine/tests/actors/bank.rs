@@ -178,7 +178,7 @@ impl Bank {
     pub fn explain(&mut self, instructions: Vec<v1::Instruction>) -> althing_machine::Explained {
         let session = self.world.open(&founder());
         let envelope = self.world.envelope(&founder(), session, 1, instructions);
-        let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) }));
+        let kind = Some(v1::entry::Kind::Signed(v1::Signed::from(envelope)));
         let timestamp_us = self.world.now_us;
         let entry = v1::Entry { timestamp_us, seed: vec![5; 16], kind };
         let at = EntryAt { index: self.world.index + 1, entry: &entry, is_verified: false };

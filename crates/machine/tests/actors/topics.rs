@@ -90,6 +90,27 @@ fn events_of_a_program_are_told_in_order() {
 }
 
 #[test]
+fn a_call_that_actors_may_be_told_of_shares_no_entry() {
+    let mut world = with_actor();
+    output(&activate(&mut world, "p", "1", &relay::relay()));
+    let deep = "/x".repeat(limits::KEY_BYTES_MAX / 2);
+    let calls = [
+        sys::put("/r/1", ""),
+        sys::put(deep, ""),
+        sys::put("/rx", ""),
+        v1::Instruction::new("q", "run", Vec::new()),
+    ];
+    let share = |world: &World| {
+        calls.each_ref().map(|call| world.machine.footprint(&world.view(), call).unwrap().is_some())
+    };
+    assert_eq!(share(&world), [true; 4]);
+    subscribe(&mut world, &topic("a", "sys", "kv", "/r"));
+    assert_eq!(share(&world), [false, false, true, true]);
+    subscribe(&mut world, &topic("a", "p", "t", ""));
+    assert_eq!(share(&world), [false, false, true, false], "q may call p");
+}
+
+#[test]
 fn events_of_sys_and_of_actors_are_told_too() {
     let mut world = with_actor();
     subscribe(&mut world, &topic("a", "sys", "program.disabled", ""));

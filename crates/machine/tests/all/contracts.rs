@@ -140,7 +140,7 @@ fn a_missing_image_halts_and_is_no_outcome() {
     let session = world.open(&founder());
     let envelope = world.envelope(&founder(), session, 1, vec![instruction]);
     let entry = v1::Entry {
-        kind: Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) })),
+        kind: Some(v1::entry::Kind::Signed(v1::Signed::from(envelope))),
         ..v1::Entry::default()
     };
     let at = althing_machine::EntryAt { index: 99, entry: &entry, is_verified: true };

@@ -32,7 +32,7 @@ fn world(programs: &[&str]) -> World {
 fn explain(world: &mut World, instructions: Vec<v1::Instruction>) -> Explained {
     let session = world.open(&founder());
     let envelope = world.envelope(&founder(), session, 1, instructions);
-    let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) }));
+    let kind = Some(v1::entry::Kind::Signed(v1::Signed::from(envelope)));
     let entry = v1::Entry { timestamp_us: world.now_us, seed: vec![5; 16], kind };
     let at = EntryAt { index: world.index + 1, entry: &entry, is_verified: false };
     let explained = world.machine.explain(world.view(), at).unwrap();
@@ -90,7 +90,7 @@ fn what_is_refused_did_not_run() {
     world.grant(grant(&author, "sys", "put", ""));
     let session = world.open(&author);
     let envelope = world.envelope(&author, session, 1, vec![relayed("a", b"w")]);
-    let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope.clone()) }));
+    let kind = Some(v1::entry::Kind::Signed(v1::Signed::from(envelope.clone())));
     let entry = v1::Entry { kind, ..v1::Entry::default() };
     let at = EntryAt { index: 1_000, entry: &entry, is_verified: true };
     let explained = world.machine.explain(world.view(), at).unwrap();
@@ -100,7 +100,7 @@ fn what_is_refused_did_not_run() {
     // A bad signature refuses the envelope, and there is nothing to tell.
     let signature = vec![0; 64];
     let envelope = Some(v1::Envelope { signature, ..envelope });
-    let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope }));
+    let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0 }));
     let entry = v1::Entry { kind, ..v1::Entry::default() };
     let at = EntryAt { index: 1_000, entry: &entry, is_verified: false };
     let explained = world.machine.explain(world.view(), at).unwrap();

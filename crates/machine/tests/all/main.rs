@@ -13,6 +13,7 @@
 mod common;
 mod contracts;
 mod explain;
+mod families;
 mod grants;
 #[path = "../../../sandbox/tests/common/mod.rs"]
 mod guests;
@@ -21,6 +22,8 @@ mod members;
 mod migration;
 mod nested;
 mod programs;
+mod proposal;
 #[path = "../common/relay.rs"]
 mod relay;
+mod semantics;
 mod sessions;

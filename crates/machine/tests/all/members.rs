@@ -433,7 +433,7 @@ fn a_genesis_says_all_that_index_0_holds() {
         format: althing_protocol::FORMAT,
         name: "test".into(),
         founder: founder().public().0.to_vec(),
-        semantics: althing_protocol::SEMANTICS,
+        semantics: althing_protocol::SEMANTICS_FIRST,
         node: first_node().public().0.to_vec(),
         grants: vec![grant(&key(2), "sys", "put", "/a")],
         ..v1::Genesis::default()

@@ -291,7 +291,7 @@ fn each_call_has_a_seed_of_its_own() {
         // The same entry, so the same seed of the entry.
         let session = world.open(&founder());
         let envelope = world.envelope(&founder(), session, 1, vec![entry]);
-        let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) }));
+        let kind = Some(v1::entry::Kind::Signed(v1::Signed::from(envelope)));
         let entry = v1::Entry { kind, seed: vec![7; 16], ..v1::Entry::default() };
         let at = EntryAt { index: 1_000, entry: &entry, is_verified: true };
         let one = world.machine.apply(world.view(), at).unwrap();

@@ -64,13 +64,17 @@ pub fn first_node() -> SecretKey {
 
 impl World {
     pub fn new() -> Self {
+        Self::founded_at(SEMANTICS)
+    }
+
+    pub fn founded_at(semantics: u32) -> Self {
         let genesis = v1::Genesis {
             format: FORMAT,
             name: "test".into(),
             founder: founder().public().0.to_vec(),
             created_us: 1,
             nonce: vec![0; 16],
-            semantics: SEMANTICS,
+            semantics,
             node: first_node().public().0.to_vec(),
             grants: Vec::new(),
         }
@@ -123,7 +127,23 @@ impl World {
     pub fn apply_all(&mut self, envelope: &v1::Envelope) -> Applied {
         self.now_us += 1;
         let envelope = Some(envelope.clone());
-        self.entry(v1::entry::Kind::Signed(v1::Signed { envelope }))
+        self.entry(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0 }))
+    }
+
+    /// Applies an entry with the field `semantics`, and gives its first outcome.
+    pub fn apply_with_field(&mut self, envelope: &v1::Envelope, semantics: u32) -> v1::Outcome {
+        let signed = v1::Signed { envelope: Some(envelope.clone()), semantics };
+        self.entry(v1::entry::Kind::Signed(signed)).result.outcomes.remove(0)
+    }
+
+    /// The first envelope of a new session of `key`.
+    pub fn first_envelope(
+        &mut self,
+        key: &SecretKey,
+        instructions: Vec<v1::Instruction>,
+    ) -> v1::Envelope {
+        let session = self.open(key);
+        self.envelope(key, session, 1, instructions)
     }
 
     /// Applies a tick of now.

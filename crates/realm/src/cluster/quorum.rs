@@ -3,23 +3,13 @@
 
 use super::live::{InLog, Live, SILENT_MS_MAX};
 use crate::{halt::internal, realm::Core};
-use althing_protocol::{Batch, Error, Result, SYS, decode, v1};
+use althing_protocol::{Error, Result};
 use std::collections::BTreeSet;
 
 impl Core {
     /// # Errors
-    /// `conflict` when `batch` takes the vote of members without whom no quorum answers.
-    pub(crate) fn check_quorum_left(&self, batch: &Batch) -> Result<()> {
-        if !batch.instructions.iter().any(may_take_a_vote) {
-            return Ok(());
-        }
-        let members = self.machine.members(&self.store.view()).map_err(internal)?;
-        self.check_votes_without(&without_vote(batch, &members)?)
-    }
-
-    /// # Errors
     /// `conflict` when without the votes of `gone` no quorum answers.
-    pub(super) fn check_votes_without(&self, gone: &BTreeSet<u64>) -> Result<()> {
+    pub(crate) fn check_votes_without(&self, gone: &BTreeSet<u64>) -> Result<()> {
         if !self.cluster.standing()?.leads {
             // The log refuses it, and the leader looks.
             return Ok(());
@@ -30,35 +20,6 @@ impl Core {
         let voters: BTreeSet<u64> = voters.collect();
         check(&voters, gone, &live)
     }
-}
-
-fn may_take_a_vote(instruction: &v1::Instruction) -> bool {
-    instruction.program_id == SYS
-        && matches!(instruction.method.as_str(), "member_remove" | "member_set" | "member_leave")
-}
-
-/// Members that would not vote any more, those included that do not vote now.
-fn without_vote(batch: &Batch, members: &[v1::Member]) -> Result<BTreeSet<u64>> {
-    let mut gone = BTreeSet::new();
-    for v1::Instruction { method, args, .. } in
-        batch.instructions.iter().filter(|instruction| may_take_a_vote(instruction))
-    {
-        match method.as_str() {
-            "member_remove" => {
-                gone.insert(decode::<v1::MemberId>("args of sys/member_remove", args)?.id);
-            }
-            "member_set" => {
-                let set: v1::MemberSet = decode("args of sys/member_set", args)?;
-                let demotes = set.role.is_some() && set.role() == v1::MemberRole::Learner;
-                gone.extend(demotes.then_some(set.id));
-            }
-            _ => {
-                let own = members.iter().find(|member| member.key == batch.author.0);
-                gone.extend(own.map(|member| member.id));
-            }
-        }
-    }
-    Ok(gone)
 }
 
 /// Whether more than half of the voters that are left answer. One that is to vote and does not yet
@@ -103,7 +64,6 @@ fn list<'a>(ids: impl IntoIterator<Item = &'a u64>) -> String {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::{super::live::LiveMember, *};
-    use althing_protocol::{PublicKey, RealmId, sys};
 
     fn set<const N: usize>(ids: [u64; N]) -> BTreeSet<u64> {
         ids.into()
@@ -149,29 +109,5 @@ mod tests {
                 }
             }
         }
-    }
-
-    #[test]
-    fn what_takes_a_vote() {
-        let demote = |id, role: v1::MemberRole| {
-            let role = Some(role.into());
-            sys::member_set(&v1::MemberSet { id, role, ..v1::MemberSet::default() })
-        };
-        let instructions = vec![
-            sys::put("/a", "b"),
-            sys::member_remove(2),
-            demote(3, v1::MemberRole::Learner),
-            demote(4, v1::MemberRole::Voter),
-            sys::member_leave(),
-        ];
-        let batch = Batch {
-            realm: RealmId([0; 32]),
-            author: PublicKey([9; 32]),
-            session: 1,
-            sequence: 1,
-            instructions,
-        };
-        let own = v1::Member { id: 9, key: vec![9; 32], ..v1::Member::default() };
-        assert_eq!(without_vote(&batch, &[own]).unwrap(), set([2, 3, 9]));
     }
 }

@@ -170,3 +170,27 @@ fn an_entry_is_published_whole() {
 fn result() -> Vec<u8> {
     crate::common::result(1)
 }
+
+#[test]
+fn a_key_that_is_read_often_follows_writes_and_flushes() {
+    use crate::common;
+    let store = common::memory(Default::default());
+    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    // The second round has more keys than the store remembers.
+    for count in [1, 300] {
+        let keys: Vec<_> = (0..count).map(|n| common::key(&n.to_string())).collect();
+        for value in [None, Some(vec![1]), Some(vec![2]), None] {
+            let writes: Vec<_> = keys.iter().map(|key| (key.clone(), value.clone())).collect();
+            common::entry(&mut tip, &writes);
+            let fresh = tip.view();
+            assert!(tip.freeze());
+            let frozen = tip.view();
+            flusher.flush().unwrap();
+            for view in [fresh, frozen, store.view(), store.view()] {
+                for key in &keys {
+                    assert_eq!(view.get_often(key).unwrap().as_deref(), value.as_deref());
+                }
+            }
+        }
+    }
+}

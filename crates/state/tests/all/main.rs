@@ -16,6 +16,7 @@ mod not_ours;
 mod power_loss;
 mod replace;
 mod scope;
+mod semantics;
 mod snapshot;
 mod snapshot_damaged;
 mod state_hash;

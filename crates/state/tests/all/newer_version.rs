@@ -23,10 +23,10 @@ fn a_newer_format_is_named() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("state.redb");
     drop(Store::create(&path, crate::common::GENESIS, Default::default()).unwrap());
-    set_format(&path, 2);
+    set_format(&path, 3);
     let error = Store::open(&path).unwrap_err();
-    assert!(matches!(error, StateError::NewerFormat { found: 2, known: 1 }), "{error}");
-    assert!(error.to_string().contains("format version 2, this program reads up to 1"), "{error}");
+    assert!(matches!(error, StateError::NewerFormat { found: 3, known: 2 }), "{error}");
+    assert!(error.to_string().contains("format version 3, this program reads up to 2"), "{error}");
     set_format(&path, 1);
     Store::open(&path).unwrap();
 }

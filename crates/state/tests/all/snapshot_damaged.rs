@@ -77,10 +77,10 @@ fn a_flipped_bit_anywhere_is_found() {
 fn a_newer_version_is_named() {
     let folder = tempfile::tempdir().unwrap();
     let mut bytes = small();
-    bytes[8] = 2;
+    bytes[8] = 3;
     let error = refused(folder.path(), &bytes);
-    assert!(matches!(error, SnapshotError::NewerFormat { found: 2, known: 1 }));
-    assert!(error.to_string().contains("format version 2, this program reads up to 1"), "{error}");
+    assert!(matches!(error, SnapshotError::NewerFormat { found: 3, known: 2 }));
+    assert!(error.to_string().contains("format version 3, this program reads up to 2"), "{error}");
 }
 
 #[test]

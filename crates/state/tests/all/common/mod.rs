@@ -108,6 +108,7 @@ pub fn assert_holds(view: &View, model: &Model, keyspaces: &[&str]) {
     }
     for (key, value) in model {
         assert_eq!(view.get(key).unwrap().as_deref(), Some(&value[..]), "{key:?}");
+        assert_eq!(view.get_often(key).unwrap().as_deref(), Some(&value[..]), "{key:?}");
     }
 }
 

@@ -1,0 +1,148 @@
+//! The questions of the door, before an entry exists. No answer here decides an outcome.
+
+use crate::{
+    Fault, Halt, Machine, Native, actor,
+    machine::{Asked, Verdict},
+    sessions,
+};
+use althing_protocol::{Batch, Error, Hash, Kind, Result, v1};
+use althing_state::{View, WRITES_EXHAUSTED};
+
+/// What the door does with a batch.
+#[derive(Debug, PartialEq)]
+pub enum Admission {
+    /// Propose it.
+    Propose,
+    /// It is a retry of a batch whose instructions are all decided: these are their outcomes.
+    Decided(Vec<v1::Outcome>),
+}
+
+/// How a node treats the calls of one method before the log has them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Handling {
+    /// A call may have [prerequisites](Native::prerequisites).
+    pub is_prepared: bool,
+    /// A node takes the call while its disk is low: the call frees space, or such a call depends on it.
+    pub frees_space: bool,
+}
+
+/// A condition outside the state that the leader ensures before it proposes an instruction.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Prerequisite {
+    /// The leader has this image, verified and compiled.
+    ImageHere(Hash),
+    /// A quorum of the voters can run this image.
+    ImageOnQuorum(Hash),
+    /// A quorum answers without the vote of this member. All such members of a batch count together.
+    QuorumWithout(u64),
+    /// The members can run the number of this switch.
+    MembersRun(v1::Semantics),
+}
+
+impl Machine {
+    /// What the door asks before it proposes a batch whose signature is good: the checks of apply,
+    /// on the state of now. The inner error refuses the whole batch.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn admit(
+        &self,
+        view: &View,
+        batch: &Batch,
+        now_us: u64,
+    ) -> Result<Result<Admission>, Halt> {
+        let checked = batch.instructions.iter().try_for_each(|one| self.check_proposal(one));
+        if let Err(error) = checked.and_then(|()| self.check_realm(batch)) {
+            return Ok(Err(error));
+        }
+        let mut highest = match sessions::find(view, &batch.author, batch.session)? {
+            Ok(session) => session.highest,
+            Err(error) => return Ok(Err(error)),
+        };
+        let table = self.table_to_run(view)?;
+        let mut decided = Vec::new();
+        for (sequence, instruction) in (batch.sequence..).zip(&batch.instructions) {
+            let asked = Asked { batch, highest, sequence, instruction, now_us, may_switch: true };
+            match self.verdict(view, &table, &asked)? {
+                Verdict::Run(_) => highest = highest.max(sequence),
+                Verdict::Decided(outcome) => decided.push(outcome),
+                Verdict::Unseated(error) | Verdict::Refused(error) => return Ok(Err(error)),
+            }
+        }
+        if decided.len() == batch.instructions.len() {
+            return Ok(Ok(Admission::Decided(decided)));
+        }
+        Ok(self.admit_switch(table.semantics(), batch).map(|()| Admission::Propose))
+    }
+
+    fn check_proposal(&self, instruction: &v1::Instruction) -> Result<()> {
+        let Some(native) = self.newest_native(instruction) else { return Ok(()) };
+        native.check_proposal(&instruction.method, &instruction.args)
+    }
+
+    /// How a node treats `instruction` before the log has it. Reads no state and decodes no args.
+    pub fn handling(&self, instruction: &v1::Instruction) -> Handling {
+        let native = self.newest_native(instruction);
+        native.map(|native| native.handling(&instruction.method)).unwrap_or_default()
+    }
+
+    /// The keys of `sys` that `instruction` may write, if the instruction may share an entry with
+    /// instructions that write other keys. Two writes of one key in one entry would share a revision.
+    ///
+    /// None if the instruction needs an entry of its own. That includes instructions that actors may be told
+    /// of, because an entry has one budget for such messages.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn footprint(
+        &self,
+        view: &View,
+        instruction: &v1::Instruction,
+    ) -> Result<Option<Vec<Vec<u8>>>, Halt> {
+        let topics = || actor::topics_of(&self.contracts.topics, view);
+        let Some(native) = self.newest_native(instruction) else {
+            return Ok((!topics()?.watch_contracts()).then(Vec::new));
+        };
+        match native.footprint(&instruction.method, &instruction.args) {
+            Some(keys) if !topics()?.watch_keys(&keys) => Ok(Some(keys)),
+            _ => Ok(None),
+        }
+    }
+
+    /// The conditions that must hold before an admitted batch is proposed, in the order of its
+    /// instructions. The inner error refuses the batch.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn prerequisites(
+        &self,
+        view: &View,
+        batch: &Batch,
+    ) -> Result<Result<Vec<Prerequisite>>, Halt> {
+        let mut all = Vec::new();
+        for instruction in &batch.instructions {
+            let v1::Instruction { method, args, .. } = instruction;
+            if let Some(native) = self.newest_native(instruction)
+                && native.handling(method).is_prepared
+            {
+                match Fault::outcome(native.prerequisites(view, &batch.author, method, args))? {
+                    Ok(more) => all.extend(more),
+                    Err(error) => return Ok(Err(error)),
+                }
+            }
+        }
+        Ok(Ok(all))
+    }
+
+    /// Needs no state: if the number in force lacks the method, [`admit`](Self::admit) refuses the call.
+    fn newest_native(&self, instruction: &v1::Instruction) -> Option<&dyn Native> {
+        self.natives.find(self.semantics_max, instruction)
+    }
+}
+
+/// Whether an instruction failed on the budget of writes that it shares with the rest of its entry. In an
+/// entry of its own, the instruction may succeed.
+pub fn is_entry_full(failure: &v1::Failure) -> bool {
+    let error = Error::from(failure);
+    error.kind == Kind::Exhausted && error.message.contains(WRITES_EXHAUSTED)
+}

@@ -1,0 +1,145 @@
+//! The number of the semantics, and the switch to a higher number.
+//!
+//! The entry of a switch names the new number in the field `Signed.semantics`. A binary that cannot run
+//! the number stops at that entry, before it computes anything. The binary stops even if the switch then
+//! fails, for example because the entry before it revoked the grant: a binary without the field cannot even
+//! read the entry. So the door refuses every switch that would fail on the state of now.
+
+use crate::{
+    Applied, Call, Fault, Halt, Machine,
+    grants::{self, GrantTable, Read},
+};
+use althing_protocol::{Batch, Error, Result, SYS, decode, v1};
+use althing_state::{Key, View, encode_semantics};
+use std::sync::Arc;
+
+/// The method of `sys` that switches.
+pub(crate) const SWITCH: &str = "semantics";
+
+impl Machine {
+    /// The same machine, but it runs no number above `semantics`: a stand-in for an older binary.
+    #[must_use]
+    pub fn up_to(self, semantics: u32) -> Self {
+        Self { semantics_max: self.semantics_max.min(semantics), ..self }
+    }
+
+    /// The field `semantics` for the entry of an admitted batch; 0 unless the batch is a switch.
+    pub fn semantics_field(&self, batch: &Batch) -> u32 {
+        target(batch).unwrap_or(0)
+    }
+
+    /// For a node that is told results and runs no entry: if `entry` switched the realm, adds the switch to
+    /// the writes of `told`.
+    ///
+    /// # Errors
+    /// When this binary cannot run the number of the entry, or this node's disk fails.
+    pub fn follow_switch(
+        &self,
+        view: &View,
+        entry: &v1::Entry,
+        told: &mut Applied,
+    ) -> Result<(), Halt> {
+        let Some(v1::entry::Kind::Signed(v1::Signed { semantics: to @ 1.., .. })) = entry.kind
+        else {
+            return Ok(());
+        };
+        self.check_runs(to)?;
+        let result = told.result.outcomes.first().and_then(|outcome| outcome.result.as_ref());
+        // The retry of an earlier switch repeats the success, and must not lower the number.
+        if matches!(result, Some(v1::outcome::Result::Output(_))) && to > view.semantics()? {
+            told.writes.put_semantics(to);
+        }
+        Ok(())
+    }
+
+    /// The grant table of a state whose number this machine runs.
+    pub(crate) fn table_to_run(&self, state: &impl Read) -> Result<Arc<GrantTable>, Halt> {
+        let table = self.contracts.grants.get(state)?;
+        self.check_runs(table.semantics())?;
+        Ok(table)
+    }
+
+    pub(crate) fn check_runs(&self, semantics: u32) -> Result<(), Halt> {
+        if semantics <= self.semantics_max {
+            return Ok(());
+        }
+        Err(Halt::new(format!(
+            "semantics {semantics}: this binary runs up to semantics {}; start the node with a binary \
+             that runs semantics {semantics}, and the node goes on without loss",
+            self.semantics_max
+        )))
+    }
+
+    /// At the door: refuses a switch that would fail, or would stop this node.
+    pub(crate) fn admit_switch(&self, in_force: u32, batch: &Batch) -> Result<()> {
+        if !batch.instructions.iter().any(is_switch) {
+            return Ok(());
+        }
+        match target(batch) {
+            None => Err(Error::invalid(
+                "sys/semantics: must be the only instruction of its envelope; send it alone",
+            )),
+            Some(to) => self.check_switch(in_force, to),
+        }
+    }
+
+    /// Whether this binary can take a realm from the number `in_force` to the number `to`.
+    ///
+    /// # Errors
+    /// `invalid` for a number that this binary does not run; `conflict` for a number that is not higher.
+    pub fn check_switch(&self, in_force: u32, to: u32) -> Result<()> {
+        if to > self.semantics_max {
+            return Err(Error::invalid(format!(
+                "semantics {to}: this binary runs up to semantics {}; replace the binaries of all \
+                 nodes first",
+                self.semantics_max
+            )));
+        }
+        check_higher(in_force, to)
+    }
+}
+
+pub(crate) fn is_switch(instruction: &v1::Instruction) -> bool {
+    instruction.method == SWITCH && instruction.program_id == SYS
+}
+
+/// The number that `batch` switches to, if a well-formed switch is its only instruction.
+fn target(batch: &Batch) -> Option<u32> {
+    match batch.instructions.as_slice() {
+        [only] if is_switch(only) => {
+            decode("args of sys", &only.args).ok().map(|args: v1::Semantics| args.to)
+        }
+        _ => None,
+    }
+}
+
+/// At apply: an entry with the field `semantics` must hold the switch to that number, and nothing else.
+pub(crate) fn check_field(field: u32, batch: &Batch) -> Result<()> {
+    if field == 0 || target(batch) == Some(field) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "entry for semantics {field}: its envelope is not the switch to that number alone; send the \
+         envelope again"
+    )))
+}
+
+fn check_higher(in_force: u32, to: u32) -> Result<()> {
+    if to > in_force {
+        return Ok(());
+    }
+    Err(Error::conflict(format!(
+        "semantics {to}: this realm runs semantics {in_force} already; a realm switches only to a \
+         higher number"
+    )))
+}
+
+/// Runs `sys/semantics`. The rest of this entry still runs under the old number.
+pub(crate) fn switch(call: &mut Call<'_>, to: u32) -> Result<Vec<u8>, Fault> {
+    check_higher(call.context.semantics, to)?;
+    call.scope.put(Key::semantics(), encode_semantics(to))?;
+    // The cached grant table holds the number.
+    grants::touch(call.scope, format!("{SWITCH} {to}").as_bytes())?;
+    call.emit("semantics.raised", to.to_string().as_bytes())?;
+    Ok(Vec::new())
+}

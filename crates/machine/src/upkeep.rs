@@ -1,0 +1,198 @@
+//! Work that no instruction asks for: ticks, and the hooks behind instructions.
+
+use crate::{
+    Fault, Halt, Machine, Native,
+    actor::Told,
+    apply::EntryRun,
+    context::{Events, Logs},
+    contract::Contracts,
+    explain::Notes,
+};
+use althing_protocol::{Result, entry_seed, limits, v1};
+use althing_state::{Scope, View};
+use std::{fmt, sync::Arc};
+
+/// When a tick has work. The earlier of two values is the lesser.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Due {
+    /// Now.
+    Now,
+    /// At this time of the log's clock, in microseconds since the Unix epoch.
+    At(u64),
+    /// Not until an instruction changes something.
+    Never,
+}
+
+/// One native program's share of a tick. Once a number is reached, the program begins no further step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Budget {
+    /// Pieces of work, like a message that is delivered.
+    pub steps: usize,
+    /// Fuel of guests.
+    pub fuel: u64,
+    /// Bytes that a family writes. The writes of actors have limits of their own.
+    pub bytes: usize,
+}
+
+impl Budget {
+    /// The programs with due work get equal shares, so no backlog starves another program.
+    fn share(programs: usize) -> Self {
+        Self {
+            steps: limits::TICK_DELIVERIES_MAX.div_ceil(programs),
+            fuel: limits::DELIVERIES_FUEL_MAX / programs as u64,
+            bytes: limits::TICK_FAMILIES_BYTES_MAX / programs,
+        }
+    }
+}
+
+/// The state and the moment that a hook of [`Native`] works with. A hook has no author.
+pub struct Upkeep<'a> {
+    /// The state, and the writes of the entry so far.
+    pub scope: &'a mut Scope,
+    /// Index of the entry.
+    pub index: u64,
+    /// The log's clock: microseconds since the Unix epoch, never going back.
+    pub timestamp_us: u64,
+    /// The number of the semantics in force.
+    pub semantics: u32,
+    pub(crate) contracts: &'a Arc<Contracts>,
+    pub(crate) logs: &'a mut Logs,
+    pub(crate) memory: &'a mut HookMemory,
+    pub(crate) notes: Option<&'a mut Notes>,
+}
+
+/// The values that hooks keep from one call to the next, until the entry ends.
+#[derive(Debug, Default)]
+pub(crate) struct HookMemory {
+    pub(crate) told: Told,
+}
+
+/// One native program's part of a tick.
+#[derive(Debug)]
+pub struct Tick<'a> {
+    /// The state and the moment.
+    pub upkeep: Upkeep<'a>,
+    /// The share of this part.
+    pub budget: Budget,
+    /// 32 bytes that nobody could know before the tick was proposed. Each part has other bytes.
+    pub seed: [u8; 32],
+    program: &'static str,
+    pub(crate) events: Events,
+    /// The fuel that guests used.
+    pub(crate) fuel: u64,
+}
+
+impl Tick<'_> {
+    /// Emits an event, delivered once the tick is applied.
+    ///
+    /// # Errors
+    /// `invalid` or `exhausted` at the limits that an instruction has.
+    pub fn emit(&mut self, topic: &str, data: &[u8]) -> Result<()> {
+        self.events.emit(self.program, topic, data)
+    }
+}
+
+impl Machine {
+    /// When a tick has work, at the time `now_us` after the entry of `view`.
+    ///
+    /// # Errors
+    /// When this node's disk fails, or this binary cannot run the state.
+    pub fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {
+        let now_us = now_us.max(view.applied().timestamp_us);
+        let mut natives = self.natives.all(self.table_to_run(view)?.semantics());
+        natives.try_fold(Due::Never, |due, (_, native)| Ok(due.min(native.due(view, now_us)?)))
+    }
+}
+
+impl EntryRun<'_> {
+    /// Shows every native program that `program` succeeded. The savepoint of `program` is still open.
+    pub(crate) fn after_instruction(
+        &mut self,
+        scope: &mut Scope,
+        logs: &mut Logs,
+        program: &str,
+        events: &[v1::Event],
+    ) -> Result<(), Halt> {
+        let mut natives = self.machine.natives.all(self.semantics);
+        let mut upkeep = self.upkeep(scope, logs);
+        natives.try_for_each(|(_, native)| native.after_instruction(&mut upkeep, program, events))
+    }
+
+    pub(crate) fn after_entry(&mut self, scope: &mut Scope) -> Result<(), Halt> {
+        for (program, native) in self.machine.natives.all(self.semantics) {
+            let mut logs = Logs::default();
+            native.after_entry(&mut self.upkeep(scope, &mut logs))?;
+            self.logs.extend(logs.into_lines(self.index, program));
+        }
+        Ok(())
+    }
+
+    /// Does the due work. A part has an outcome only if the part emits events or fails.
+    pub(crate) fn tick(&mut self, scope: &mut Scope) -> Result<Vec<v1::Outcome>, Halt> {
+        let mut due = Vec::new();
+        for (program, native) in self.machine.natives.all(self.semantics) {
+            if native.due(scope.view(), self.timestamp_us)? <= Due::At(self.timestamp_us) {
+                due.push((program, native));
+            }
+        }
+        let mut outcomes = Vec::new();
+        for (position, part) in (0..).zip(&due) {
+            outcomes.extend(self.part_of_tick(scope, *part, position, Budget::share(due.len()))?);
+        }
+        Ok(outcomes)
+    }
+
+    fn part_of_tick(
+        &mut self,
+        scope: &mut Scope,
+        (program, native): (&'static str, &dyn Native),
+        position: u32,
+        budget: Budget,
+    ) -> Result<Option<v1::Outcome>, Halt> {
+        let seed = entry_seed(self.seed, self.index, position);
+        let savepoint = scope.savepoint();
+        let mut logs = Logs::default();
+        let upkeep = self.upkeep(scope, &mut logs);
+        let mut tick = Tick { upkeep, budget, seed, program, events: Events::default(), fuel: 0 };
+        let done = Fault::outcome(native.tick(&mut tick))?;
+        let (events, fuel) = (tick.events.list, tick.fuel);
+        let outcome = match done {
+            Ok(()) => {
+                self.after_instruction(scope, &mut logs, program, &events)?;
+                scope.release(savepoint);
+                let result = Some(v1::outcome::Result::Output(Vec::new()));
+                (!events.is_empty()).then_some(v1::Outcome {
+                    index: self.index,
+                    result,
+                    events,
+                    fuel,
+                })
+            }
+            Err(error) => {
+                scope.rollback(savepoint);
+                Some(v1::Outcome { fuel, ..self.failed(&error) })
+            }
+        };
+        self.logs.extend(logs.into_lines(self.index, program));
+        Ok(outcome)
+    }
+
+    fn upkeep<'a>(&'a mut self, scope: &'a mut Scope, logs: &'a mut Logs) -> Upkeep<'a> {
+        Upkeep {
+            scope,
+            index: self.index,
+            timestamp_us: self.timestamp_us,
+            semantics: self.semantics,
+            contracts: &self.machine.contracts,
+            logs,
+            memory: &mut self.hooks,
+            notes: self.notes.as_deref_mut(),
+        }
+    }
+}
+
+impl fmt::Debug for Upkeep<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Upkeep in entry {} {{ scope: {:?} }}", self.index, self.scope)
+    }
+}

@@ -17,7 +17,7 @@ use crate::{
     load::Sample,
     process::free_addresses,
     say,
-    table::{Limit, Row, rate, time},
+    table::{Limit, Row, rate},
     writes::{BATCH, Pool, Work, increment, people, put, streams, window},
 };
 use anyhow::{Result, ensure};
@@ -93,19 +93,16 @@ fn puts(bench: &mut Bench, etcd: Option<&Writes>) -> Result<(Vec<Sample>, Vec<Sa
     for (at, sample) in single.iter().enumerate() {
         let etcd = etcd.map(|etcd| &etcd.leader[at]);
         let what = format!("3 nodes: puts, a signature each, {}", people(bench.clients[at]));
-        add(bench, &what, sample, 1, etcd.map(|etcd| times_etcd(SINGLE_MIN, sample, etcd)));
+        add(bench, &what, sample, 1, etcd.map(|etcd| etcd::times(SINGLE_MIN, sample, etcd)));
         if let Some(etcd) = etcd {
-            let (ours, theirs) = (sample.quantile(0.99), etcd.quantile(0.99));
-            let text = format!("etcd's, {}", time(theirs));
-            let limit = Limit::at_most(text, ours.as_secs_f64(), theirs.as_secs_f64());
-            bench.table.add(Row::new('j', "p99 of the line above", time(ours)).limit(limit));
+            bench.table.add(etcd::p99('j', sample, etcd));
         }
     }
-    let limit = etcd.map(|etcd| times_etcd(SINGLE_MIN, &follower, &etcd.follower));
+    let limit = etcd.map(|etcd| etcd::times(SINGLE_MIN, &follower, &etcd.follower));
     let what = format!("3 nodes: puts to a follower, {}", people(bench.clients[1]));
     add(bench, &what, &follower, 1, limit);
     for (at, sample) in streamed.iter().enumerate() {
-        let limit = etcd.map(|etcd| times_etcd(STREAMED_MIN, sample, &etcd.leader[at]));
+        let limit = etcd.map(|etcd| etcd::times(STREAMED_MIN, sample, &etcd.leader[at]));
         let what = format!("3 nodes: puts, signed by 64, {}", streams(bench.clients[at]));
         add(bench, &what, sample, BATCH, limit);
     }
@@ -165,12 +162,6 @@ fn add(bench: &mut Bench, what: &str, sample: &Sample, per_signature: u64, limit
     let crypto = 100.0 * bench.crypto.share(sample, per_signature);
     let goes = format!("crypto {crypto:.0} %, {}", cost(sample));
     bench.table.add(Row::load('j', what, sample).goes(goes).limit(limit));
-}
-
-fn times_etcd(factor: f64, sample: &Sample, etcd: &Sample) -> Limit {
-    let aim = factor * etcd.per_second();
-    let text = format!("{factor} x etcd, {}", rate(aim));
-    Limit::at_least(text, sample.per_second(), aim)
 }
 
 /// What it takes of the processors, and what one of them would serve.

@@ -3,10 +3,10 @@
 
 use crate::{
     Bench,
-    load::{self, Done, Window},
+    load::{self, Done, Sample, Window},
     process::{Process, free_addresses},
     say,
-    table::Row,
+    table::{Limit, Row, rate, time},
     writes::{Load, pair, people, window},
 };
 use anyhow::{Context, Result, bail, ensure};
@@ -74,7 +74,7 @@ pub(crate) fn name(bench: &Bench, section: char) -> Option<String> {
     let mut version = Command::new(&bench.etcd);
     version.arg("--version").stdin(Stdio::null()).stderr(Stdio::null());
     let Ok(version) = version.output() else {
-        say(format_args!("{section}: skipped, there is no {}", bench.etcd.display()));
+        say(format_args!("{section}: etcd is left out, there is no {}", bench.etcd.display()));
         return None;
     };
     let version = String::from_utf8_lossy(&version.stdout).into_owned();
@@ -82,7 +82,35 @@ pub(crate) fn name(bench: &Bench, section: char) -> Option<String> {
     Some(format!("etcd {}", version.unwrap_or("of an unknown version")))
 }
 
-fn measure(bench: &Bench) -> Result<Vec<load::Sample>> {
+/// The aim that a load reaches `factor` times the rate of etcd.
+pub(crate) fn times(factor: f64, ours: &Sample, etcd: &Sample) -> Limit {
+    let aim = factor * etcd.per_second();
+    Limit::at_least(format!("{factor} x etcd, {}", rate(aim)), ours.per_second(), aim)
+}
+
+/// The line with the aim that p99 is no worse than etcd's.
+pub(crate) fn p99(section: char, ours: &Sample, etcd: &Sample) -> Row {
+    let (ours, theirs) = (ours.quantile(0.99), etcd.quantile(0.99));
+    let text = format!("etcd's, {}", time(theirs));
+    let limit = Limit::at_most(text, ours.as_secs_f64(), theirs.as_secs_f64());
+    Row::new(section, "p99 of the line above", time(ours)).limit(limit)
+}
+
+/// The line that counts hops. With one client, each hop wakes a thread, which then sleeps again.
+/// Waits for the disk count as sleeps too.
+pub(crate) fn switches(section: char, ours: &Sample, etcd: Option<&Sample>) -> Row {
+    let each = |sample: &Sample| {
+        [sample.switches.slept, sample.switches.preempted].map(|n| n as f64 / sample.count as f64)
+    };
+    let [slept, preempted] = each(ours);
+    let all = slept + preempted;
+    let theirs = etcd.map(|etcd| each(etcd).iter().sum::<f64>());
+    Row::new(section, "context switches of the server for each of these puts", format!("{all:.1}"))
+        .goes(format!("{slept:.1} to sleep, {preempted:.1} preempted"))
+        .limit(theirs.map(|theirs| Limit::beside(format!("etcd's, {theirs:.1}"), all, theirs)))
+}
+
+fn measure(bench: &Bench) -> Result<Vec<Sample>> {
     bench.runtime.block_on(async {
         let [address] = free_addresses()?;
         let etcd = Etcd::start(&bench.etcd, &bench.place("etcd"), &[address]).await?;
@@ -149,18 +177,35 @@ impl Etcd {
         member: usize,
         clients: &[usize],
         window: Window,
-    ) -> Result<Vec<load::Sample>> {
-        let url = &self.urls[member];
-        let ids: Vec<u32> = self.processes.iter().map(Process::id).collect();
+    ) -> Result<Vec<Sample>> {
         let mut samples = Vec::new();
         for clients in clients {
-            let mut loops = Vec::new();
-            for at in 0..*clients {
-                loops.push(Putter { at, grpc: Grpc::new(connect(url).await?), number: 0 });
-            }
-            samples.push(load::run(loops, window, &ids).await?);
+            samples.push(self.load(member, *clients, window).await?);
         }
         Ok(samples)
+    }
+
+    pub(crate) async fn load(
+        &self,
+        member: usize,
+        clients: usize,
+        window: Window,
+    ) -> Result<Sample> {
+        let mut loops = Vec::new();
+        for at in 0..clients {
+            loops.push(Putter { at, grpc: Grpc::new(connect(self.url(member)).await?), number: 0 });
+        }
+        load::run(loops, window, &self.ids()).await
+    }
+
+    /// Where `member` serves gRPC and the JSON gateway.
+    pub(crate) fn url(&self, member: usize) -> &str {
+        &self.urls[member]
+    }
+
+    /// The ids of the members' processes.
+    pub(crate) fn ids(&self) -> Vec<u32> {
+        self.processes.iter().map(Process::id).collect()
     }
 
     pub(crate) fn stop(self) -> Result<()> {

@@ -1,6 +1,6 @@
 //! Clients in a closed loop: each does its next request when it has the answer to the last.
 
-use crate::process::{Cpu, cpu_of};
+use crate::process::{Cpu, Switches, Threads, cpu_of};
 use anyhow::{Context, Result, ensure};
 use hdrhistogram::Histogram;
 use std::time::{Duration, Instant};
@@ -40,6 +40,8 @@ pub(crate) struct Sample {
     /// Of all servers.
     pub(crate) cpu_server: Duration,
     pub(crate) cpu_clients: Duration,
+    /// Of all servers.
+    pub(crate) switches: Switches,
 }
 
 impl Sample {
@@ -98,10 +100,10 @@ pub(crate) async fn run<C: Client>(
     }
     let usage = async {
         tokio::time::sleep_until(begin.into()).await;
-        let before = (cpu_of(servers)?, Cpu::own()?);
+        let before = (cpu_of(servers)?, Cpu::own()?, Threads::of(servers)?);
         tokio::time::sleep_until(end.into()).await;
-        let after = (cpu_of(servers)?, Cpu::own()?);
-        anyhow::Ok((after.0 - before.0, after.1 - before.1))
+        let after = (cpu_of(servers)?, Cpu::own()?, Threads::of(servers)?);
+        anyhow::Ok((after.0 - before.0, after.1 - before.1, after.2.since(&before.2)))
     };
     let answers = async {
         let (mut count, mut latency) = (0, histogram()?);
@@ -112,10 +114,10 @@ pub(crate) async fn run<C: Client>(
         }
         anyhow::Ok((count, latency))
     };
-    let ((cpu_server, cpu_clients), (count, latency)) = tokio::try_join!(usage, answers)?;
+    let ((cpu_server, cpu_clients, switches), (count, latency)) = tokio::try_join!(usage, answers)?;
     ensure!(count > 0, "no request was answered in {:?}", window.measured);
     let servers = servers.len();
-    Ok(Sample { count, wall: window.measured, latency, servers, cpu_server, cpu_clients })
+    Ok(Sample { count, wall: window.measured, latency, servers, cpu_server, cpu_clients, switches })
 }
 
 /// One client. Counts the answers that come within the window, however long ago the requests were sent.

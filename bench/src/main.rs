@@ -17,6 +17,7 @@
 //!   watch      m  a thousand watchers; HTTPS beside HTTP; an observer behind a long log
 //!   capsules   n  puts and gets of files, by stage and whole; transforms; restic and rclone
 //!   extensions o  a call beside Extism; loads and reloads; memory; OCR
+//!   tokens     p  puts by token over HTTP and gRPC, beside etcd
 //! ```
 //!
 //! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
@@ -37,6 +38,7 @@ mod raw;
 mod receipts;
 mod restart;
 mod table;
+mod tokens;
 mod watch;
 mod world;
 mod writes;
@@ -60,7 +62,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// Letters and names of the sections.
-const SECTIONS: [(char, &str); 15] = [
+const SECTIONS: [(char, &str); 16] = [
     ('a', "raw"),
     ('b', "puts"),
     ('c', "calls"),
@@ -76,6 +78,7 @@ const SECTIONS: [(char, &str); 15] = [
     ('m', "watch"),
     ('n', "capsules"),
     ('o', "extensions"),
+    ('p', "tokens"),
 ];
 
 /// Measures Althing and prints one table.
@@ -85,8 +88,8 @@ struct Args {
     #[command(subcommand)]
     accuracy: Option<Accuracy>,
     /// The sections to run, by name or as letters like `abh`: raw, puts, calls, inside, ingest,
-    /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules, extensions
-    /// [default: all]
+    /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules, extensions,
+    /// tokens [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Everything at a tenth of its size: to look at, not to compare
@@ -133,6 +136,11 @@ pub(crate) struct Bench {
 }
 
 impl Bench {
+    /// Whether the sections only show that they run.
+    pub(crate) fn is_glimpse(&self) -> bool {
+        self.scale < GLIMPSE
+    }
+
     /// So many at full size, fewer else, but at least `min`.
     pub(crate) fn count(&self, full: u64, min: u64) -> u64 {
         ((full as f64 * self.scale) as u64).max(min)
@@ -203,11 +211,12 @@ fn run(args: &Args) -> Result<()> {
     };
     // What others are compared with comes first; the table is in the order of the letters.
     type Section = fn(&mut Bench) -> Result<()>;
-    let order: [(&str, Section); 14] = [
+    let order: [(&str, Section); 15] = [
         ("a", raw::run),
         ("h", etcd::run),
         ("b", writes::puts),
         ("c", writes::calls),
+        ("p", tokens::run),
         ("d", inside::run),
         ("i", contracts::run),
         ("e", ingest::run),

@@ -151,7 +151,11 @@ impl Node {
 
     /// Makes a token that may read everything, and names this node if other machines reach it.
     pub(crate) fn token(&self, name: &str) -> Result<String> {
-        let made = ["token", "new", name, "--role", "reader", "--json"];
+        self.token_of_role(name, "reader")
+    }
+
+    pub(crate) fn token_of_role(&self, name: &str, role: &str) -> Result<String> {
+        let made = ["token", "new", name, "--role", role, "--json"];
         text(&output(self.command().args(made))?, "token")
     }
 

@@ -3,6 +3,7 @@
 use anyhow::{Context, Result, anyhow, bail, ensure};
 use rustix::process::{Pid, Signal, kill_process};
 use std::{
+    collections::BTreeMap,
     fs::{self, File},
     net::{Ipv4Addr, SocketAddr, TcpListener},
     ops::Range,
@@ -137,6 +138,49 @@ fn one_cpu_of(id: u32) -> Result<Duration> {
     Ok(Duration::from_secs_f64(ticks as f64 / TICKS_PER_SECOND))
 }
 
+/// How often threads left their processor.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Switches {
+    pub(crate) slept: u64,
+    pub(crate) preempted: u64,
+}
+
+/// The context switches of each thread so far. The kernel shows no sum for a running process.
+pub(crate) struct Threads(BTreeMap<PathBuf, Switches>);
+
+impl Threads {
+    pub(crate) fn of(ids: &[u32]) -> Result<Self> {
+        let mut threads = BTreeMap::new();
+        for id in ids {
+            for thread in fs::read_dir(format!("/proc/{id}/task")).context("listing threads")? {
+                let path = thread?.path().join("status");
+                // The thread may have ended since it was listed.
+                let Ok(status) = fs::read_to_string(&path) else { continue };
+                let number = |name: &str| {
+                    let line = status.lines().find_map(|line| line.strip_prefix(name));
+                    let number = line.and_then(|number| number.trim().parse().ok());
+                    number.with_context(|| format!("{name} in {}", path.display()))
+                };
+                let slept = number("voluntary_ctxt_switches:")?;
+                let preempted = number("nonvoluntary_ctxt_switches:")?;
+                threads.insert(path, Switches { slept, preempted });
+            }
+        }
+        Ok(Self(threads))
+    }
+
+    /// The switches since `earlier`. A thread that has ended in between does not count.
+    pub(crate) fn since(&self, earlier: &Self) -> Switches {
+        let mut sum = Switches::default();
+        for (thread, now) in &self.0 {
+            let before = earlier.0.get(thread).copied().unwrap_or_default();
+            sum.slept += now.slept.saturating_sub(before.slept);
+            sum.preempted += now.preempted.saturating_sub(before.preempted);
+        }
+        sum
+    }
+}
+
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
@@ -151,6 +195,16 @@ mod tests {
         process.child.wait().unwrap();
         let error = process.check().unwrap_err().to_string();
         assert!(error.contains("last words") && error.contains('3'), "{error}");
+    }
+
+    #[test]
+    fn each_sleep_of_a_thread_is_a_switch() {
+        let own = || Threads::of(&[std::process::id()]).unwrap();
+        let before = own();
+        (0..20).for_each(|_| std::thread::sleep(Duration::from_millis(1)));
+        let Switches { slept, preempted } = own().since(&before);
+        assert!(slept > 0 && slept + preempted >= 10, "{slept}, {preempted}");
+        assert_eq!(before.since(&before).slept, 0);
     }
 
     #[test]

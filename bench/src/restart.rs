@@ -18,9 +18,9 @@ use tokio::task::JoinSet;
 
 const HISTORY: u64 = 1_000_000;
 const TO_APPLY: u64 = 100_000;
-const RESTART_MAX: Duration = Duration::from_secs(2);
-const FRESH_BYTES_MAX: u64 = 40 << 20;
-const FULL_BYTES_MAX: u64 = 160 << 20;
+const RESTART_MAX: Duration = Duration::from_millis(1_500);
+const FRESH_BYTES_MAX: u64 = 30 << 20;
+const FULL_BYTES_MAX: u64 = 120 << 20;
 /// Entries that a writer keeps in flight.
 const DEPTH: usize = 64;
 /// Longer than the state waits before it flushes an idle realm.

@@ -4,12 +4,12 @@
 //! them all. Two ways: one signature a request, or a stream of batches of 64 under one signature.
 
 use crate::{
-    Bench,
+    Bench, etcd,
     load::{self, Client as _, Done, Sample, Window},
     node::Node,
     raw::key,
     say,
-    table::{Limit, Row, rate, time},
+    table::{Limit, Row, rate},
 };
 use althing_client::{Client, Pending, SubmitStream};
 use althing_protocol::{sys, v1};
@@ -26,9 +26,12 @@ pub(crate) const KEYS: u64 = 16;
 pub(crate) const BATCH: u64 = 64;
 /// Batches that a lone stream keeps in flight: as many as a session's window holds.
 const DEPTH_ALONE: usize = 16;
-const VALUE_BYTES: usize = 256;
+pub(crate) const VALUE_BYTES: usize = 256;
 /// Keys that each client writes, over and over.
 const KEYS_PER_CLIENT: u64 = 400;
+/// The aims for each number of clients, in times etcd: with a signature each, and in streams.
+const SINGLE_TIMES_ETCD: [f64; 3] = [0.8, 1.0, 1.2];
+const STREAMED_TIMES_ETCD: [f64; 3] = [42.0, 6.0, 4.0];
 
 /// What is written, and how.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -43,12 +46,16 @@ pub(crate) enum Load {
 /// An instruction of a client.
 pub(crate) type Work = fn(client: usize, number: u64) -> v1::Instruction;
 
+/// The key of a put.
+pub(crate) fn path(client: usize, number: u64) -> String {
+    format!("/bench/{client:03}/{:03}", number % KEYS_PER_CLIENT)
+}
+
 /// Key and value of a put; the same for every server.
 pub(crate) fn pair(client: usize, number: u64) -> (Vec<u8>, Vec<u8>) {
-    let key = format!("/bench/{client:03}/{:03}", number % KEYS_PER_CLIENT);
     let mut value = vec![0x5a; VALUE_BYTES];
     value[..8].copy_from_slice(&number.to_le_bytes());
-    (key.into_bytes(), value)
+    (path(client, number).into_bytes(), value)
 }
 
 pub(crate) fn put(client: usize, number: u64) -> v1::Instruction {
@@ -72,28 +79,24 @@ pub(crate) fn window(bench: &Bench) -> Window {
 pub(crate) fn puts(bench: &mut Bench) -> Result<()> {
     say("b: puts over gRPC");
     let (single, streamed) = measure(bench, put, "puts", false)?;
-    for (clients, sample) in bench.clients.into_iter().zip(&single) {
-        let etcd = bench.loads.get(&(Load::Etcd, clients)).cloned();
-        let limit = etcd.as_ref().map(|etcd| {
-            let text = format!("1 x etcd, {}", rate(etcd.per_second()));
-            Limit::at_least(text, sample.per_second(), etcd.per_second())
-        });
+    for ((clients, sample), aim) in bench.clients.into_iter().zip(&single).zip(SINGLE_TIMES_ETCD) {
+        let theirs = bench.loads.get(&(Load::Etcd, clients));
+        let limit = theirs.map(|theirs| etcd::times(aim, sample, theirs));
         let what = format!("puts, a signature each, {}", people(clients));
         bench.table.add(row(bench, 'b', &what, sample, 1).limit(limit));
-        if let Some(etcd) = etcd.filter(|_| Some(&clients) == bench.clients.last()) {
-            let (ours, theirs) = (sample.quantile(0.99), etcd.quantile(0.99));
-            let text = format!("etcd's, {}", time(theirs));
-            let limit = Limit::at_most(text, ours.as_secs_f64(), theirs.as_secs_f64());
-            bench.table.add(Row::new('b', "p99 of the line above", time(ours)).limit(limit));
+        if let Some(theirs) = theirs {
+            bench.table.add(etcd::p99('b', sample, theirs));
+        }
+        if clients == 1 {
+            bench.table.add(etcd::switches('b', sample, theirs));
         }
         bench.loads.insert((Load::Puts, clients), sample.clone());
     }
-    for (clients, sample) in bench.clients.into_iter().zip(&streamed) {
-        let limit = bench.loads.get(&(Load::Etcd, clients)).map(|etcd| {
-            let aim = 3.0 * etcd.per_second();
-            let text = format!("3 x etcd, {}", rate(aim));
-            Limit::at_least(text, sample.per_second(), aim)
-        });
+    for ((clients, sample), aim) in
+        bench.clients.into_iter().zip(&streamed).zip(STREAMED_TIMES_ETCD)
+    {
+        let theirs = bench.loads.get(&(Load::Etcd, clients));
+        let limit = theirs.map(|theirs| etcd::times(aim, sample, theirs));
         let what = format!("puts, signed by 64, {}", streams(clients));
         bench.table.add(row(bench, 'b', &what, sample, BATCH).limit(limit));
         bench.loads.insert((Load::PutsStreamed, clients), sample.clone());

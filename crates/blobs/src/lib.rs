@@ -13,9 +13,11 @@
 
 mod dir;
 mod error;
+mod owners;
 mod receive;
 mod store;
 
 pub use error::BlobError;
-pub use receive::{Chunk, PARTIAL_IDLE_MAX, PARTIALS_MAX, Received};
+pub use owners::Owner;
+pub use receive::{Chunk, PARTIAL_IDLE_MAX, PARTIALS_MAX, PARTIALS_RESERVED, Received};
 pub use store::Blobs;

@@ -12,6 +12,8 @@ use std::{
 
 /// Uploads that may be unfinished at the same time; each is at most a blob's size.
 pub const PARTIALS_MAX: usize = 16;
+/// Further unfinished blobs, which only the node's own fetches may begin.
+pub const PARTIALS_RESERVED: usize = 4;
 /// An unfinished upload that got nothing for so long makes way when there are too many.
 pub const PARTIAL_IDLE_MAX: Duration = Duration::from_secs(15 * 60);
 
@@ -69,6 +71,29 @@ impl Blobs {
     /// when the whole does not have its hash: the upload is dropped then. `conflict` for a chunk
     /// that leaves a gap. `exhausted` when too many uploads are unfinished.
     pub fn receive(&self, hash: &Hash, size: u64, chunk: Chunk<'_>) -> Result<Received, BlobError> {
+        self.take(hash, size, chunk, Self::make_room)
+    }
+
+    /// Takes a chunk that this node fetched itself. Unfinished uploads never keep the chunk out.
+    ///
+    /// # Errors
+    /// As [`Self::receive`], but never `exhausted`.
+    pub fn receive_fetched(
+        &self,
+        hash: &Hash,
+        size: u64,
+        chunk: Chunk<'_>,
+    ) -> Result<Received, BlobError> {
+        self.take(hash, size, chunk, Self::make_room_for_fetch)
+    }
+
+    fn take(
+        &self,
+        hash: &Hash,
+        size: u64,
+        chunk: Chunk<'_>,
+        make_room: fn(&Self) -> Result<(), BlobError>,
+    ) -> Result<Received, BlobError> {
         check_size(size)?;
         let end = check_chunk(hash, size, chunk)?;
         let _writing = self.writing();
@@ -85,7 +110,7 @@ impl Blobs {
         let mut file = match open(&path, false) {
             Ok(file) => file,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                self.make_room()?;
+                make_room(self)?;
                 open(&path, true).at(&path)?
             }
             Err(error) => return Err(error).at(&path),
@@ -159,6 +184,16 @@ impl Blobs {
         );
         let wait_ms = u64::try_from(wait.as_millis()).unwrap_or(u64::MAX);
         Err(Error::exhausted(message).retry_after_ms(wait_ms).into())
+    }
+
+    /// If broken fetches have used up the reserve, the partial that stood still longest goes.
+    fn make_room_for_fetch(&self) -> Result<(), BlobError> {
+        let partials = self.partials()?;
+        let is_full = partials.len() >= PARTIALS_MAX + PARTIALS_RESERVED;
+        match partials.iter().min_by_key(|partial| partial.touched) {
+            Some(oldest) if is_full => fs::remove_file(&oldest.path).at(&oldest.path),
+            _ => Ok(()),
+        }
     }
 
     fn partials(&self) -> Result<Vec<Partial>, BlobError> {

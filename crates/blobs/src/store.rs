@@ -1,26 +1,25 @@
-//! Whole blobs: put, get, pin, remove.
+//! Whole blobs: put, get, list.
 
 use crate::{
     BlobError,
     dir::{Dir, sync},
     error::At,
+    owners::Owners,
 };
 use althing_protocol::{Error, Hash, limits};
 use std::{
-    collections::HashSet,
     fs::{self, File},
     io::{self, Read, Seek, SeekFrom, Write},
     path::Path,
     sync::{Mutex, MutexGuard, PoisonError},
-    time::{Duration, SystemTime},
+    time::SystemTime,
 };
 
 /// A store of blobs in a directory that nobody else writes.
 #[derive(Debug)]
 pub struct Blobs {
     pub(crate) dir: Dir,
-    /// What must not be removed. Not on disk: whoever needs blobs knows which, and pins them.
-    pinned: Mutex<HashSet<Hash>>,
+    pub(crate) owners: Owners,
     /// Held while a file of the store changes: uploads are rare and one at a time.
     writing: Mutex<()>,
 }
@@ -32,7 +31,7 @@ impl Blobs {
     /// When the directory is of another version or the file system fails.
     pub fn open(dir: impl AsRef<Path>) -> Result<Self, BlobError> {
         let dir = Dir::open(dir.as_ref())?;
-        let store = Self { dir, pinned: Mutex::default(), writing: Mutex::default() };
+        let store = Self { dir, owners: Owners::default(), writing: Mutex::default() };
         store.drop_leftovers()?;
         Ok(store)
     }
@@ -147,16 +146,6 @@ impl Blobs {
         self.dir.list()
     }
 
-    /// Keeps a blob from being removed, here or not yet here.
-    pub fn pin(&self, hash: Hash) {
-        self.pinned().insert(hash);
-    }
-
-    /// Lets a blob be removed.
-    pub fn unpin(&self, hash: &Hash) {
-        self.pinned().remove(hash);
-    }
-
     /// Makes a blob as young as one stored now, if it is there: it is about to be used.
     ///
     /// # Errors
@@ -171,27 +160,6 @@ impl Blobs {
         }
     }
 
-    /// Removes every blob that is not pinned and was stored or touched at least `age` ago: what was
-    /// uploaded just now is about to be used. Returns what it removed.
-    ///
-    /// # Errors
-    /// When the file system fails.
-    pub fn remove_unpinned(&self, age: Duration) -> Result<Vec<Hash>, BlobError> {
-        let _writing = self.writing();
-        let mut removed = Vec::new();
-        for (hash, _) in self.dir.list()? {
-            let path = self.dir.whole(&hash);
-            let stored = fs::metadata(&path).and_then(|metadata| metadata.modified()).at(&path)?;
-            let young = stored.elapsed().map_or(age > Duration::ZERO, |since| since < age);
-            // Pins are looked up one by one: one that comes in the meantime counts.
-            if !young && !self.pinned().contains(&hash) {
-                fs::remove_file(&path).at(&path)?;
-                removed.push(hash);
-            }
-        }
-        Ok(removed)
-    }
-
     /// Gives a verified file its place, durably. The caller holds [`Self::writing`].
     pub(crate) fn keep(&self, hash: &Hash, file: &File, path: &Path) -> Result<(), BlobError> {
         file.sync_all().at(path)?;
@@ -203,10 +171,6 @@ impl Blobs {
     pub(crate) fn writing(&self) -> MutexGuard<'_, ()> {
         // Guards no data, so a panic of its holder left nothing half done in memory.
         self.writing.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn pinned(&self) -> MutexGuard<'_, HashSet<Hash>> {
-        self.pinned.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

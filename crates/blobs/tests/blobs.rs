@@ -1,9 +1,15 @@
 //! Whole blobs: what is stored is what is read, or it is found and named.
 #![allow(clippy::unwrap_used)]
 
-use althing_blobs::{BlobError, Blobs};
+use althing_blobs::{BlobError, Blobs, Owner};
 use althing_protocol::{Error, Hash, Kind, limits};
-use std::{fs, path::PathBuf, time::Duration};
+use std::{
+    collections::BTreeSet,
+    fs,
+    path::PathBuf,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 fn store() -> (tempfile::TempDir, Blobs) {
     let dir = tempfile::tempdir().unwrap();
@@ -59,16 +65,44 @@ fn a_truncated_or_grown_blob_is_damaged() {
     }
 }
 
+struct Holder(Mutex<Result<BTreeSet<Hash>, Error>>);
+
+impl Owner for Holder {
+    fn held(&self) -> Result<BTreeSet<Hash>, Error> {
+        self.0.lock().unwrap().clone()
+    }
+}
+
+fn holder(blobs: &Blobs, name: &'static str, held: Result<BTreeSet<Hash>, Error>) -> Arc<Holder> {
+    let holder = Arc::new(Holder(Mutex::new(held)));
+    blobs.add_owner(name, Arc::<Holder>::downgrade(&holder));
+    holder
+}
+
 #[test]
-fn only_what_is_unpinned_and_old_is_removed() {
+fn a_blob_stays_while_it_is_young_or_any_owner_holds_it() {
     let (_dir, blobs) = store();
-    let [pinned, unpinned] = [b"a", b"b"].map(|bytes| blobs.put(bytes).unwrap());
-    blobs.pin(pinned);
-    assert_eq!(blobs.remove_unpinned(Duration::from_secs(3600)).unwrap(), []);
-    assert_eq!(blobs.remove_unpinned(Duration::ZERO).unwrap(), [unpinned]);
-    assert_eq!(blobs.list().unwrap(), [(pinned, 1)]);
-    blobs.unpin(&pinned);
-    assert_eq!(blobs.remove_unpinned(Duration::ZERO).unwrap(), [pinned]);
+    let [own, shared, stray] = [b"a", b"b", b"c"].map(|bytes| blobs.put(bytes).unwrap());
+    let first = holder(&blobs, "first", Ok([own, shared].into()));
+    let _second = holder(&blobs, "second", Ok([shared].into()));
+    assert_eq!(blobs.remove_unheld(Duration::from_secs(3600)).unwrap(), []);
+    assert_eq!(blobs.remove_unheld(Duration::ZERO).unwrap(), [stray]);
+    *first.0.lock().unwrap() = Ok([].into());
+    assert_eq!(blobs.remove_unheld(Duration::ZERO).unwrap(), [own]);
+    assert_eq!(blobs.list().unwrap(), [(shared, 1)]);
+}
+
+#[test]
+fn no_blob_goes_before_all_owners_have_answered() {
+    let (_dir, blobs) = store();
+    let stray = blobs.put(b"a").unwrap();
+    let _first = holder(&blobs, "first", Ok([].into()));
+    let second = holder(&blobs, "second", Err(Error::unavailable("it starts")));
+    let refusal = || blobs.remove_unheld(Duration::ZERO).unwrap_err().to_string();
+    assert!(refusal().contains("owner second: did not name its blobs (it starts)"));
+    drop(second);
+    assert!(refusal().contains("it has stopped"));
+    assert_eq!(blobs.list().unwrap(), [(stray, 1)]);
 }
 
 #[test]
@@ -85,7 +119,7 @@ fn what_is_touched_is_young_again() {
             .unwrap();
     }
     assert!(blobs.touch(&touched).unwrap());
-    assert_eq!(blobs.remove_unpinned(Duration::from_secs(3_600)).unwrap(), [left]);
+    assert_eq!(blobs.remove_unheld(Duration::from_secs(3_600)).unwrap(), [left]);
     assert!(!blobs.touch(&left).unwrap(), "it is gone");
     assert_eq!(blobs.get(&touched).unwrap().unwrap(), b"a");
 }

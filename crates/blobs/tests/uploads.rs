@@ -1,7 +1,7 @@
 //! Uploads: any order of mistakes ends in the right bytes or in an error that says what to do.
 #![allow(clippy::unwrap_used)]
 
-use althing_blobs::{Blobs, Chunk, PARTIAL_IDLE_MAX, PARTIALS_MAX, Received};
+use althing_blobs::{Blobs, Chunk, PARTIAL_IDLE_MAX, PARTIALS_MAX, PARTIALS_RESERVED, Received};
 use althing_protocol::{Error, Hash, Kind, limits};
 use proptest::prelude::*;
 use std::{fs, time::SystemTime};
@@ -132,6 +132,17 @@ fn unfinished_uploads_are_bounded_and_the_idle_make_way() {
     blobs.receive(&hashes[PARTIALS_MAX], 2, chunk(0, b"a")).unwrap();
     assert_eq!(blobs.stat(&hashes[3]).unwrap(), Received::default());
     assert_eq!(blobs.stat(&hashes[4]).unwrap().received, 1);
+}
+
+#[test]
+fn fetches_always_find_room_and_stay_bounded() {
+    let (dir, blobs) = store();
+    for n in 1..=2 * PARTIALS_MAX {
+        let receive = if n <= PARTIALS_MAX { Blobs::receive } else { Blobs::receive_fetched };
+        receive(&blobs, &Hash::of(&[n as u8]), 2, chunk(0, b"a")).unwrap();
+        let unfinished = fs::read_dir(dir.path().join("partial")).unwrap().count();
+        assert_eq!(unfinished, n.min(PARTIALS_MAX + PARTIALS_RESERVED));
+    }
 }
 
 proptest! {

@@ -34,6 +34,12 @@ pub trait Handler: Send + Sync + 'static {
     /// It may not; told to the peer.
     fn admits(&self, from: &PublicKey, realm: &RealmId, kind: Kind) -> Result<(), Error>;
 
+    /// Whether this node sends `kind` on streams that other kinds cannot use up. The peer sees no
+    /// difference.
+    fn is_urgent(&self, _kind: Kind) -> bool {
+        false
+    }
+
     /// Answers a call. The future is dropped when the caller is gone (its deadline has passed, its
     /// connection is cut): work that must be finished all the same is spawned.
     fn call(

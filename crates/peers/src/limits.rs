@@ -18,6 +18,10 @@ pub const HANDSHAKES_PER_SOURCE_MAX: usize = 16;
 /// Streams that a node has open to a peer at a time; whoever wants one more waits. The multiplexer
 /// would let no more than these wait for a first answer.
 pub const STREAMS_MAX: usize = 256;
+/// The part of these streams that is kept for [urgent](crate::Handler::is_urgent) kinds.
+pub const URGENT_STREAMS_MAX: usize = 4;
+/// The part that all other kinds share.
+pub const ORDINARY_STREAMS_MAX: usize = STREAMS_MAX - URGENT_STREAMS_MAX;
 /// Streams of a peer that a node serves at a time; one more is closed. The peer may have ended some,
 /// and opened others, of which we have not heard to the end.
 pub const SERVED_STREAMS_MAX: usize = 2 * STREAMS_MAX;

@@ -60,6 +60,7 @@ pub(crate) struct Link {
     reason: OnceLock<String>,
     opens: mpsc::Sender<oneshot::Sender<yamux::Stream>>,
     ours: Arc<Semaphore>,
+    ours_urgent: Arc<Semaphore>,
     theirs: Arc<Semaphore>,
 }
 
@@ -99,7 +100,8 @@ impl Link {
             bodies: Arc::new(Semaphore::new(limits::CALL_BYTES_MAX)),
             reason: OnceLock::new(),
             opens,
-            ours: Arc::new(Semaphore::new(limits::STREAMS_MAX)),
+            ours: Arc::new(Semaphore::new(limits::ORDINARY_STREAMS_MAX)),
+            ours_urgent: Arc::new(Semaphore::new(limits::URGENT_STREAMS_MAX)),
             theirs: Arc::new(Semaphore::new(limits::SERVED_STREAMS_MAX)),
         };
         (Arc::new(link), Undriven(receiver))
@@ -133,10 +135,10 @@ impl Link {
         ))
     }
 
-    /// Opens a stream, once fewer than [`limits::STREAMS_MAX`] are open; `None` when the connection
-    /// has ended, and nothing was sent.
-    pub(crate) async fn open(&self) -> Option<Channel> {
-        let slot = self.ours.clone().acquire_owned().await.ok()?;
+    /// Opens a stream, once one is free; `None` when the connection has ended, and nothing was sent.
+    pub(crate) async fn open(&self, is_urgent: bool) -> Option<Channel> {
+        let slots = if is_urgent { &self.ours_urgent } else { &self.ours };
+        let slot = slots.clone().acquire_owned().await.ok()?;
         let (sender, receiver) = oneshot::channel();
         self.opens.send(sender).await.ok()?;
         Some(self.channel(receiver.await.ok()?, slot))
@@ -201,7 +203,9 @@ impl Link {
             }
             let moved =
                 self.traffic.frames_in.load(Relaxed) + self.traffic.frames_out.load(Relaxed);
-            let free = self.ours.available_permits() + self.theirs.available_permits();
+            let free = self.ours.available_permits()
+                + self.ours_urgent.available_permits()
+                + self.theirs.available_permits();
             let used_now = free < limits::STREAMS_MAX + limits::SERVED_STREAMS_MAX;
             if moved != frames || used_now {
                 (used, frames) = (Instant::now(), moved);

@@ -103,7 +103,7 @@ impl Peers {
             channel.writer.put(Tag::Data, &body);
             exchange(&link, &mut channel).await
         };
-        self.converse(to, deadline, ask).await
+        self.converse(to, kind, deadline, ask).await
     }
 
     /// Opens a pipe to `to`, and waits until it is accepted or `deadline` has passed. The pipe
@@ -124,29 +124,35 @@ impl Peers {
             exchange(&link, &mut channel).await?;
             Ok(Pipe::new(link, channel))
         };
-        self.converse(to, deadline, ask).await
+        self.converse(to, kind, deadline, ask).await
     }
 
     /// Opens a stream to `to` and does `ask` on it, all before `deadline` has passed.
     async fn converse<T, F: Future<Output = Result<T, Error>>>(
         &self,
         to: &Peer,
+        kind: Kind,
         deadline: Duration,
         ask: impl FnOnce(Arc<Link>, Channel) -> F,
     ) -> Result<T, Error> {
         let until = Instant::now() + deadline.min(limits::DEADLINE_MAX);
         let late = |what: &str| unreachable(to, &format!("{what} in {deadline:?}"));
-        let (link, channel) = timeout_at(until.into(), self.open(to, until))
+        let (link, channel) = timeout_at(until.into(), self.open(to, kind, until))
             .await
             .map_err(|_| late("no connection, or no free stream on it,"))??;
         timeout_at(until.into(), ask(link, channel)).await.map_err(|_| late("no answer"))?
     }
 
-    async fn open(&self, to: &Peer, deadline: Instant) -> Result<(Arc<Link>, Channel), Error> {
+    async fn open(
+        &self,
+        to: &Peer,
+        kind: Kind,
+        deadline: Instant,
+    ) -> Result<(Arc<Link>, Channel), Error> {
         loop {
             let link = self.shared.link(to, deadline).await?;
             // A connection that ended meanwhile carried nothing of this.
-            if let Some(channel) = link.open().await {
+            if let Some(channel) = link.open(self.shared.handler.is_urgent(kind)).await {
                 return Ok((link, channel));
             }
         }

@@ -1,6 +1,9 @@
 //! What keeps a realm within its bounds: the queue, the disk, the length of the log.
 
-use crate::{compaction::compact, halt::internal, realm::Core, replica::RealmLog, transfer};
+use crate::{
+    Opening, compaction::compact, halt::internal, realm::Core, replica::RealmLog, transfer,
+};
+use althing_blobs::Blobs;
 use althing_machine::Machine;
 use althing_protocol::{Error, Hash, Result};
 use althing_state::View;
@@ -18,7 +21,7 @@ use tokio::{
 const TICK: Duration = Duration::from_secs(1);
 /// How often files that nothing needs are looked for: blobs, and parts of snapshots.
 const FILES_TICK: Duration = Duration::from_secs(3_600);
-/// A blob that no program and no entry needs is removed when it is this old: it may have been uploaded
+/// A blob that no owner holds is removed when it is this old: it may have been uploaded
 /// to be staged. Staging makes it young again.
 const BLOB_AGE: Duration = Duration::from_secs(7 * 24 * 3_600);
 /// What a queue that is full asks its caller to wait, in milliseconds.
@@ -81,21 +84,30 @@ pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {
     }
 }
 
-/// Removes blobs that neither a program nor an entry of the log needs, which begins with entry
-/// `first_kept`; and what was received of snapshots that nobody goes on sending.
+impl Opening {
+    /// The store of blobs. If a crate keeps blobs there, the crate calls [`Blobs::add_owner`] now:
+    /// the realm removes no blob before [`Opening::finish`].
+    pub fn blobs(&self) -> &Arc<Blobs> {
+        &self.0.core.blobs
+    }
+}
+
+/// Removes parts of snapshots that no node goes on sending, and old blobs that no owner holds. The
+/// log begins with entry `first_kept`.
 async fn remove_files(core: Arc<Core>, first_kept: u64) -> Result<()> {
     let remove = move || {
+        let discarded = match core.cluster.receiving.try_lock() {
+            Ok(_nobody_sends) => transfer::discard_old(&core.options.dir),
+            Err(_) => Ok(()),
+        };
         let view = core.store.view();
         let in_use = images_in_use(&core.machine, &view)?;
         core.images.kept.look(view.applied().index, &in_use, first_kept);
         core.images.kept.save(&core.store).map_err(internal)?;
-        for hash in core.blobs.remove_unpinned(BLOB_AGE).map_err(Error::from)? {
-            tracing::info!(%hash, "removed a blob that no program and no entry of the log needs");
+        for hash in core.blobs.remove_unheld(BLOB_AGE).map_err(Error::from)? {
+            tracing::info!(%hash, "removed a blob that no owner holds");
         }
-        match core.cluster.receiving.try_lock() {
-            Ok(_nobody_sends) => transfer::discard_old(&core.options.dir),
-            Err(_) => Ok(()),
-        }
+        discarded
     };
     tokio::task::spawn_blocking(remove).await.map_err(internal)?
 }

@@ -4,31 +4,31 @@
 //! waits for that one compilation. What was compiled before comes from the sandbox's cache within
 //! milliseconds, on the thread that asks: a compilation under way holds up nobody else.
 
+mod compile;
 mod descriptions;
+mod fetch;
 mod kept;
 mod shelf;
 
+pub(crate) use fetch::Lane;
 pub(crate) use kept::KeptImages;
 
-use althing_blobs::{BlobError, Blobs};
+use althing_blobs::{Blobs, Owner};
 use althing_machine::{Halt, Images};
 use althing_protocol::{Error, Hash, Result};
-use althing_sandbox::{Engine, Image, LoadError, Progress, limits::THREAD_STACK_BYTES};
+use althing_sandbox::{Engine, Image, limits::THREAD_STACK_BYTES};
 use descriptions::Descriptions;
+use fetch::{Claims, Source};
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use shelf::{Failure, Job, Shelf};
 use std::{
     collections::BTreeSet,
-    panic::{AssertUnwindSafe, catch_unwind},
     sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError},
     thread::{self, ThreadId},
-    time::{Duration, Instant},
 };
 
-/// How often other nodes are asked for an image that apply needs.
-const ASK_AGAIN: Duration = Duration::from_secs(1);
-/// Images that wait to be compiled; one more is refused.
+/// Images that wait to be fetched or compiled; one more is refused.
 const WAITING_MAX: usize = 64;
 
 /// What became of an image. The inner error is the sandbox's refusal, the same on every node.
@@ -42,39 +42,31 @@ pub(crate) struct NodeImages {
     changed: Condvar,
     /// Where images come from that are not here.
     source: OnceLock<Source>,
+    pub(crate) claims: Arc<Claims>,
     pub(crate) kept: KeptImages,
     descriptions: Descriptions,
     /// The thread that cannot go on without an image; all others can be told that there is none.
     apply: OnceLock<ThreadId>,
 }
 
-/// Brings the bytes of an image into the blobs, if another node has them; waits for that.
-pub(crate) type Source = Box<dyn Fn(&Hash) -> Result<()> + Send + Sync>;
-
-/// What one try came to.
-enum Tried {
-    Ended(Loaded),
-    /// The bytes are on no node that answers now.
-    Nowhere(Error),
-}
-
 /// The state of an image on this node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
-pub(crate) struct ImageStatus {
-    pub(crate) state: ImageState,
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ImageStatus {
+    /// How far this node is with the image.
+    pub state: ImageState,
     /// Number of functions that are compiled.
-    pub(crate) functions_done: u32,
+    pub functions_done: u32,
     /// Number of functions in the image. 0 until the node begins to compile.
-    pub(crate) functions_total: u32,
+    pub functions_total: u32,
     /// Why the image was refused, or why this node could not compile it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) reason: Option<String>,
+    pub reason: Option<String>,
 }
 
 /// How far an image is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum ImageState {
+pub enum ImageState {
     /// The image is not on this node.
     Absent,
     /// The image is on this node, but not compiled.
@@ -89,9 +81,9 @@ pub(crate) enum ImageState {
 
 impl NodeImages {
     pub(crate) fn new(blobs: Arc<Blobs>, engine: Engine, kept: KeptImages) -> Self {
-        let (shelf, changed) = (Mutex::default(), Condvar::new());
+        let (shelf, changed, claims) = (Mutex::default(), Condvar::new(), Arc::default());
         let (source, apply, descriptions) = (OnceLock::new(), OnceLock::new(), Default::default());
-        Self { blobs, engine, shelf, changed, source, kept, descriptions, apply }
+        Self { blobs, engine, shelf, changed, source, claims, kept, descriptions, apply }
     }
 
     /// Begins to compile what is asked for; `first`, before anybody asks.
@@ -104,15 +96,19 @@ impl NodeImages {
         shelf.queue.extend(&first);
         shelf.first = first;
         drop(shelf);
-        let worker = Arc::clone(self);
-        // Starting an image runs its guest. Nobody waits for the thread when the realm ends: what
-        // it compiles then is in the cache, or lost.
-        thread::Builder::new()
-            .name("althing-compile".into())
-            .stack_size(THREAD_STACK_BYTES)
-            .spawn(move || worker.work())
-            .map(drop)
-            .map_err(|error| Error::unavailable(format!("thread althing-compile: {error}")))
+        self.blobs.add_owner("images", Arc::<Self>::downgrade(self));
+        // Starting an image runs its guest, so the compiler needs the stack of a guest.
+        self.spawn("althing-compile", THREAD_STACK_BYTES, Self::compile_all)?;
+        self.spawn("althing-fetch", 2 << 20, |images| images.fetch_all(Lane::Apply))?;
+        self.spawn("althing-prefetch", 2 << 20, |images| images.fetch_all(Lane::Background))
+    }
+
+    /// A realm that ends does not wait for the thread: its work is on disk then, or is done again.
+    fn spawn(self: &Arc<Self>, name: &str, stack_bytes: usize, run: fn(&Self)) -> Result<()> {
+        let images = Arc::clone(self);
+        let thread = thread::Builder::new().name(name.into()).stack_size(stack_bytes);
+        let spawned = thread.spawn(move || run(&images));
+        spawned.map(drop).map_err(|error| Error::unavailable(format!("thread {name}: {error}")))
     }
 
     /// From now on, images that are not here are asked for there.
@@ -281,6 +277,8 @@ impl NodeImages {
         let mut shelf = self.shelf();
         if is_urgent {
             shelf.waits_for = Some(*hash);
+            // If the image is absent, it changes its lane now.
+            self.changed.notify_all();
         }
         if let Some(job) = shelf.jobs.get(hash) {
             let job = Arc::clone(job);
@@ -289,7 +287,7 @@ impl NodeImages {
             }
             return Ok(job);
         }
-        if shelf.queue.len() >= WAITING_MAX && !is_urgent {
+        if shelf.queue.len() + shelf.absent.len() >= WAITING_MAX && !is_urgent {
             return Err(Error::exhausted(format!(
                 "image {hash}: {WAITING_MAX} others wait to be compiled; try again later"
             ))
@@ -305,95 +303,16 @@ impl NodeImages {
         Ok(job)
     }
 
-    /// Compiles what is asked for, until the realm ends. An image that is nowhere is asked for again
-    /// while apply waits for it.
-    fn work(&self) {
-        // The compiler's own threads are made by this one, and are as patient as it.
-        crate::queries::yield_to_others();
-        while let Some((hash, job)) = self.next() {
-            let compile = || self.compile(&hash, &job.progress);
-            let tried = catch_unwind(AssertUnwindSafe(compile)).unwrap_or_else(|_| {
-                let halt = Halt::new(format!("image {hash}: the compiler panicked: a defect"));
-                Tried::Ended(Err(halt))
-            });
-            let mut shelf = self.shelf();
-            let loaded = match tried {
-                Tried::Ended(loaded) => loaded,
-                Tried::Nowhere(error) if shelf.waits_for == Some(hash) && !shelf.is_closed => {
-                    tracing::warn!(%hash, %error, "apply waits for an image");
-                    shelf.is_nowhere = true;
-                    shelf.queue.push_front(hash);
-                    let waited = self.changed.wait_timeout(shelf, ASK_AGAIN);
-                    drop(waited.unwrap_or_else(PoisonError::into_inner));
-                    continue;
-                }
-                Tried::Nowhere(error) => Err(missing(&hash, &format!(", and {}", error.message))),
-            };
-            shelf.end(&hash, &job, loaded);
-            drop(shelf);
-            self.changed.notify_all();
-        }
-    }
-
-    fn next(&self) -> Option<(Hash, Arc<Job>)> {
+    /// Waits until `find` finds work on the shelf. `None` when the realm ends.
+    fn wait_for<T>(&self, find: impl Fn(&mut Shelf) -> Option<T>) -> Option<T> {
         let mut shelf = self.shelf();
-        loop {
-            if shelf.is_closed {
-                return None;
-            }
-            if let Some(hash) = shelf.queue.pop_front()
-                && let Some(job) = shelf.jobs.get(&hash)
-            {
-                return Some((hash, Arc::clone(job)));
+        while !shelf.is_closed {
+            if let Some(found) = find(&mut shelf) {
+                return Some(found);
             }
             shelf = self.changed.wait(shelf).unwrap_or_else(PoisonError::into_inner);
         }
-    }
-
-    fn compile(&self, hash: &Hash, progress: &Arc<Progress>) -> Tried {
-        let begun = Instant::now();
-        let took = || begun.elapsed().as_millis() as u64;
-        if let Some(image) = self.engine.cached(hash) {
-            tracing::info!(%hash, ms = took(), "image loaded");
-            return Tried::Ended(Ok(Ok(Arc::new(image))));
-        }
-        let bytes = match self.bytes(hash) {
-            Ok(Ok(bytes)) => bytes,
-            Ok(Err(error)) => return Tried::Nowhere(error),
-            Err(halt) => return Tried::Ended(Err(halt)),
-        };
-        tracing::info!(%hash, bytes = bytes.len(), "compiling an image");
-        Tried::Ended(match self.engine.compile(hash, &bytes, progress) {
-            Ok(image) => {
-                let (_, functions) = progress.functions();
-                tracing::info!(%hash, functions, ms = took(), "image compiled");
-                Ok(Ok(Arc::new(image)))
-            }
-            Err(LoadError::Refused(error)) => {
-                tracing::info!(%hash, %error, "image refused");
-                Ok(Err(error))
-            }
-            Err(LoadError::Halt(halt)) => Err(halt.into()),
-        })
-    }
-
-    /// The bytes of an image, from here or from another node. The inner error says that no node has
-    /// them now.
-    fn bytes(&self, hash: &Hash) -> Result<Result<Vec<u8>>, Halt> {
-        let here = || match self.blobs.get(hash) {
-            // It was moved aside. Another node has it, or whoever deployed it.
-            Err(BlobError::Damaged { .. }) => Ok(None),
-            found => found.map_err(|e| Halt::new(format!("image {hash}: {e}"))),
-        };
-        loop {
-            if let Some(bytes) = here()? {
-                return Ok(Ok(bytes));
-            }
-            let Some(source) = self.source.get() else { return Err(missing(hash, "")) };
-            if let Err(error) = source(hash) {
-                return Ok(Err(error));
-            }
-        }
+        None
     }
 
     fn shelf(&self) -> MutexGuard<'_, Shelf> {
@@ -403,6 +322,12 @@ impl NodeImages {
 
 fn missing(hash: &Hash, why: &str) -> Halt {
     Halt::new(format!("image {hash}: missing on this node{why}; upload it again, then restart"))
+}
+
+impl Owner for NodeImages {
+    fn held(&self) -> Result<BTreeSet<Hash>> {
+        Ok(self.kept.hashes())
+    }
 }
 
 impl Images for NodeImages {

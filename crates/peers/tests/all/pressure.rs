@@ -1,7 +1,7 @@
 //! More than the other side takes.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
-use crate::support::{ECHO, GATED, Node, REALM, SOON, eventually};
+use crate::support::{ECHO, GATED, Node, REALM, SOON, URGENT, eventually};
 use althing_peers::limits;
 use bytes::Bytes;
 use std::{
@@ -48,19 +48,20 @@ async fn who_does_not_read_stops_the_sender() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn thousands_of_calls_at_once_take_turns() {
+async fn thousands_of_calls_at_once_take_turns_and_an_urgent_one_passes() {
     let (one, other) = Node::pair().await;
     let peer = other.peer();
     let calls = (0..3_000).map(|_| one.ask(&peer, GATED, SOON));
     let calls = futures::future::join_all(calls);
     let open = async {
-        let full = || other.does.running.load(SeqCst) == limits::STREAMS_MAX;
+        let full = || other.does.running.load(SeqCst) == limits::ORDINARY_STREAMS_MAX;
         eventually("as many run as may", full).await;
+        one.ask(&peer, URGENT, SOON).await.unwrap();
         other.does.gate.0.add_permits(3_000);
     };
     let (answers, ()) = tokio::join!(calls, open);
     assert!(answers.iter().all(Result::is_ok), "{:?}", answers.iter().find(|a| a.is_err()));
-    assert_eq!(other.does.running_most.load(SeqCst), limits::STREAMS_MAX);
+    assert_eq!(other.does.running_most.load(SeqCst), limits::ORDINARY_STREAMS_MAX + 1);
     assert_eq!(one.connections(), [(other.key.public(), 1)]);
 }
 
@@ -89,7 +90,7 @@ async fn calls_that_are_given_up_leave_nothing_behind() {
     let peer = other.peer();
     one.echo(&peer).await;
     for _ in 0..8 {
-        let calls = 0..limits::STREAMS_MAX;
+        let calls = 0..limits::ORDINARY_STREAMS_MAX;
         let calls = calls.map(|_| one.ask(&peer, GATED, Duration::from_millis(50)));
         assert!(futures::future::join_all(calls).await.iter().all(Result::is_err));
     }

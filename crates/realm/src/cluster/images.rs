@@ -4,9 +4,13 @@
 //! waits for it.
 
 use super::kind;
-use crate::{halt::internal, images::ImageState, realm::Core};
+use crate::{
+    halt::internal,
+    images::{ImageState, Lane},
+    realm::Core,
+};
 use althing_blobs::Chunk;
-use althing_protocol::{Error, Hash, Result, decode, limits, v1};
+use althing_protocol::{Error, Hash, Result, decode, limits};
 use bytes::Bytes;
 use futures::future::join_all;
 use prost::Message;
@@ -63,13 +67,22 @@ pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
 }
 
 impl Core {
-    /// Brings a blob here from another node, unless it is here.
+    /// Brings a blob here from another node, unless it is here. Such transfers take turns.
     ///
     /// # Errors
     /// `not-found` when no node that answers has it.
     pub(crate) async fn fetch_blob(self: &Arc<Self>, hash: &Hash) -> Result<()> {
-        let _one = self.cluster.fetching.lock().await;
-        if self.blobs.size(hash).map_err(Error::from)?.is_some() {
+        if self.blobs.size(hash)?.is_some() {
+            return Ok(());
+        }
+        // The turn comes before the claim: apply never waits for a claim whose transfer still queues.
+        let _turn = self.cluster.fetching.lock().await;
+        self.fetch_out_of_turn(hash).await
+    }
+
+    async fn fetch_out_of_turn(self: &Arc<Self>, hash: &Hash) -> Result<()> {
+        let _claim = self.images.claims.claim(hash).await;
+        if self.blobs.size(hash)?.is_some() {
             return Ok(());
         }
         let mut asked = 0_u32;
@@ -96,9 +109,12 @@ impl Core {
         }
         // Weak: what it is given to belongs to the core.
         let (core, runtime) = (Arc::downgrade(self), tokio::runtime::Handle::current());
-        self.images.come_from(Box::new(move |hash| {
+        self.images.come_from(Box::new(move |hash, lane| {
             let core = core.upgrade().ok_or_else(|| internal("the realm has ended"))?;
-            runtime.block_on(core.fetch_blob(hash))
+            match lane {
+                Lane::Apply => runtime.block_on(core.fetch_out_of_turn(hash)),
+                Lane::Background => runtime.block_on(core.fetch_blob(hash)),
+            }
         }));
     }
 
@@ -122,7 +138,7 @@ impl Core {
             let (core, hash) = (Arc::clone(self), *hash);
             let keep = move || {
                 let chunk = Chunk { offset, bytes: &part.bytes, hash: Hash::of(&part.bytes) };
-                core.blobs.receive(&hash, part.size, chunk)
+                core.blobs.receive_fetched(&hash, part.size, chunk)
             };
             let received = tokio::task::spawn_blocking(keep).await.map_err(internal)??;
             if received.complete {
@@ -130,25 +146,6 @@ impl Core {
             }
             offset = received.received;
         }
-    }
-
-    /// The image that a rollback makes the active one, if there is one to go back to.
-    pub(crate) fn goes_back_to(&self, rollback: &v1::Rollback) -> Result<Option<Hash>> {
-        let found = self.machine.program(&self.store.view(), &rollback.program);
-        let versions = found.map_err(internal)?.map(|program| program.versions);
-        let is_meant = |version: &v1::ImageInfo| match &rollback.image {
-            Some(image) => version.image == *image,
-            None => true,
-        };
-        let version = versions.unwrap_or_default().into_iter().find(is_meant);
-        version.map(|version| Hash::try_from(version.image.as_slice())).transpose()
-    }
-
-    /// The image that calls of a program run, once it is enabled.
-    pub(crate) fn active_image(&self, program: &str) -> Result<Option<Hash>> {
-        let found = self.machine.program(&self.store.view(), program).map_err(internal)?;
-        let active = found.and_then(|program| program.active);
-        active.map(|active| Hash::try_from(active.image.as_slice())).transpose()
     }
 
     /// Waits until a quorum of the voters can run an image.

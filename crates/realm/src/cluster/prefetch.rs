@@ -51,7 +51,11 @@ async fn look_at_what_was_there(core: &Arc<Core>, mut at: u64) -> Result<()> {
 async fn prepare(core: &Arc<Core>, entry: &[u8]) {
     for hash in staged(entry) {
         let core = Arc::clone(core);
-        let prepare = move || core.images.prepare_from_anywhere(&hash);
+        let prepare = move || {
+            // No owner holds the image before apply reaches the entry.
+            core.blobs.touch(&hash)?;
+            core.images.prepare_from_anywhere(&hash)
+        };
         // It is tried again when it is activated, or called.
         if let Ok(Err(error)) = tokio::task::spawn_blocking(prepare).await {
             tracing::warn!(%hash, %error, "preparing an image failed");
@@ -67,7 +71,8 @@ pub(crate) fn may_stage(entry: &[u8]) -> bool {
 /// The images that an entry stages, whether or not it will be admitted.
 fn staged(entry: &[u8]) -> Vec<Hash> {
     let Ok(entry) = decode::<v1::Entry>("entry", entry) else { return Vec::new() };
-    let Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) })) = entry.kind else {
+    let Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope), .. })) = entry.kind
+    else {
         return Vec::new();
     };
     let Ok(batch) = Batch::decode(&envelope) else { return Vec::new() };

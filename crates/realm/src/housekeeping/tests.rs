@@ -1,11 +1,11 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 use super::*;
 use crate::{
-    Options, Realm,
+    BlobOwner, Options, Realm,
     testing::{self, activate, component, key, options, stage},
 };
 use althing_protocol::sys;
-use std::{fs, fs::File, time::SystemTime};
+use std::{fs, fs::File, sync::OnceLock, time::SystemTime};
 
 /// Makes every blob old, and waits until the state on disk is that of now.
 async fn age(realm: &Realm) {
@@ -58,6 +58,33 @@ async fn an_image_stays_while_a_program_or_an_entry_of_the_log_needs_it() {
     assert_eq!(left(&realm, realm.log.first_kept().unwrap()).await, all);
     let next = *realm.core.applied.borrow() + 1;
     assert_eq!(left(&realm, next).await, BTreeSet::new(), "the log begins behind them");
+    realm.shutdown().await.unwrap();
+}
+
+/// An owner that knows its blob only some time after the realm has opened.
+#[derive(Default)]
+struct Late(OnceLock<Hash>);
+
+impl BlobOwner for Late {
+    fn held(&self) -> Result<BTreeSet<Hash>> {
+        self.0.get().map(|hash| [*hash].into()).ok_or_else(|| Error::unavailable("it starts"))
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_owner_outside_the_realm_keeps_its_blobs() {
+    let dir = tempfile::tempdir().unwrap();
+    let options = Options { state_flush_idle_ms: 1, ..options(&dir.path().join("realm")) };
+    testing::realm(&options.dir).await.shutdown().await.unwrap();
+    let (opening, late) = (Opening::begin(options).await.unwrap(), Arc::default());
+    opening.blobs().add_owner("late", Arc::<Late>::downgrade(&late));
+    let realm = opening.finish().await.unwrap();
+    let [held, _stray] = [b"a", b"b"].map(|bytes| realm.blobs().put(bytes).unwrap());
+    age(&realm).await;
+    remove_files(Arc::clone(&realm.core), 0).await.unwrap_err();
+    assert_eq!(realm.blobs().list().unwrap().len(), 2);
+    late.0.set(held).unwrap();
+    assert_eq!(left(&realm, 0).await, [held].into());
     realm.shutdown().await.unwrap();
 }
 

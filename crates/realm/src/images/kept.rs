@@ -6,14 +6,13 @@
 //! all those that may have. The table is on disk before the state that the entries lead to, so a crash
 //! forgets none of them: the others are applied again.
 
-use althing_blobs::Blobs;
 use althing_protocol::{Hash, Result, decode};
 use althing_state::{StateError, Store};
 use prost::Message;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Mutex, MutexGuard, PoisonError,
         atomic::{AtomicU64, Ordering},
     },
 };
@@ -23,7 +22,6 @@ const KEPT: &str = "images kept";
 
 /// The images that this node keeps.
 pub(crate) struct KeptImages {
-    blobs: Arc<Blobs>,
     /// The entry that apply runs.
     entry: AtomicU64,
     needs: Mutex<Needs>,
@@ -68,7 +66,7 @@ impl KeptImages {
     ///
     /// # Errors
     /// What the disk says.
-    pub(crate) fn open(store: &Store, blobs: Arc<Blobs>) -> Result<Self> {
+    pub(crate) fn open(store: &Store) -> Result<Self> {
         let table = store.meta_get(KEPT).map_err(crate::halt::internal)?.unwrap_or_default();
         let table: Table = decode("images kept", &table)?;
         let need = |row: &Row| {
@@ -76,9 +74,8 @@ impl KeptImages {
             Ok((Hash::try_from(row.image.as_slice())?, need))
         };
         let of: BTreeMap<_, _> = table.rows.iter().map(need).collect::<Result<_>>()?;
-        of.keys().for_each(|hash| blobs.pin(*hash));
         let needs = Mutex::new(Needs { of, is_unsaved: false });
-        Ok(Self { blobs, entry: AtomicU64::new(0), needs, saving: Mutex::default() })
+        Ok(Self { entry: AtomicU64::new(0), needs, saving: Mutex::default() })
     }
 
     /// From now on it is entry `index` that asks.
@@ -92,7 +89,6 @@ impl KeptImages {
         let mut needs = self.needs();
         if !matches!(needs.of.insert(*hash, need), Some(Need::Since(_))) {
             needs.is_unsaved = true;
-            self.blobs.pin(*hash);
         }
     }
 
@@ -106,7 +102,6 @@ impl KeptImages {
                 Some(Need::Since(_)) => {}
                 _ => drop(needs.of.insert(*hash, Need::Since(index))),
             }
-            self.blobs.pin(*hash);
         }
         needs.of.retain(|hash, need| {
             match *need {
@@ -116,13 +111,13 @@ impl KeptImages {
                 }
                 _ => {}
             }
-            let is_needed = !matches!(*need, Need::Until(last) if last < first_kept);
-            if !is_needed {
-                self.blobs.unpin(hash);
-            }
-            is_needed
+            !matches!(*need, Need::Until(last) if last < first_kept)
         });
         needs.is_unsaved |= needs.of != before;
+    }
+
+    pub(super) fn hashes(&self) -> BTreeSet<Hash> {
+        self.needs().of.keys().copied().collect()
     }
 
     /// Writes the table to disk if it has changed.

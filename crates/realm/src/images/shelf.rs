@@ -21,7 +21,10 @@ pub(super) struct Shelf {
     pub(super) failures: BTreeMap<Hash, Failure>,
     /// What waits or is being compiled.
     pub(super) jobs: HashMap<Hash, Arc<Job>>,
+    /// Jobs that wait for the compiler.
     pub(super) queue: VecDeque<Hash>,
+    /// Jobs that wait for their bytes. A job stays here during its transfer.
+    pub(super) absent: VecDeque<Hash>,
     /// Images that the realm ran when it was opened, and that nobody has tried yet.
     pub(super) first: BTreeSet<Hash>,
     pub(super) is_closed: bool,
@@ -51,11 +54,12 @@ impl Job {
 
 impl Shelf {
     /// Ends the job of an image.
-    pub(super) fn end(&mut self, hash: &Hash, job: &Job, loaded: Loaded) {
+    pub(super) fn end(&mut self, hash: &Hash, loaded: Loaded) {
         self.keep(hash, &loaded);
-        self.jobs.remove(hash);
         self.first.remove(hash);
-        *job.outcome.lock().unwrap_or_else(PoisonError::into_inner) = Some(loaded);
+        if let Some(job) = self.jobs.remove(hash) {
+            *job.outcome.lock().unwrap_or_else(PoisonError::into_inner) = Some(loaded);
+        }
     }
 
     pub(super) fn keep(&mut self, hash: &Hash, loaded: &Loaded) {

@@ -23,7 +23,7 @@ async fn images(
     testing::realm(dir.path()).await.shutdown().await.unwrap();
     let images = Parts::open(options(dir.path())).unwrap().core.images;
     let of = Arc::downgrade(&images);
-    images.come_from(Box::new(move |hash| source(&of.upgrade().unwrap(), hash)));
+    images.come_from(Box::new(move |hash, _| source(&of.upgrade().unwrap(), hash)));
     images
 }
 

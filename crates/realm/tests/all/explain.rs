@@ -143,8 +143,8 @@ async fn an_image_that_is_gone_is_named() {
     let image = deploy(&world).await;
     output(&world.run(increment(1)).await);
     let last = *world.realm.applied().borrow();
-    world.realm.blobs().unpin(&image);
-    world.realm.blobs().remove_unpinned(std::time::Duration::ZERO).unwrap();
+    let (blobs, name) = (world.dir.path().join("realm/blobs/whole"), image.to_string());
+    std::fs::remove_file(blobs.join(&name[..2]).join(&name)).unwrap();
     let error = Arc::clone(&world.realm).explain(last, None).await.unwrap_err();
     assert_eq!(error.kind, Kind::Unavailable);
     assert!(error.message.contains(&format!("image {image}")), "{error}");

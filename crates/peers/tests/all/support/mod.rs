@@ -31,6 +31,8 @@ pub(crate) const GATED: Kind = Kind(3);
 pub(crate) const PANIC: Kind = Kind(4);
 /// The one kind that strangers may send.
 pub(crate) const JOIN: Kind = Kind(5);
+/// An echo on the streams that are kept for urgent kinds.
+pub(crate) const URGENT: Kind = Kind(6);
 
 #[derive(Default)]
 pub(crate) struct Does {
@@ -93,6 +95,10 @@ impl Handler for Does {
         }
     }
 
+    fn is_urgent(&self, kind: Kind) -> bool {
+        kind == URGENT
+    }
+
     fn call(
         &self,
         _: PublicKey,
@@ -104,7 +110,7 @@ impl Handler for Does {
         Box::pin(async move {
             let _running = running;
             match kind {
-                ECHO | JOIN => Ok(body),
+                ECHO | JOIN | URGENT => Ok(body),
                 FAIL => Err(Error::conflict("thing: reason; remedy").retry_after_ms(7)),
                 PANIC => panic!("as asked"),
                 _ => {

@@ -1,25 +1,33 @@
 #![allow(clippy::unwrap_used)]
 use super::*;
 use crate::{
-    Realm,
+    Bulk, Realm, View,
     images::ImageState,
     testing::{
         self, activate, component, key, put, run, stage,
         three::{Three, until},
     },
 };
+use althing_blobs::{Chunk, PARTIALS_MAX};
+use althing_peers::{Pipe, limits::STREAMS_MAX};
 use althing_protocol::{Kind, sys};
+use futures::future::{BoxFuture, join_all};
 use std::fs;
 use tempfile::TempDir;
 
 /// Takes an image from a node, as if its state had come in a snapshot.
 fn lose(node: &Realm, hash: &Hash) {
-    let (dir, name) = (&node.core.options.dir, hash.to_string());
     // Whatever is compiled is compiled again.
-    fs::remove_dir_all(dir.join("cache")).unwrap();
-    fs::create_dir(dir.join("cache")).unwrap();
-    fs::remove_file(dir.join("blobs/whole").join(&name[..2]).join(&name)).unwrap();
+    let cache = node.core.options.dir.join("cache");
+    fs::remove_dir_all(&cache).unwrap();
+    fs::create_dir(&cache).unwrap();
+    remove_blob(node, hash);
     node.core.images.forget(hash);
+}
+
+fn remove_blob(node: &Realm, hash: &Hash) {
+    let (dir, name) = (&node.core.options.dir, hash.to_string());
+    fs::remove_file(dir.join("blobs/whole").join(&name[..2]).join(&name)).unwrap();
 }
 
 fn has(node: &Realm, hash: &Hash) -> bool {
@@ -71,6 +79,51 @@ async fn a_rollback_to_an_image_that_is_nowhere_holds_nobody_up() {
     let ready = |node: &&Arc<Realm>| node.core.images.status(&old).state == ImageState::Ready;
     assert!(nodes.into_iter().filter(ready).count() >= 2);
     for node in nodes {
+        node.shutdown().await.unwrap();
+    }
+}
+
+/// Keeps each pipe open until the other node ends it.
+struct Stalled;
+
+impl Bulk for Stalled {
+    fn serve(self: Arc<Self>, mut pipe: Pipe) -> BoxFuture<'static, ()> {
+        Box::pin(async move { drop(pipe.recv().await) })
+    }
+
+    fn size(&self, _: &View, _: &[u8], _: &[u8]) -> Option<u64> {
+        None
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_image_that_apply_waits_for_passes_all_other_transfers() {
+    let (three, _, old) = deployed().await;
+    let (node, active) = (&three.third, Hash::of(&component(2)));
+    // A transfer has the turn and never ends. Both images queue behind it.
+    let turn = node.core.cluster.fetching.lock().await;
+    for image in [&old, &active] {
+        lose(node, image);
+        node.core.images.prepare_from_anywhere(image).unwrap();
+    }
+    // Clients have begun as many uploads as they may.
+    for n in 0..PARTIALS_MAX as u8 {
+        let chunk = Chunk { offset: 0, bytes: b"a", hash: Hash::of(b"a") };
+        node.blobs().receive(&Hash([n; 32]), 2, chunk).unwrap();
+    }
+    // Capsules take every stream that they can get to the only node that has the image.
+    remove_blob(&three.first, &active);
+    let stalled: Arc<dyn Bulk> = Arc::new(Stalled);
+    three.second.attach(Arc::downgrade(&stalled));
+    let pipes = join_all((0..STREAMS_MAX).map(|_| node.pipe(three.second.me()))).await;
+
+    run(&three.first, v1::Instruction::new("p", "increment", b"{}".to_vec())).await;
+    let index = *three.first.core.applied.borrow();
+    until("the call", async || *node.core.applied.borrow() >= index).await;
+    assert!(has(node, &active) && !has(node, &old));
+    drop((turn, pipes));
+    until("the other image", async || has(node, &old)).await;
+    for node in [three.first, three.second, three.third] {
         node.shutdown().await.unwrap();
     }
 }

@@ -1,0 +1,66 @@
+//! The thread that compiles. It never waits for the network: an image that is not here goes to the
+//! threads that fetch, and comes back with its bytes.
+
+use super::{Loaded, NodeImages, missing, shelf::Shelf};
+use althing_blobs::BlobError;
+use althing_machine::Halt;
+use althing_protocol::Hash;
+use althing_sandbox::{LoadError, Progress};
+use std::{
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::Arc,
+    time::Instant,
+};
+
+impl NodeImages {
+    /// Compiles the images of the queue, until the realm ends.
+    pub(super) fn compile_all(&self) {
+        // The compiler's own threads are made by this one, and are as patient as it.
+        crate::queries::yield_to_others();
+        let next = |shelf: &mut Shelf| {
+            let hash = shelf.queue.pop_front()?;
+            Some((hash, Arc::clone(&shelf.jobs.get(&hash)?.progress)))
+        };
+        while let Some((hash, progress)) = self.wait_for(next) {
+            let compile = AssertUnwindSafe(|| self.compile(&hash, &progress));
+            let loaded = catch_unwind(compile).unwrap_or_else(|_| {
+                Some(Err(Halt::new(format!("image {hash}: the compiler panicked: a defect"))))
+            });
+            match loaded {
+                Some(loaded) => self.shelf().end(&hash, loaded),
+                None if self.source.get().is_some() => self.shelf().absent.push_back(hash),
+                None => self.shelf().end(&hash, Err(missing(&hash, ""))),
+            }
+            self.changed.notify_all();
+        }
+    }
+
+    /// `None` if the bytes of the image are not here.
+    fn compile(&self, hash: &Hash, progress: &Arc<Progress>) -> Option<Loaded> {
+        let begun = Instant::now();
+        let took = || begun.elapsed().as_millis() as u64;
+        if let Some(image) = self.engine.cached(hash) {
+            tracing::info!(%hash, ms = took(), "image loaded");
+            return Some(Ok(Ok(Arc::new(image))));
+        }
+        let bytes = match self.blobs.get(hash) {
+            Ok(Some(bytes)) => bytes,
+            // A damaged blob was moved aside. Another node may have a sound one.
+            Ok(None) | Err(BlobError::Damaged { .. }) => return None,
+            Err(error) => return Some(Err(Halt::new(format!("image {hash}: {error}")))),
+        };
+        tracing::info!(%hash, bytes = bytes.len(), "compiling an image");
+        Some(match self.engine.compile(hash, &bytes, progress) {
+            Ok(image) => {
+                let (_, functions) = progress.functions();
+                tracing::info!(%hash, functions, ms = took(), "image compiled");
+                Ok(Ok(Arc::new(image)))
+            }
+            Err(LoadError::Refused(error)) => {
+                tracing::info!(%hash, %error, "image refused");
+                Ok(Err(error))
+            }
+            Err(LoadError::Halt(halt)) => Err(halt.into()),
+        })
+    }
+}

@@ -1,0 +1,88 @@
+//! The two threads that bring absent images here. One serves only apply, so the image that apply
+//! waits for never queues behind another transfer.
+
+use super::{NodeImages, missing, shelf::Shelf};
+use althing_protocol::{Error, Hash, Result};
+use std::{
+    collections::HashMap,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::{Arc, Mutex, PoisonError, Weak},
+    time::Duration,
+};
+use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
+
+/// How often other nodes are asked for an image that apply needs.
+const ASK_AGAIN: Duration = Duration::from_secs(1);
+
+/// Brings the bytes of an image into the blobs, if another node has them; waits for that.
+pub(crate) type Source = Box<dyn Fn(&Hash, Lane) -> Result<()> + Send + Sync>;
+
+/// Which thread fetches an image.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lane {
+    /// Apply waits for the image. The source must begin at once.
+    Apply,
+    /// The source may let the image wait for other transfers.
+    Background,
+}
+
+impl Lane {
+    fn next(self, shelf: &Shelf) -> Option<Hash> {
+        let is_ours = |hash: &Hash| (shelf.waits_for == Some(*hash)) == (self == Self::Apply);
+        shelf.absent.iter().copied().find(is_ours)
+    }
+}
+
+/// A lock for each image in transfer. If both lanes want one image, its bytes travel once.
+#[derive(Default)]
+pub(crate) struct Claims(Mutex<HashMap<Hash, Weak<AsyncMutex<()>>>>);
+
+impl Claims {
+    /// Waits until no other transfer of this image runs.
+    pub(crate) async fn claim(&self, hash: &Hash) -> OwnedMutexGuard<()> {
+        self.lock_of(hash).lock_owned().await
+    }
+
+    fn lock_of(&self, hash: &Hash) -> Arc<AsyncMutex<()>> {
+        let mut locks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        locks.retain(|_, lock| lock.strong_count() > 0);
+        let lock = locks.get(hash).and_then(Weak::upgrade).unwrap_or_default();
+        locks.insert(*hash, Arc::downgrade(&lock));
+        lock
+    }
+}
+
+impl NodeImages {
+    /// Fetches the absent images of one lane, until the realm ends. While apply waits for an image
+    /// that is nowhere, the job of that image does not end.
+    pub(super) fn fetch_all(&self, lane: Lane) {
+        while let Some(hash) = self.wait_for(|shelf| lane.next(shelf)) {
+            let fetched = self.fetch(&hash, lane);
+            let mut shelf = self.shelf();
+            // The other lane may have been faster.
+            let Some(at) = shelf.absent.iter().position(|absent| *absent == hash) else { continue };
+            let is_awaited = shelf.waits_for == Some(hash) && !shelf.is_closed;
+            match fetched {
+                Ok(()) if is_awaited => shelf.queue.push_front(hash),
+                Ok(()) => shelf.queue.push_back(hash),
+                Err(error) if is_awaited => {
+                    tracing::warn!(%hash, %error, "apply waits for an image");
+                    shelf.is_nowhere = true;
+                    drop(self.changed.wait_timeout(shelf, ASK_AGAIN));
+                    continue;
+                }
+                Err(error) => {
+                    shelf.end(&hash, Err(missing(&hash, &format!(", and {}", error.message))));
+                }
+            }
+            shelf.absent.remove(at);
+            self.changed.notify_all();
+        }
+    }
+
+    fn fetch(&self, hash: &Hash, lane: Lane) -> Result<()> {
+        let source = self.source.get().ok_or_else(|| Error::not_found("this node is alone"))?;
+        catch_unwind(AssertUnwindSafe(|| source(hash, lane)))
+            .unwrap_or_else(|_| Err(Error::internal("its transfer panicked: a defect")))
+    }
+}

@@ -4,23 +4,13 @@ pub(crate) mod extension;
 
 use crate::{signature::Signature, values::file_error};
 use althing_client::shell_word;
-use althing_packaging::{Manifest as Written, is_extension};
-use althing_protocol::{Error, Hash, ImageClaim, ProgramId, Result, limits};
-use serde::Serialize;
+use althing_packaging::{ManifestFile, is_extension};
+use althing_protocol::{Error, Hash, ImageClaim, ProgramId, Result, limits, v1::Manifest};
 use std::{
     fs::{self, File},
     io::Read as _,
     path::Path,
 };
-
-/// The manifest as `action:program.stage.v1` takes it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Manifest {
-    pub version: String,
-    pub description: String,
-    pub fuel_max: u64,
-    pub memory_bytes_max: u64,
-}
 
 /// A component, and what it is to become.
 #[derive(Clone, Debug)]
@@ -64,18 +54,13 @@ impl Package {
         let image = image(file)?;
         let path = match manifest {
             Some(path) => path.to_owned(),
-            None => Written::beside(file)?,
+            None => ManifestFile::beside(file)?,
         };
-        let written = Written::read(&path)?;
+        let written = ManifestFile::read(&path)?;
         written.check_is_for_program()?;
         Ok(Self {
             program: program.map_or(Ok(written.name), ProgramId::new)?,
-            manifest: Manifest {
-                version: written.version,
-                description: written.description,
-                fuel_max: written.fuel_max,
-                memory_bytes_max: written.memory_bytes_max,
-            },
+            manifest: written.package,
             hash: Hash::of(&image),
             image,
             signature: None,

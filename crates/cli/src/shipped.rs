@@ -5,9 +5,9 @@ use crate::{
     values::file_error,
 };
 use althing_packaging::{
-    Language, Manifest, Project, Tools, compile_single_file, write_if_changed,
+    Language, ManifestFile, Project, Tools, compile_single_file, write_if_changed,
 };
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, v1};
 use include_dir::{Dir, include_dir};
 use std::{fs, path::Path};
 
@@ -23,7 +23,7 @@ pub(crate) const EXTENSIONS: [&str; 1] = ["receipts"];
 pub(crate) struct Shipped {
     /// Its folder among the sources, which has the name of the program.
     pub name: &'static str,
-    pub manifest: Manifest,
+    pub manifest: v1::Manifest,
 }
 
 /// All shipped programs, by name.
@@ -47,9 +47,9 @@ fn packages_in(sources: &'static Dir<'static>) -> Result<Vec<Shipped>> {
     for folder in sources.dirs() {
         let Some(manifest) = folder.get_file(folder.path().join("althing.toml")) else { continue };
         let name = folder.path().to_str().unwrap_or_default();
-        let manifest = Manifest::parse(manifest.contents_utf8().unwrap_or_default())
+        let manifest = ManifestFile::parse(manifest.contents_utf8().unwrap_or_default())
             .map_err(|e| Error::internal(format!("package {name}: {}", e.message)))?;
-        packages.push(Shipped { name, manifest });
+        packages.push(Shipped { name, manifest: manifest.package });
     }
     packages.sort_by_key(|package| package.name);
     Ok(packages)
@@ -118,7 +118,7 @@ mod tests {
         for package in packages {
             let project = open(&package, dir.path()).unwrap();
             assert_eq!(project.name(), package.name);
-            assert_eq!(project.manifest(), &package.manifest);
+            assert_eq!(project.manifest().package, package.manifest);
         }
         for name in EXTENSIONS {
             assert_eq!(open_extension(name, dir.path()).unwrap().name(), name);

@@ -2,10 +2,10 @@
 //! it becomes.
 //!
 //! ```text
-//!   Project    a directory with `althing.toml` and sources in Rust, Python or JavaScript
-//!   Tools      what builds need besides: installed where the system has it, else in a directory
-//!   Manifest   `althing.toml`
-//!   Plugin     what a component or module is that runs on one machine
+//!   Project       a directory with `althing.toml` and sources in Rust, Python or JavaScript
+//!   Tools         what builds need besides: installed where the system has it, else in a directory
+//!   ManifestFile  `althing.toml`
+//!   Plugin        what a component or module is that runs on one machine
 //! ```
 //!
 //! A build shows what the compiler says as it says it, on stderr. The error that comes back has one
@@ -28,7 +28,7 @@ mod transform;
 mod world;
 
 pub use install::Tools;
-pub use manifest::{Manifest, read_manifest};
+pub use manifest::{ManifestFile, read_manifest};
 pub use patience::Patience;
 pub use plugin::{Plugin, is_extension};
 pub use project::{Built, Language, Project, write_if_changed};

@@ -1,6 +1,6 @@
 //! `althing.toml`: what a package is called, and what it asks for.
 
-use althing_protocol::{Error, ProgramId, Result, text_of};
+use althing_protocol::{Error, ProgramId, Result, text_of, v1};
 use serde::{Deserialize, de::DeserializeOwned};
 use std::{
     fs,
@@ -16,24 +16,19 @@ const EXTENSION_KEYS: [&str; 3] = ["events", "grants", "settings"];
 const EXTENSION_LIMITS: [&str; 5] =
     ["calls_per_minute", "cpu_ms_max", "wall_ms_max", "payload_bytes_max", "reply_bytes_max"];
 
-/// A manifest. Zeros and empty texts stand for what was left out.
+/// The contents of an `althing.toml`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Manifest {
+pub struct ManifestFile {
     /// The program's id, unless whoever deploys it says otherwise.
     pub name: ProgramId,
-    /// For people.
-    pub version: String,
-    /// For people.
-    pub description: String,
-    /// Units of fuel that a call may use.
-    pub fuel_max: u64,
-    /// Linear memory that a call may have.
-    pub memory_bytes_max: u64,
+    /// The manifest that the realm stores with the image.
+    pub package: v1::Manifest,
     /// A key that only extensions have. If there is one, only name, version and description were read.
     /// The host of extensions has the type for the rest: see [`read_manifest`].
     pub extension_key: Option<&'static str>,
 }
 
+/// The layout of the file, which has the limits in a table of their own.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Written {
@@ -53,7 +48,7 @@ struct Limits {
     memory_bytes_max: u64,
 }
 
-impl Manifest {
+impl ManifestFile {
     /// Reads the manifest at `path`.
     ///
     /// # Errors
@@ -75,14 +70,10 @@ impl Manifest {
         } else {
             from_toml(text)?
         };
-        Ok(Self {
-            name: ProgramId::new(written.name)?,
-            version: written.version,
-            description: written.description,
-            fuel_max: written.limits.fuel_max,
-            memory_bytes_max: written.limits.memory_bytes_max,
-            extension_key,
-        })
+        let Written { name, version, description, limits } = written;
+        let Limits { fuel_max, memory_bytes_max } = limits;
+        let package = v1::Manifest { version, description, fuel_max, memory_bytes_max };
+        Ok(Self { name: ProgramId::new(name)?, package, extension_key })
     }
 
     /// Refuses the manifest of an extension for a package that is no extension.
@@ -119,7 +110,7 @@ impl Manifest {
 /// Reads the manifest at `path` as a type of the caller.
 ///
 /// # Errors
-/// As [`Manifest::read`].
+/// As [`ManifestFile::read`].
 pub fn read_manifest<T: DeserializeOwned>(path: &Path) -> Result<T> {
     read_with(path, from_toml)
 }
@@ -160,10 +151,10 @@ mod tests {
 
     #[test]
     fn what_is_left_out_is_the_default() {
-        let manifest = Manifest::parse("name = \"one\"").unwrap();
-        assert_eq!((manifest.name.as_str(), manifest.fuel_max), ("one", 0));
+        let manifest = ManifestFile::parse("name = \"one\"").unwrap();
+        assert_eq!((manifest.name.as_str(), manifest.package.fuel_max), ("one", 0));
         let text = "name = \"two\"\nversion = \"1\"\n[limits]\nfuel_max = 7\n";
-        let manifest = Manifest::parse(text).unwrap();
+        let manifest = ManifestFile::parse(text).unwrap().package;
         assert_eq!((manifest.version.as_str(), manifest.fuel_max), ("1", 7));
         assert_eq!((manifest.description.as_str(), manifest.memory_bytes_max), ("", 0));
     }
@@ -177,7 +168,7 @@ mod tests {
             ("version = \"1\"", "name"),
             ("name =", "line 1"),
         ] {
-            let message = Manifest::parse(text).unwrap_err().message;
+            let message = ManifestFile::parse(text).unwrap_err().message;
             assert!(message.contains(words), "{text}: {message}");
         }
     }
@@ -186,7 +177,7 @@ mod tests {
     fn a_program_may_not_have_the_keys_of_an_extension() {
         for (line, key) in [("events = []", "`events`"), ("limits.cpu_ms_max = 1", "`cpu_ms_max`")]
         {
-            let manifest = Manifest::parse(&format!("name = \"x\"\n{line}")).unwrap();
+            let manifest = ManifestFile::parse(&format!("name = \"x\"\n{line}")).unwrap();
             assert!(manifest.check_is_for_program().unwrap_err().message.contains(key));
         }
     }
@@ -195,10 +186,10 @@ mod tests {
     fn a_manifest_lies_beside_its_component() {
         let dir = tempfile::tempdir().unwrap();
         let file = dir.path().join("x.wasm");
-        assert!(Manifest::beside(&file).unwrap_err().message.contains("--manifest"));
+        assert!(ManifestFile::beside(&file).unwrap_err().message.contains("--manifest"));
         fs::write(dir.path().join(FILE), "").unwrap();
-        assert!(Manifest::beside(&file).unwrap().ends_with(FILE));
+        assert!(ManifestFile::beside(&file).unwrap().ends_with(FILE));
         fs::write(dir.path().join("x.toml"), "").unwrap();
-        assert!(Manifest::beside(&file).unwrap().ends_with("x.toml"));
+        assert!(ManifestFile::beside(&file).unwrap().ends_with("x.toml"));
     }
 }

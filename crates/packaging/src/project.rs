@@ -4,7 +4,7 @@ use crate::{
     Tools,
     command::run,
     fresh, is_extension, js,
-    manifest::{FILE, Manifest, file_error},
+    manifest::{FILE, ManifestFile, file_error},
     python, rust,
 };
 use althing_protocol::{Error, Hash, Result};
@@ -82,7 +82,7 @@ impl FromStr for Language {
 pub struct Project {
     dir: PathBuf,
     language: Language,
-    manifest: Manifest,
+    manifest: ManifestFile,
     support: PathBuf,
 }
 
@@ -117,7 +117,7 @@ impl Project {
                 dir.display()
             )));
         }
-        let manifest = Manifest::read(&manifest)?;
+        let manifest = ManifestFile::read(&manifest)?;
         let language = language(&dir)?;
         let support = support(&dir, language)?;
         Ok(Self { dir, language, manifest, support })
@@ -134,7 +134,7 @@ impl Project {
     }
 
     /// What it is called, and asks for.
-    pub fn manifest(&self) -> &Manifest {
+    pub fn manifest(&self) -> &ManifestFile {
         &self.manifest
     }
 

@@ -41,7 +41,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let built = build_into(&project, tools, out).await?;
     let inspected = inspect::read(&built.component)?;
     let document = json!({
-        "program": project.name(), "version": project.manifest().version,
+        "program": project.name(), "version": project.manifest().package.version,
         "language": project.language().name(), "component": built.component,
         "manifest": built.manifest, "inspection": inspected.document(),
     });

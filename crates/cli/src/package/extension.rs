@@ -29,7 +29,7 @@ impl Package {
         check(file, &image)?;
         let mut manifest: Manifest = match manifest {
             Some(path) => read_manifest(path)?,
-            None => read_manifest(&althing_packaging::Manifest::beside(file)?)?,
+            None => read_manifest(&althing_packaging::ManifestFile::beside(file)?)?,
         };
         if let Some(name) = name {
             name.clone_into(&mut manifest.name);

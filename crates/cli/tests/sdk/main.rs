@@ -41,7 +41,7 @@ fn the_types_follow_the_registry() {
 fn sdk_and_packaging_know_the_limits_of_the_host() {
     let of_host = json!(althing_extensions::Limits::default());
     for key in of_host.as_object().unwrap().keys() {
-        althing_packaging::Manifest::parse(&format!("name = 'x'\nlimits.{key} = 1")).unwrap();
+        althing_packaging::ManifestFile::parse(&format!("name = 'x'\nlimits.{key} = 1")).unwrap();
     }
     assert_eq!(serde_json::from_value::<Limits>(of_host).unwrap(), Limits::default());
 }

@@ -57,6 +57,7 @@ pages! {
     s3: "docs/s3.md",
     storage: "docs/storage.md",
     transforms: "docs/transforms.md",
+    upgrade: "docs/upgrade.md",
     writing_extensions: "docs/writing-extensions.md",
     writing_programs: "docs/writing-programs.md",
 }

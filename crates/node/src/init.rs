@@ -3,7 +3,7 @@
 use crate::callers::{Callers, LOCAL};
 use crate::{config, data_dir};
 use althing_client::{Keystore, start_command};
-use althing_protocol::{Error, PublicKey, RealmId, Result, v1};
+use althing_protocol::{Error, PublicKey, RealmId, Result, SEMANTICS, v1};
 use althing_realm::{Founding, Options, Realm};
 use std::fs::{self, File};
 use std::os::unix::fs::PermissionsExt;
@@ -41,7 +41,15 @@ pub struct Initialised {
 /// # Errors
 /// `conflict` when something is there already; nothing is left behind by any error.
 pub fn init(options: &InitOptions) -> Result<Initialised> {
-    let (dir, made) = make_directory(&options.dir, |building| build(building, options))?;
+    init_at(options, SEMANTICS)
+}
+
+/// Makes a data directory whose realm begins with this number of the semantics.
+///
+/// # Errors
+/// As for [`init`], and for a number that this binary does not run.
+pub fn init_at(options: &InitOptions, semantics: u32) -> Result<Initialised> {
+    let (dir, made) = make_directory(&options.dir, |building| build(building, options, semantics))?;
     Ok(Initialised { dir, ..made })
 }
 
@@ -95,13 +103,13 @@ pub(crate) fn build_machine(
     Ok((node, local.caller.key))
 }
 
-fn build(dir: &Path, options: &InitOptions) -> Result<Initialised> {
+fn build(dir: &Path, options: &InitOptions, semantics: u32) -> Result<Initialised> {
     let (node, local) = build_machine(dir, &options.settings)?;
     let mut grants = vec![everything(&local)];
     grants.extend(althing_readings::grants());
     grants.extend(althing_capsules::grants(&[options.founder, local]));
     let founding = Founding { name: options.name.clone(), founder: options.founder, node, grants };
-    let realm = Realm::create(&Options::new(data_dir::realm(dir)), founding)?;
+    let realm = Realm::create_at(&Options::new(data_dir::realm(dir)), founding, semantics)?;
     Ok(Initialised { dir: dir.to_owned(), realm, node, local })
 }
 

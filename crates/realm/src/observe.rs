@@ -233,7 +233,12 @@ impl Opening {
         let core = &self.0.core;
         core.cluster.guide.set(guide).ok();
         let (blobs, runtime) = (Arc::clone(&core.blobs), tokio::runtime::Handle::current());
-        core.images.come_from(Box::new(move |hash| {
+        let claims = Arc::clone(&core.images.claims);
+        core.images.come_from(Box::new(move |hash, _| {
+            let _claim = runtime.block_on(claims.claim(hash));
+            if blobs.size(hash)?.is_some() {
+                return Ok(());
+            }
             let mut offset = blobs.stat(hash).map_err(Error::from)?.received;
             loop {
                 let (size, bytes) = runtime.block_on(fetch(*hash, offset))?;
@@ -243,7 +248,7 @@ impl Opening {
                     )));
                 }
                 let chunk = Chunk { offset, bytes: &bytes, hash: Hash::of(&bytes) };
-                let received = blobs.receive(hash, size, chunk).map_err(Error::from)?;
+                let received = blobs.receive_fetched(hash, size, chunk).map_err(Error::from)?;
                 if received.complete {
                     return Ok(());
                 }

@@ -1,21 +1,26 @@
 //! Snapshots in files: saved from a running realm, restored into an empty directory.
 
-use crate::{Options, Realm, cluster, halt::internal, realm::state_path};
+use crate::{
+    Options, Realm, cluster,
+    halt::internal,
+    realm::{Core, state_path},
+};
 use althing_blobs::Blobs;
 use althing_machine::{adoption_writes, sys::decode_pair};
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result, SYS, realm_id};
-use althing_state::snapshot;
+use althing_state::{View, snapshot};
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::{
     fs::{self, File},
     io::BufWriter,
     path::Path,
     sync::Arc,
 };
+use tempfile::{NamedTempFile, PersistError};
 
 /// The content of a snapshot.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct RestoredSnapshot {
     /// The realm's id.
     pub realm: String,
@@ -50,24 +55,7 @@ impl Realm {
         let save = move || {
             let _saving = core.saving.read();
             let held = core.flusher.hold(&core.store);
-            let at = |e: &dyn std::fmt::Display| {
-                Error::unavailable(format!("snapshot {}: {e}", path.display()))
-            };
-            let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty());
-            let temp = tempfile::NamedTempFile::new_in(dir.unwrap_or(Path::new(".")));
-            let temp = temp.map_err(|e| at(&e))?;
-            let header =
-                snapshot::write(held.view(), BufWriter::new(temp.as_file())).map_err(|e| at(&e))?;
-            temp.as_file().sync_all().map_err(|e| at(&e))?;
-            temp.persist_noclobber(&path).map_err(|e| match e.error.kind() {
-                std::io::ErrorKind::AlreadyExists => Error::conflict(format!(
-                    "snapshot {}: exists; choose another name",
-                    path.display()
-                )),
-                _ => at(&e.error),
-            })?;
-            sync(dir.unwrap_or(Path::new("."))).map_err(|e| at(&e))?;
-            Ok(RestoredSnapshot::new(&header))
+            save(held.view(), &path, |temp| temp.persist_noclobber(&path))
         };
         tokio::task::spawn_blocking(save).await.map_err(internal)?
     }
@@ -118,6 +106,52 @@ impl Realm {
     pub fn of_snapshot(file: &Path) -> Result<RealmId> {
         Ok(realm_id(&read_header(file)?.genesis))
     }
+}
+
+impl Core {
+    /// Saves the snapshot `before-semantics-N`. It replaces the file of a switch that was cut short.
+    pub(crate) async fn save_before_switch(self: &Arc<Self>, to: u32) -> Result<()> {
+        let core = Arc::clone(self);
+        let save = move || {
+            let _saving = core.saving.read();
+            let held = core.flusher.hold(&core.store);
+            // If another switch came first, its snapshot is the only way back.
+            if held.view().semantics().map_err(internal)? >= to {
+                return Ok(());
+            }
+            let dir = core.options.dir.join("snapshots");
+            let path = dir.join(format!("before-semantics-{to}.snapshot"));
+            let made = fs::create_dir_all(&dir).and_then(|()| sync(&core.options.dir));
+            made.map_err(|error| unsaved(&path, &error))?;
+            save(held.view(), &path, |temp| temp.persist(&path)).map(drop)
+        };
+        tokio::task::spawn_blocking(save).await.map_err(internal)?
+    }
+}
+
+/// Writes `view` beside `path`. `rename` gives the finished file its name.
+fn save(
+    view: &View,
+    path: &Path,
+    rename: impl FnOnce(NamedTempFile) -> Result<File, PersistError>,
+) -> Result<RestoredSnapshot> {
+    let at = |error: &dyn std::fmt::Display| unsaved(path, error);
+    let dir = path.parent().filter(|dir| !dir.as_os_str().is_empty()).unwrap_or(Path::new("."));
+    let temp = NamedTempFile::new_in(dir).map_err(|e| at(&e))?;
+    let header = snapshot::write(view, BufWriter::new(temp.as_file())).map_err(|e| at(&e))?;
+    temp.as_file().sync_all().map_err(|e| at(&e))?;
+    rename(temp).map_err(|e| match e.error.kind() {
+        std::io::ErrorKind::AlreadyExists => {
+            Error::conflict(format!("snapshot {}: exists; choose another name", path.display()))
+        }
+        _ => at(&e.error),
+    })?;
+    sync(dir).map_err(|e| at(&e))?;
+    Ok(RestoredSnapshot::new(&header))
+}
+
+fn unsaved(path: &Path, error: &dyn std::fmt::Display) -> Error {
+    Error::unavailable(format!("snapshot {}: {error}", path.display()))
 }
 
 /// The result of a restore.

@@ -6,7 +6,7 @@ use althing_protocol::{
     verify_all,
 };
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Entries read and checked at a time.
 const PAGE_ENTRIES: u64 = 4_096;
@@ -14,7 +14,7 @@ const PAGE_ENTRIES: u64 = 4_096;
 const PAGE_BYTES: usize = 8 << 20;
 
 /// The start of the part of the log that a node can verify.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum VerifyRange {
     /// From the first entry on: the chains start from the realm's id.
@@ -24,7 +24,7 @@ pub enum VerifyRange {
 }
 
 /// The result of a verification: everything that was recomputed agrees.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Verified {
     /// Where the verified part of the log starts.
     pub from: VerifyRange,

@@ -3,7 +3,7 @@
 use super::{settings::Settings, up};
 use crate::{context::Context, exit::Outcome, output::fields};
 use althing_node::{InitOptions, Initialised};
-use althing_protocol::{Kind, PublicKey, Result};
+use althing_protocol::{Kind, PublicKey, Result, SEMANTICS, SEMANTICS_FIRST};
 use serde_json::json;
 use std::path::Path;
 
@@ -27,6 +27,10 @@ pub(crate) struct Args {
     /// Public key of the founder, or its name in the keystore [default: the key `founder`]
     #[arg(long, value_name = "KEY")]
     founder: Option<String>,
+    /// Number of the semantics. With a lower number, machines with an older binary can join
+    #[arg(long, value_name = "NUMBER", default_value_t = SEMANTICS)]
+    #[arg(value_parser = clap::value_parser!(u32).range(i64::from(SEMANTICS_FIRST)..=i64::from(SEMANTICS)))]
+    semantics: u32,
     #[command(flatten)]
     settings: Settings,
 }
@@ -37,7 +41,9 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
         Some(name) => context.public_key(name)?,
         None => founder(context)?,
     };
-    let made = init(&data, &args.name, founder, args.settings.pairs())?;
+    let (name, settings) = (args.name.clone(), args.settings.pairs());
+    let options = InitOptions { dir: data, name, founder, settings };
+    let made = althing_node::init_at(&options, args.semantics)?;
     let document = json!({
         "realm": made.realm.to_string(), "name": args.name, "data": made.dir,
         "founder": founder.to_string(), "node": made.node.to_string(), "local": made.local.to_string(),

@@ -43,6 +43,7 @@ pub(crate) mod readings;
 pub(crate) mod receipts;
 pub(crate) mod repair;
 pub(crate) mod role;
+pub(crate) mod semantics;
 pub(crate) mod settings;
 pub(crate) mod sidecar;
 pub(crate) mod sign;
@@ -59,23 +60,13 @@ use althing_protocol::Error;
 use serde_json::Value;
 use std::io::{IsTerminal as _, Write as _, stderr, stdin};
 
-/// A text field of an operation's output; empty where there is none.
-fn text(output: &Value, field: &str) -> String {
-    match output.get(field) {
-        Some(Value::String(text)) => text.clone(),
-        Some(Value::Null) | None => String::new(),
-        Some(other) => other.to_string(),
+/// A guest's JSON on one line: a text as it is, `null` as nothing.
+pub(crate) fn inline(value: &Value) -> String {
+    match value {
+        Value::String(text) => text.clone(),
+        Value::Null => String::new(),
+        other => other.to_string(),
     }
-}
-
-/// A number of an operation's output; 0 where there is none.
-fn number(output: &Value, field: &str) -> u64 {
-    output.get(field).and_then(Value::as_u64).unwrap_or(0)
-}
-
-/// The rows of an operation's output.
-fn rows<'a>(output: &'a Value, field: &str) -> &'a [Value] {
-    output.get(field).and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
 /// JSON for people: a text as it is, anything else as JSON.

@@ -41,7 +41,7 @@ pub(crate) struct Health {
     /// Why it cannot lead; empty when it can.
     #[prost(string, tag = "3")]
     pub(crate) unfit: String,
-    /// Number of the semantics that it runs.
+    /// The highest number of the semantics that its binary runs.
     #[prost(uint32, tag = "4")]
     pub(crate) semantics: u32,
     /// Version of its binary.
@@ -226,11 +226,15 @@ async fn ask(core: &Core, id: u64) -> Option<String> {
     hear(core, id).await.err().and_then(refused)
 }
 
+/// Asks member `id` for its health.
+pub(super) async fn of(core: &Core, id: u64, wait: Duration) -> Result<Health> {
+    decode("health", &core.cluster.links.ask(id, kind::HEALTH, Bytes::new(), wait).await?)
+}
+
 /// Asks one how it is; gives its clock less this node's.
 pub(super) async fn hear(core: &Core, id: u64) -> Result<i64> {
     let (begun, before_us) = (Instant::now(), now_us());
-    let answer = core.cluster.links.ask(id, kind::HEALTH, Bytes::new(), ANSWER_WAIT).await?;
-    let health: Health = decode("health", &answer)?;
+    let health = of(core, id, ANSWER_WAIT).await?;
     let half_us = u64::try_from(begun.elapsed().as_micros() / 2).unwrap_or(0);
     let (theirs, ours) = (health.now_us, before_us.saturating_add(half_us));
     let offset_us = i64::try_from(i128::from(theirs) - i128::from(ours)).unwrap_or(i64::MAX);

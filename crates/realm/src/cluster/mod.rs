@@ -8,6 +8,7 @@
 //!   quorum     whom the realm can do without       live       how the members are
 //!   ballot     the leader has checkpoints vouched  divergence where nodes differ
 //!   reseed     the state for a node that lost its own
+//!   semantics  whether the members can run a number of the semantics
 //!   ticks      what is due without an instruction
 //!   bulk       pipes for data that is too large for the log
 //!   desk       questions about work that only the leader does
@@ -38,6 +39,7 @@ mod reconcile;
 mod report;
 pub(crate) mod reseed;
 mod roster;
+mod semantics;
 mod service;
 mod snapshots;
 mod ticks;
@@ -56,6 +58,8 @@ pub(crate) use prefetch::{APPENDED_MAX, may_stage, run as prefetch};
 pub(crate) use reconcile::run as reconcile;
 pub(crate) use report::run as report;
 pub(crate) use roster::{keep as keep_book, learn as learn_members};
+pub use semantics::MemberSemantics;
+pub(crate) use semantics::{left_behind, old_leader};
 pub(crate) use ticks::run as tick;
 
 use crate::{
@@ -112,7 +116,7 @@ pub(crate) struct Cluster {
     pub(crate) members_changed: watch::Sender<()>,
     /// Somebody unknown speaks as the log of a member does.
     knocked: AtomicBool,
-    /// One blob is fetched at a time.
+    /// One blob is fetched at a time, beside the image that apply waits for.
     pub(crate) fetching: Mutex<()>,
     /// One snapshot is received at a time.
     pub(crate) receiving: Mutex<()>,

@@ -54,8 +54,19 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
     }
     let mut members = core.machine.members(&core.store.view()).map_err(internal)?;
     members.retain(v1::Member::is_current);
-    let (progress, me) = (log.progress(), core.cluster.me);
+    let (mut progress, me) = (log.progress(), core.cluster.me);
     let last = log.last()?.unwrap_or(0);
+    // An older binary takes entries until it meets a switch of the semantics, and stops there. With a vote,
+    // that node could cost the realm its majority.
+    for member in &members {
+        let is_next = member.is_voter() && !standing.members.voters.contains(&member.id);
+        if is_next
+            && is_near(&progress, member.id, last)
+            && !core.follows_semantics(member.id).await?
+        {
+            progress.remove(&member.id);
+        }
+    }
     if let Some(wanted) = wanted(&standing, &members, &progress, last, me) {
         log.change_members(wanted.voters, wanted.learners).await?;
         return Ok(());

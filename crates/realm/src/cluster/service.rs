@@ -43,6 +43,11 @@ impl Handler for Service {
         }
     }
 
+    /// Apply may wait for an image, while capsules and forwarded requests fill the connection.
+    fn is_urgent(&self, kind: Kind) -> bool {
+        kind == kind::BLOB
+    }
+
     fn call(
         &self,
         from: PublicKey,
@@ -93,7 +98,7 @@ async fn answer(core: &Arc<Core>, from: PublicKey, kind: Kind, body: Bytes) -> R
             core.cluster.pulse.speaks(id);
             core.cluster.log()?.handle_call(id, body).await
         }
-        kind::SUBMIT => core.enter_for(&body).await,
+        kind::SUBMIT => core.answer_forwarded(&body).await,
         kind::READ_INDEX => {
             let index = core.cluster.log()?.read_index().await?;
             Ok(Bytes::copy_from_slice(&index.to_le_bytes()))

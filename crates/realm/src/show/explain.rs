@@ -12,7 +12,7 @@ use althing_state::{Change, Value as Stored};
 use data_encoding::HEXLOWER;
 use prost::Message;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// Bytes of a key or a value that are shown; of a longer one, its start.
 const SHOWN_BYTES_MAX: usize = 1_024;
@@ -20,7 +20,7 @@ const SHOWN_BYTES_MAX: usize = 1_024;
 const CHANGES_MAX: usize = 10_000;
 
 /// What an entry did, run again.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownExplanation {
     /// The entry.
     pub index: u64,
@@ -29,7 +29,7 @@ pub struct ShownExplanation {
     /// Its instructions in order.
     pub instructions: Vec<InstructionShown>,
     /// Messages that were delivered to actors, behind the instructions or by a tick, in order.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deliveries: Vec<DeliveryShown>,
     /// Why the envelope was refused as a whole, when it was: there are no instructions then.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -38,13 +38,13 @@ pub struct ShownExplanation {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub writes_digest: Option<String>,
     /// Lines that programs logged.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub logs: Vec<LogShown>,
     /// Whether the result is the one that this node recorded; absent when it keeps none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub agrees: Option<bool>,
     /// The recorded outcomes, when they are others.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub recorded: Vec<ShownOutcome>,
     /// The recorded digest of writes, when the result is another.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -52,7 +52,7 @@ pub struct ShownExplanation {
 }
 
 /// What an instruction did.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct InstructionShown {
     /// Who signed it.
     pub author: String,
@@ -70,17 +70,17 @@ pub struct InstructionShown {
     /// What its program asked of the host, in order.
     pub calls: Vec<CallShown>,
     /// Further ones.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "is_zero")]
     pub calls_dropped: u64,
     /// What changed in the state, by key.
     pub writes: Vec<ChangeShown>,
     /// Further ones.
-    #[serde(skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "is_zero")]
     pub writes_dropped: u64,
 }
 
 /// A message that was delivered to an actor, or could not be.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct DeliveryShown {
     /// The actor.
     pub actor: String,
@@ -100,7 +100,7 @@ impl From<DeliveryExplained> for DeliveryShown {
 }
 
 /// A need and the grant that met it.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct GrantShown {
     /// What was to be done.
     pub need: String,
@@ -111,19 +111,19 @@ pub struct GrantShown {
     /// The method, or `*`.
     pub method: String,
     /// Where it reaches; empty is everywhere.
-    #[serde(skip_serializing_if = "String::is_empty")]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub prefix: String,
 }
 
 /// A call of a host function.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct CallShown {
     /// The function.
     pub function: String,
     /// Its arguments, long ones cut.
     pub args: Vec<(String, String)>,
     /// What it gave, if anything.
-    #[serde(skip_serializing_if = "String::is_empty")]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
     pub result: String,
     /// What it cost, and what the program cost that it called.
     pub fuel: u64,
@@ -131,12 +131,12 @@ pub struct CallShown {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub granted_to: Option<String>,
     /// What that program asked of the host, in order.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub calls: Vec<CallShown>,
 }
 
 /// A key that was written.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ChangeShown {
     /// Whose it is: a program, or one of the machine's own keyspaces.
     pub keyspace: String,
@@ -151,7 +151,7 @@ pub struct ChangeShown {
 }
 
 /// Bytes, or the start of them.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct BytesShown {
     /// As text.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -164,7 +164,7 @@ pub struct BytesShown {
 }
 
 /// A line of a program's log.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct LogShown {
     /// The program.
     pub program: String,

@@ -22,19 +22,20 @@ use althing_protocol::{ACTOR, Batch, Error, Kind, Result, SYS, decode, v1};
 use data_encoding::HEXLOWER;
 use prost::Message;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// An entry, for people and programs that read JSON.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownEntry {
     /// Its index.
     pub index: u64,
     /// Term of the leader that proposed it.
     pub term: u64,
     /// `signed`, `tick`, `checkpoint`, or `engine` for the consensus engine's own.
-    pub kind: &'static str,
+    pub kind: String,
     /// What it did, in a few words that leave out who signed it: `put /notes/first`.
+    #[serde(default)] // An older node lacks the field.
     pub summary: String,
     /// When it was proposed, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -52,7 +53,7 @@ pub struct ShownEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
     /// What was to be done, and what it gave.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub instructions: Vec<ShownInstruction>,
     /// What a tick gave, when it has something to tell.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -63,7 +64,7 @@ pub struct ShownEntry {
 }
 
 /// An instruction and its outcome.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownInstruction {
     /// The program.
     pub program: String,
@@ -71,6 +72,7 @@ pub struct ShownInstruction {
     pub method: String,
     /// The args, if they are JSON; those of native programs are shown as JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "althing_operations::present")]
     pub args: Option<Value>,
     /// The args in base64, if they are not.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -81,7 +83,7 @@ pub struct ShownInstruction {
 }
 
 /// What an instruction gave.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownOutcome {
     /// Index of the entry in which it ran: for a retry, the first one.
     pub index: u64,
@@ -89,7 +91,7 @@ pub struct ShownOutcome {
     pub ok: bool,
     /// Kind of error.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub kind: Option<&'static str>,
+    pub kind: Option<String>,
     /// The error's text.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
@@ -98,19 +100,20 @@ pub struct ShownOutcome {
     pub retry_after_ms: Option<u64>,
     /// The output, if it is JSON; that of native programs is shown as JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "althing_operations::present")]
     pub output: Option<Value>,
     /// The output in base64, if it is not.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub output_base64: Option<String>,
     /// What it emitted.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub events: Vec<ShownEvent>,
     /// Fuel used.
     pub fuel: u64,
 }
 
 /// An event.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownEvent {
     /// Who emitted it.
     pub program: String,
@@ -118,6 +121,7 @@ pub struct ShownEvent {
     pub topic: String,
     /// The data, if it is JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "althing_operations::present")]
     pub data: Option<Value>,
     /// The data, if it is text and not JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -128,7 +132,7 @@ pub struct ShownEvent {
 }
 
 /// The values of a checkpoint.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownCheckpoint {
     /// The entry they hold after.
     pub index: u64,
@@ -155,7 +159,7 @@ fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
     let mut shown = ShownEntry {
         index: item.index,
         term: item.term,
-        kind: "engine",
+        kind: "engine".into(),
         summary: String::new(),
         timestamp_us: None,
         author: None,
@@ -171,7 +175,7 @@ fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
     shown.timestamp_us = Some(entry.timestamp_us);
     match entry.kind {
         Some(v1::entry::Kind::Signed(signed)) => {
-            shown.kind = "signed";
+            shown.kind = "signed".into();
             let envelope = signed.envelope.unwrap_or_default();
             let batch = Batch::decode(&envelope).map_err(internal)?;
             shown.signature = Some(HEXLOWER.encode(&envelope.signature));
@@ -180,7 +184,7 @@ fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
             shown.instructions = show_instructions(item, batch.instructions)?;
         }
         Some(v1::entry::Kind::Checkpoint(checkpoint)) => {
-            shown.kind = "checkpoint";
+            shown.kind = "checkpoint".into();
             shown.checkpoint = Some(ShownCheckpoint {
                 index: checkpoint.index,
                 entry_chain: HEXLOWER.encode(&checkpoint.entry_chain),
@@ -189,7 +193,7 @@ fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
             });
         }
         Some(v1::entry::Kind::Tick(_)) | None => {
-            shown.kind = "tick";
+            shown.kind = "tick".into();
             let outcome = outcomes(item)?.next();
             shown.outcome =
                 outcome.map(|outcome| show_outcome(&v1::Instruction::default(), outcome));
@@ -234,7 +238,7 @@ pub fn show_outcome(instruction: &v1::Instruction, outcome: v1::Outcome) -> Show
         Some(v1::outcome::Result::Failure(failure)) => {
             let error = Error::from(&failure);
             shown.ok = false;
-            shown.kind = Some(Kind::name(error.kind));
+            shown.kind = Some(Kind::name(error.kind).into());
             shown.message = Some(error.message);
             shown.retry_after_ms = error.retry_after_ms;
         }
@@ -342,7 +346,7 @@ mod tests {
                 fuel: 12,
             },
         ];
-        let signed = v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) });
+        let signed = v1::entry::Kind::Signed(v1::Signed::from(envelope));
         let expected = json!({
             "index": 9, "term": 2, "timestamp_us": 5, "kind": "signed",
             "author": author.to_string(), "session": 3, "sequence": 4, "signature": signature,

@@ -40,6 +40,9 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
             decode(bytes, |name: v1::ProgramName| json!({"program": name.program}))
         }
         "program_rules" => decode(bytes, program_rules),
+        "semantics" => {
+            decode(bytes, |switch: v1::Semantics| json!({"to": switch.to, "anyway": switch.anyway}))
+        }
         _ => members::args(method, bytes),
     }
 }
@@ -187,17 +190,10 @@ fn grant(grant: v1::Grant) -> Value {
 }
 
 fn stage(stage: v1::Stage) -> Value {
-    let manifest = stage.manifest.unwrap_or_default();
-    let shown =
-        fields().with("program", stage.program).with("image", HEXLOWER.encode(&stage.image)).with(
-            "manifest",
-            json!({
-                "version": manifest.version,
-                "description": manifest.description,
-                "fuel_max": manifest.fuel_max,
-                "memory_bytes_max": manifest.memory_bytes_max,
-            }),
-        );
+    let shown = fields()
+        .with("program", stage.program)
+        .with("image", HEXLOWER.encode(&stage.image))
+        .with("manifest", json!(stage.manifest.unwrap_or_default()));
     let Some(v1::ImageSignature { publisher, signature }) = stage.signature else {
         return shown.done();
     };

@@ -15,10 +15,12 @@ mod images;
 mod joining;
 mod lifecycle;
 mod members;
+mod merging;
 mod moved;
 #[path = "common/nodes.rs"]
 mod nodes;
 mod programs;
 mod queries;
 mod restore;
+mod semantics;
 mod snapshots;

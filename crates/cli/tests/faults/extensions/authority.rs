@@ -54,6 +54,7 @@ async fn with_every_grant_the_rules_of_the_realm_stay_closed() {
         "extension",
         "models",
         "snapshot",
+        "semantics",
     ];
     let is_rule = |name: &str| {
         topics.iter().any(|topic| name.starts_with(&format!("action:{topic}.")))
@@ -70,6 +71,7 @@ async fn with_every_grant_the_rules_of_the_realm_stay_closed() {
     };
     for v1::Instruction { method, args, .. } in [
         sys::grant(&grant),
+        sys::semantics(2, true),
         sys::put("/.althing/policies/", "{}"),
         sys::delete("/.althing/nodes/keys"),
     ] {

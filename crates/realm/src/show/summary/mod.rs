@@ -53,7 +53,7 @@ struct Run {
 
 /// The words for `entry`.
 pub(super) fn of(entry: &ShownEntry) -> String {
-    match entry.kind {
+    match entry.kind.as_str() {
         "signed" => signed(&entry.instructions),
         "checkpoint" => {
             let index = entry.checkpoint.as_ref().map_or(0, |checkpoint| checkpoint.index);
@@ -117,6 +117,9 @@ fn deed(instruction: &ShownInstruction) -> Deed {
     let output = instruction.outcome.as_ref().and_then(|outcome| outcome.output.as_ref());
     let output = output.unwrap_or(&Value::Null);
     let told = match instruction.program.as_str() {
+        SYS if instruction.method == "semantics" => {
+            Some(Deed::new("raised", "raise", format!("the semantics to {}", args["to"])))
+        }
         SYS => of_keys(&instruction.method, args, output)
             .or_else(|| of_grants(&instruction.method, args))
             .or_else(|| of_programs(&instruction.method, args))

@@ -109,11 +109,7 @@ impl World {
 
     /// Runs an operation as the founder.
     pub async fn call(&self, name: &str, input: Value) -> Result<Value> {
-        let registry = Registry::new(self.realm.operations()).unwrap();
-        let caller = Caller { key: self.founder.public(), name: "founder".into() };
-        let authority = Arc::new(Founder(Arc::clone(&self.realm), self.founder.clone()));
-        let context = Context { caller, read: Freshness::Local, authority };
-        registry.dispatch(context, name, input).await
+        call(&self.realm, &self.founder, name, input).await
     }
 
     /// Uploads, stages and activates `component` as `program`, with all the fuel there is.
@@ -127,6 +123,15 @@ impl World {
         output(&self.run(sys::stage(&stage)).await);
         output(&self.run(sys::activate(&v1::Activate { program, image })).await);
     }
+}
+
+/// Runs an operation as `key`.
+pub async fn call(realm: &Arc<Realm>, key: &SecretKey, name: &str, input: Value) -> Result<Value> {
+    let registry = Registry::new(realm.operations()).unwrap();
+    let caller = Caller { key: key.public(), name: "founder".into() };
+    let authority = Arc::new(Founder(Arc::clone(realm), key.clone()));
+    let context = Context { caller, read: Freshness::Local, authority };
+    registry.dispatch(context, name, input).await
 }
 
 /// A contract whose `apply` does `apply`, and whose `query` does `query`; they return `$done`.

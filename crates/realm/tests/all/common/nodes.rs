@@ -1,7 +1,7 @@
 //! Nodes of one realm in one process, over real connections.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
-use althing_protocol::{Contact, JoinToken, SecretKey, sys, v1};
+use althing_protocol::{Contact, JoinToken, SEMANTICS, SecretKey, sys, v1};
 use althing_realm::{Founding, Freshness, Identity, Options, Realm};
 use althing_state::Key;
 use std::{
@@ -34,6 +34,10 @@ pub fn options(dir: &Path, node: u8) -> Options {
 }
 
 pub async fn found(dir: &Path) -> Arc<Realm> {
+    found_at(dir, SEMANTICS).await
+}
+
+pub async fn found_at(dir: &Path, semantics: u32) -> Arc<Realm> {
     let options = options(dir, 1);
     let founding = Founding {
         name: "test".into(),
@@ -41,7 +45,7 @@ pub async fn found(dir: &Path) -> Arc<Realm> {
         node: key(101).public(),
         grants: Vec::new(),
     };
-    Realm::create(&options, founding).unwrap();
+    Realm::create_at(&options, founding, semantics).unwrap();
     Realm::open(options).await.unwrap()
 }
 

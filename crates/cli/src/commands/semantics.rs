@@ -1,0 +1,126 @@
+//! `althing semantics`: shows and raises the number of the realm's semantics.
+
+use crate::{
+    answer::Answer,
+    context::Context,
+    exit::Outcome,
+    output::{printable, table},
+};
+use althing_node::outputs::semantics::{MemberSemantics, SemanticsShown, SwitchChecked};
+use althing_operations::sys::Done;
+use althing_protocol::{Error, Kind, SEMANTICS_FIRST};
+use serde::Serialize;
+use serde_json::json;
+
+/// Show the number of the realm's semantics, or raise it
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The semantics are the rules by which nodes run the log. A binary runs every number up to its own.
+First replace the binary on all machines, then raise the number. The switch needs the grant
+sys/semantics. After the switch, older binaries cannot run the realm.
+
+Before the switch, the leader saves the snapshot before-semantics-NUMBER. A realm with one voter
+can go back to this snapshot. A realm with several voters has no way back.
+
+Examples:
+  althing semantics
+  althing semantics 2 --dry-run
+  althing semantics 2")]
+pub(crate) struct Args {
+    /// Switch the realm to this number
+    number: Option<u32>,
+    /// Only check the number and the members; change nothing
+    #[arg(long, requires = "number")]
+    dry_run: bool,
+    /// Go on without learners that do not answer or cannot run the number
+    #[arg(long, requires = "number")]
+    anyway: bool,
+}
+
+#[derive(Serialize)]
+struct Switched {
+    #[serde(flatten)]
+    checked: SwitchChecked,
+    dry_run: bool,
+    /// The entry of the switch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    index: Option<u64>,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let Some(to) = args.number else { return show(context).await };
+    // The leader writes the whole state to a file first.
+    let remote = context.patient_remote().await?;
+    let input = json!({"to": to, "anyway": args.anyway});
+    let checked = remote.ask("query:semantics.check.v1", input.clone()).await;
+    let checked = checked.map_err(name_old_node)?;
+    let index = match args.dry_run {
+        true => None,
+        false => Some(remote.ask::<Done>("action:semantics.raise.v1", input).await?.index),
+    };
+    let switched = Switched { checked, dry_run: args.dry_run, index };
+    context.out.show(&switched, || report(&switched))
+}
+
+async fn show(context: &Context) -> Outcome {
+    let shown = context.remote().await?.ask("query:semantics.show.v1", json!({})).await;
+    let shown: Answer<SemanticsShown> = shown.map_err(name_old_node)?;
+    context.out.show(&shown, || {
+        let mut parts = vec![advice(&shown)];
+        parts.extend(
+            shown.unsettled.iter().map(|why| format!("This may be old: {}", printable(why))),
+        );
+        parts.push(table(&["ID", "ROLE", "RUNS", "VERSION"], shown.members.iter().map(row), ""));
+        parts.join("\n\n")
+    })
+}
+
+/// The queries answer `not-found` only if the node does not have them.
+fn name_old_node(error: Error) -> Error {
+    if error.kind != Kind::NotFound {
+        return error;
+    }
+    Error::conflict(format!(
+        "node: runs only semantics {SEMANTICS_FIRST}, and knows no switch; stop the node, and start it \
+         with this binary"
+    ))
+}
+
+fn advice(shown: &SemanticsShown) -> String {
+    let SemanticsShown { semantics, newest, members, .. } = shown;
+    let next = if semantics >= newest {
+        "This node knows no higher number.".to_owned()
+    } else if members.is_empty() {
+        format!("This node can run semantics {newest}.")
+    } else if members.iter().all(|member| member.can_run(*newest)) {
+        format!("All members can run {newest}. To switch: althing semantics {newest}")
+    } else {
+        format!("Before you switch to {newest}, start all members with the new binary.")
+    };
+    format!("The realm runs semantics {semantics}. {next}")
+}
+
+fn row(member: &MemberSemantics) -> Vec<String> {
+    vec![
+        member.id.to_string(),
+        if member.votes { "voter" } else { "learner" }.to_owned(),
+        member.runs.map_or_else(|| "does not answer".to_owned(), |runs| format!("up to {runs}")),
+        member.version.clone().unwrap_or_default(),
+    ]
+}
+
+fn report(switched: &Switched) -> String {
+    let SwitchChecked { from, to, leader, left_behind } = &switched.checked;
+    let leader = leader.map_or_else(|| "The leader".to_owned(), |id| format!("Member {id}"));
+    let mut lines = vec![match switched.index {
+        None => format!("The realm can switch from semantics {from} to {to}. This was a dry run."),
+        Some(index) => format!(
+            "The realm runs semantics {to} since entry {index}.\n\
+             {leader} saved the snapshot before-semantics-{to}."
+        ),
+    }];
+    lines.extend(left_behind.iter().map(|id| {
+        format!("If learner {id} has an older binary, it stops at the switch and loses nothing.")
+    }));
+    lines.join("\n")
+}

@@ -1,0 +1,32 @@
+//! The switch to a higher number of the semantics.
+
+use super::done;
+use crate::{GrantNeeded, Operation};
+use althing_protocol::{SYS, sys};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::json;
+
+pub(super) fn actions() -> Vec<Operation> {
+    vec![
+        Operation::action(
+            "action:semantics.raise.v1",
+            "Switches the realm to a higher number of the semantics, which older binaries cannot run.",
+            GrantNeeded::new(SYS, "semantics"),
+            |input: SwitchInput| Ok(vec![sys::semantics(input.to, input.anyway)]),
+            done,
+        )
+        .example(json!({"to": 2})),
+    ]
+}
+
+/// A switch of the semantics.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SwitchInput {
+    /// The new number. It must be higher than the number in force.
+    pub to: u32,
+    /// Go on without learners that do not answer or cannot run the new number.
+    #[serde(default)]
+    pub anyway: bool,
+}

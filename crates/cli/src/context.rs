@@ -1,9 +1,9 @@
 //! What every command has: the global flags, where to print, and the node to talk to.
 
-use crate::{output::Output, values};
+use crate::{answer, output::Output, values};
 use althing_capsules::{Concluded, Unsigned};
 use althing_client::{Client, Endpoint, Keystore, Options, Token};
-use althing_operations::Freshness;
+use althing_operations::{Freshness, sys::TxnOutput};
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey};
 use clap::Args;
 use etcetera::BaseStrategy as _;
@@ -215,7 +215,7 @@ impl Remote {
         Ok(Self { client: Client::connect_with(endpoint, signer, options).await?, read })
     }
 
-    /// Runs an operation.
+    /// Runs an operation. If the command reads the answer, use [`Remote::ask`].
     ///
     /// # Errors
     /// The operation's, and `unavailable`.
@@ -229,8 +229,18 @@ impl Remote {
         operation: &str,
         input: Value,
     ) -> Result<T> {
-        serde_json::from_value(self.call(operation, input).await?)
-            .map_err(|e| Error::internal(format!("answer to {operation}: {e}")))
+        answer::read(operation, self.call(operation, input).await?)
+    }
+
+    /// Runs a query without input that the command can do without. If the query fails, gives none.
+    ///
+    /// # Errors
+    /// `internal`, when the answer does not have the shape of `T`.
+    pub(crate) async fn ask_if_offered<T: DeserializeOwned>(
+        &self,
+        query: &str,
+    ) -> Result<Option<T>> {
+        self.call(query, json!({})).await.ok().map(|json| answer::read(query, json)).transpose()
     }
 
     /// Whether the user's own key signs.
@@ -247,7 +257,7 @@ impl Remote {
         input["sign"] = self.signs().into();
         let Concluded { index, unsigned } = self.ask(operation, input).await?;
         let Some(Unsigned { txn, ticket }) = unsigned else { return Ok(index) };
-        let done = match self.call("action:kv.txn.v1", txn).await {
+        let done = match self.ask::<TxnOutput>("action:kv.txn.v1", txn).await {
             // The entry may be committed yet, so the node must go on holding the chunks.
             Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Internal) => {
                 return Err(error);
@@ -256,11 +266,11 @@ impl Remote {
         };
         let confirmed = self.call("action:capsule.confirm.v1", json!({ "ticket": ticket })).await;
         let done = done?;
-        if done["succeeded"] != true {
+        if !done.succeeded {
             return Err(Error::conflict(
                 "transaction: another writer changed one of its paths meanwhile; repeat the command",
             ));
         }
-        confirmed.map(|_| done["index"].as_u64())
+        confirmed.map(|_| Some(done.index))
     }
 }

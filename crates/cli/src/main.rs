@@ -1,5 +1,6 @@
 //! The `althing` command: a thin caller of operations, and `up`, which runs a node.
 
+mod answer;
 mod cli;
 mod commands;
 mod context;

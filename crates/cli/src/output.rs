@@ -185,6 +185,11 @@ pub(crate) fn number(n: u64) -> String {
     shown
 }
 
+/// The cell for a value that may be absent.
+pub(crate) fn or_blank(value: Option<impl Display>) -> String {
+    value.map(|value| value.to_string()).unwrap_or_default()
+}
+
 /// So many of something, whose plural ends in an s.
 pub(crate) fn counted(n: u64, what: &str) -> String {
     format!("{} {what}{}", number(n), if n == 1 { "" } else { "s" })

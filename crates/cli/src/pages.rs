@@ -1,7 +1,8 @@
 //! `query:kv.list.v1`, page by page.
 
 use crate::{context::Remote, values};
-use althing_protocol::{Error, Result, limits};
+use althing_node::outputs::kv::{Item, Page};
+use althing_protocol::{Result, limits};
 use serde_json::{Map, Value};
 
 /// Items of one page: as many as the node gives.
@@ -49,20 +50,16 @@ impl<'a> Pages<'a> {
     }
 
     /// The next page; `None` when all or the limit are given.
-    pub(crate) async fn next(&mut self) -> Result<Option<Vec<Value>>> {
+    pub(crate) async fn next(&mut self) -> Result<Option<Vec<Item>>> {
         if !self.more || self.left == 0 {
             return Ok(None);
         }
         self.input.insert("limit".into(), self.left.min(PAGE_ITEMS).into());
-        let mut page = self.remote.call("query:kv.list.v1", self.input.clone().into()).await?;
-        self.more = page.get("more") == Some(&Value::Bool(true));
-        let items = match page.get_mut("items").map(Value::take) {
-            Some(Value::Array(items)) => items,
-            _ => return Err(Error::internal("answer to query:kv.list.v1: has no items")),
-        };
+        let Page { items, more, .. } =
+            self.remote.ask("query:kv.list.v1", self.input.clone().into()).await?;
+        self.more = more;
         self.left = self.left.saturating_sub(items.len() as u64);
-        let last = items.last().and_then(|item| values::extract(item, "key"));
-        match last {
+        match items.last().map(Item::key_bytes).transpose()? {
             Some(key) => {
                 for name in ["after", "after_base64"] {
                     self.input.remove(name);

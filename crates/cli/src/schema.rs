@@ -1,12 +1,23 @@
 //! JSON schemas of arguments, in words.
 
-use crate::output::printable;
+use crate::{commands::inline, output::printable};
 use serde_json::Value;
 
 /// Bounds from here on are those of a type, and say nothing to people.
 const BOUND_HIDDEN_MIN: f64 = i32::MAX as f64;
 /// The types of JSON, in the order in which they are told.
 const TYPES: [&str; 7] = ["boolean", "integer", "number", "string", "array", "object", "null"];
+
+/// The text under `keyword`; empty if there is none. Authors write schemas and descriptions, so any
+/// keyword may be absent.
+pub(crate) fn text(schema: &Value, keyword: &str) -> String {
+    inline(&schema[keyword])
+}
+
+/// The list under `keyword`; empty if there is none.
+pub(crate) fn list<'a>(schema: &'a Value, keyword: &str) -> &'a [Value] {
+    schema[keyword].as_array().map_or(&[], Vec::as_slice)
+}
 
 /// What a schema takes: `integer from 0 to 255`, `list of string`.
 pub(crate) fn words(schema: &Value) -> String {

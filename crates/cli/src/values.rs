@@ -1,8 +1,8 @@
 //! Values and args: from the command line, a file, or stdin.
 
+use althing_node::outputs::admin::Status;
 pub(crate) use althing_operations::text::insert;
 use althing_protocol::{Error, Result, text_of};
-use data_encoding::BASE64;
 use serde_json::Value;
 use std::{
     convert::Infallible,
@@ -124,15 +124,6 @@ pub(crate) fn file_error(path: impl AsRef<std::path::Path>, error: &std::io::Err
     }
 }
 
-/// The bytes that an operation's output has as `name` or `name_base64`.
-pub(crate) fn extract(output: &Value, name: &str) -> Option<Vec<u8>> {
-    if let Some(text) = output.get(name).and_then(Value::as_str) {
-        return Some(text.as_bytes().to_vec());
-    }
-    let encoded = output.get(format!("{name}_base64"))?.as_str()?;
-    BASE64.decode(encoded.as_bytes()).ok()
-}
-
 /// A time on the command line: seconds, minutes, hours or days from now.
 pub(crate) fn duration(text: &str) -> Result<std::time::Duration, String> {
     humantime::parse_duration(text)
@@ -148,13 +139,14 @@ pub(crate) async fn from_now_us(
     remote: &crate::context::Remote,
     lifetime: std::time::Duration,
 ) -> Result<Option<u64>> {
-    let status = remote.call("query:realm.status.v1", serde_json::json!({})).await?;
+    let status: Status = remote.ask("query:realm.status.v1", serde_json::json!({})).await?;
     // A node of an older version says only what time its last entry has.
-    let clock_us = status.get("clock_us").and_then(Value::as_u64).unwrap_or_else(|| {
+    let clock_us = if status.clock_us > 0 {
+        status.clock_us
+    } else {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let last_us = status.get("timestamp_us").and_then(Value::as_u64).unwrap_or(0);
-        last_us.max(u64::try_from(now.as_micros()).unwrap_or(u64::MAX))
-    });
+        status.timestamp_us.max(u64::try_from(now.as_micros()).unwrap_or(u64::MAX))
+    };
     let lifetime_us = u64::try_from(lifetime.as_micros()).ok();
     Ok(lifetime_us.and_then(|us| clock_us.checked_add(us)))
 }
@@ -199,13 +191,6 @@ mod tests {
     }
 
     proptest! {
-        #[test]
-        fn bytes_survive_the_way_through_json(bytes: Vec<u8>) {
-            let mut input = serde_json::Map::new();
-            insert(&mut input, "value", bytes.clone());
-            prop_assert_eq!(extract(&Value::Object(input), "value"), Some(bytes));
-        }
-
         #[test]
         fn any_text_can_be_given(text: String) {
             let argument = if text.starts_with('@') { format!("@{text}") } else { text.clone() };

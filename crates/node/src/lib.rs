@@ -29,6 +29,7 @@ mod metrics;
 mod names;
 mod node;
 mod observer;
+pub mod outputs;
 mod ping;
 mod plugins;
 mod reach;
@@ -46,7 +47,7 @@ pub use config::{
     Board, BoardKind, Bucket, Capsules, Config, Data, Http, Limits, Listen, Log, Machine, Name,
     Names, Observe, Overrides, Peers, Plugin, Polling, S3, Sandbox, Settings,
 };
-pub use init::{InitOptions, Initialised, init};
+pub use init::{InitOptions, Initialised, init, init_at};
 pub use join::{JoinOptions, Joined, join};
 pub use node::Node;
 pub use observer::{ObserveOptions, observe};

@@ -14,11 +14,12 @@ const METHOD: &str = "leave";
 #[serde(deny_unknown_fields)]
 struct Nothing {}
 
-#[derive(Serialize, JsonSchema)]
-struct Left {
+/// The end of a membership.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Left {
     /// Index of the entry that ended the membership; absent when it could not be heard any more.
     #[serde(skip_serializing_if = "Option::is_none")]
-    index: Option<u64>,
+    pub index: Option<u64>,
 }
 
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {

@@ -26,20 +26,22 @@ pub(crate) const METHOD: &str = "status";
 #[serde(deny_unknown_fields)]
 struct Nothing {}
 
-#[derive(Serialize, JsonSchema)]
-struct Names {
+/// The names that the node knows for keys.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Names {
     /// Names that this node knows for public keys. A key may have several.
-    names: Vec<Named>,
+    pub names: Vec<Named>,
 }
 
-#[derive(Debug, PartialEq, Serialize, JsonSchema)]
-struct Named {
+/// A key with one of its names.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Named {
     /// The public key, in hexadecimal.
-    key: String,
+    pub key: String,
     /// Its name.
-    name: String,
+    pub name: String,
     /// Whose key it is: that of a `token`, a `member`, an `extension` or the `founder`.
-    is: &'static str,
+    pub is: String,
 }
 
 pub(crate) fn operations(realm: &Arc<Realm>, callers: &Arc<Callers>) -> Vec<Operation> {
@@ -57,25 +59,32 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
     let members = realm.members_now().await?.members;
     let called = of_machines(&members);
     let tokens = callers.list().into_iter();
-    let tokens =
-        tokens.map(|token| Named { key: token.key.to_string(), name: token.name, is: "token" });
+    let tokens = tokens.map(|token| Named {
+        key: token.key.to_string(),
+        name: token.name,
+        is: "token".into(),
+    });
     let (grants, _) = realm.grants()?;
     let everywhere = visitors::named(&grants).into_iter();
     let everywhere =
-        everywhere.map(|(name, key)| Named { key: key.to_string(), name, is: "token" });
+        everywhere.map(|(name, key)| Named { key: key.to_string(), name, is: "token".into() });
     let machines = members.iter().filter_map(|member| {
-        Some(Named { key: member.key.clone(), name: called.get(&member.id)?.clone(), is: "member" })
+        Some(Named {
+            key: member.key.clone(),
+            name: called.get(&member.id)?.clone(),
+            is: "member".into(),
+        })
     });
     let status = tokio::task::spawn_blocking(move || realm.status()).await;
     let key = status.map_err(|error| Error::internal(format!("status: {error}")))??.founder;
-    let founder = Named { key, name: "founder".into(), is: "founder" };
+    let founder = Named { key, name: "founder".into(), is: "founder".into() };
     let own: Vec<_> = callers.list().into_iter().map(|own| own.key.to_string()).collect();
     let locals = callers_of_others(&members, &called, &own);
     let extensions = grants.with_role(EXTENSION_ROLE).into_iter();
     let extensions = extensions.map(|(role, key)| Named {
         key: key.to_string(),
         name: role.into(),
-        is: "extension",
+        is: "extension".into(),
     });
     let tokens = tokens.chain(everywhere).chain(extensions);
     Ok(Names { names: tokens.chain(machines).chain([founder]).chain(locals).collect() })
@@ -91,7 +100,7 @@ fn callers_of_others(
         let key: PublicKey = member.labels.get(LOCAL)?.parse().ok()?;
         let key = key.to_string();
         let name = format!("{LOCAL} at {}", called.get(&member.id)?);
-        (!own.contains(&key)).then_some(Named { key, name, is: "token" })
+        (!own.contains(&key)).then_some(Named { key, name, is: "token".into() })
     };
     members.iter().filter_map(named).collect()
 }
@@ -162,7 +171,10 @@ pub(crate) mod tests {
             member(3, &[(LOCAL, "no key")]),
         ];
         let named = callers_of_others(&members, &of_machines(&members), &[own]);
-        assert_eq!(named, [Named { key: other, name: "local at attic".into(), is: "token" }]);
+        assert_eq!(
+            named,
+            [Named { key: other, name: "local at attic".into(), is: "token".into() }]
+        );
     }
 
     #[test]

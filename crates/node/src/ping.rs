@@ -14,12 +14,12 @@ struct Ping {
 }
 
 /// The answer to a ping.
-#[derive(Serialize, JsonSchema)]
-struct Pong {
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Pong {
     /// The text of the input.
-    text: String,
+    pub text: String,
     /// The public key whose grants count for the caller.
-    key: String,
+    pub key: String,
 }
 
 pub(crate) fn operation() -> Operation {

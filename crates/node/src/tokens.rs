@@ -24,42 +24,48 @@ struct Named {
 #[serde(deny_unknown_fields)]
 struct Nothing {}
 
-#[derive(Serialize, JsonSchema)]
-struct Shown {
+/// A new token.
+#[derive(Clone, Serialize, Deserialize, JsonSchema)]
+pub struct Shown {
     /// The caller's name.
-    name: String,
+    pub name: String,
     /// Public key that the node keeps for it, in hexadecimal: grants go to `key:KEY`.
-    key: String,
+    pub key: String,
     /// The token. It is shown this once.
-    token: String,
+    pub token: String,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Revoked {
+/// A token that was revoked.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Revoked {
     /// The caller's name.
-    name: String,
+    pub name: String,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct List {
+/// The tokens that this node takes.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct List {
     /// All callers, by name.
-    tokens: Vec<Listed>,
+    pub tokens: Vec<Listed>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Listed {
+/// A token, without its secret.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Listed {
     /// The caller's name.
-    name: String,
+    pub name: String,
     /// Its public key, in hexadecimal.
-    key: String,
+    pub key: String,
     /// When it was made, in microseconds since 1970, UTC. 0 if every node takes the token: nobody notes it.
-    created_us: u64,
+    pub created_us: u64,
     /// Whether every node of the realm takes the token. Otherwise only this one does.
-    is_everywhere: bool,
+    #[serde(default)] // An older node lacks the field.
+    pub is_everywhere: bool,
     /// When the last grant of the key ends, in microseconds since 1970, UTC. 0: never. Null: it may do nothing.
-    ends_us: Option<u64>,
+    pub ends_us: Option<u64>,
     /// Whether every node took the token, and none does any more.
-    has_ended: bool,
+    #[serde(default)] // An older node lacks the field.
+    pub has_ended: bool,
 }
 
 /// The operations on the tokens of `callers` and `realm`.

@@ -13,6 +13,7 @@ pub mod actor;
 pub mod blob;
 mod context;
 mod descriptor;
+mod known;
 mod name;
 mod operation;
 mod rate;
@@ -23,7 +24,8 @@ pub mod text;
 
 pub use context::{Authority, Caller, Context, Freshness, Need};
 pub use descriptor::{Descriptor, Descriptors, GrantNeeded, OperationKind};
-pub use operation::{Operation, with};
+pub use known::known_fields;
+pub use operation::{Operation, present, with};
 pub use rate::RateLimit;
 pub use registry::{Registry, RegistryError};
 

@@ -7,7 +7,7 @@ use crate::{
 use althing_protocol::{Error, Result, limits, v1};
 use futures::future::BoxFuture;
 use schemars::JsonSchema;
-use serde::{Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{fmt, sync::Arc};
 
@@ -229,6 +229,15 @@ fn decode<I: DeserializeOwned>(name: &str, input: Value) -> Result<I> {
         _ => return Err(refused(&"wants a JSON object")),
     };
     serde_json::from_value(input).map_err(|e| refused(&e))
+}
+
+/// Reads an optional field of JSON, for `deserialize_with`. A guest's `null` is a value, but serde
+/// alone would read it as an absent field.
+///
+/// # Errors
+/// The errors of `deserializer`.
+pub fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
+    Value::deserialize(deserializer).map(Some)
 }
 
 fn encode(output: &impl Serialize) -> Result<Value> {

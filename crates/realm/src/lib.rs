@@ -14,6 +14,7 @@
 
 mod apply;
 mod authors;
+mod checked;
 mod checkpoint;
 mod cluster;
 mod compaction;
@@ -34,6 +35,8 @@ mod logs;
 mod observe;
 mod operations;
 mod options;
+pub mod outputs;
+mod prepare;
 mod proposer;
 mod queries;
 mod reads;
@@ -51,6 +54,7 @@ mod uploads;
 mod verifier;
 mod verify;
 
+pub use althing_blobs::Owner as BlobOwner;
 pub use althing_machine::GrantTable;
 pub use althing_protocol::Need;
 pub use althing_sandbox::{Backend, Reservation};

@@ -3,7 +3,7 @@
 use althing_machine::LogLine;
 use althing_protocol::v1;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::{
     collections::{BTreeMap, VecDeque},
     sync::{Mutex, PoisonError},
@@ -15,7 +15,7 @@ const LINES_MAX: usize = 1_000;
 const BYTES_MAX: usize = 1 << 20;
 
 /// A line of a program's log.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct LoggedLine {
     /// Number of the line, counted for each program since the node started. Give it as `after` to read
     /// the lines that follow.

@@ -4,7 +4,7 @@ use crate::Realm;
 use althing_log::Standing;
 use althing_protocol::{Result, v1};
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// Counted since the node started.
@@ -65,7 +65,7 @@ impl crate::realm::Core {
 }
 
 /// A realm on this node, at one moment.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Status {
     /// The realm's id.
     pub realm: String,
@@ -103,8 +103,10 @@ pub struct Status {
     pub timestamp_us: u64,
     /// The log's clock now, in microseconds since the Unix epoch. Timers, grants and invitations follow
     /// it.
+    #[serde(default)] // An older node lacks the field.
     pub clock_us: u64,
     /// How far the log's clock is ahead of this machine's clock, in microseconds. 0 if it is not.
+    #[serde(default)] // An older node lacks the field.
     pub clock_ahead_us: u64,
     /// Chain over entries at `index`.
     pub entry_chain: String,
@@ -133,7 +135,7 @@ pub struct Status {
 }
 
 /// Numbers of actors, and of their waiting work.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Actors {
     /// Actors, including stopped ones.
     pub total: u64,
@@ -170,7 +172,7 @@ impl From<v1::ActorQueue> for Actors {
 }
 
 /// How this node runs programs.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Guests {
     /// How their code runs: `native` or `portable`.
     pub backend: String,
@@ -201,7 +203,7 @@ impl Realm {
             realm: core.id.to_string(),
             name: core.genesis.name.clone(),
             founder: data_encoding::HEXLOWER.encode(&core.genesis.founder),
-            semantics: core.genesis.semantics,
+            semantics: view.semantics().map_err(crate::halt::internal)?,
             stopped: self.stopped(),
             waits_for: core.waits_for(&standing),
             member: core.cluster.me,

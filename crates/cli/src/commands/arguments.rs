@@ -2,8 +2,9 @@
 //!
 //! The program has the last word: arguments that cannot be compared are sent as they are.
 
-use super::{rows, text};
-use crate::{context::Remote, output::printable};
+use super::inline;
+use crate::{context::Remote, output::printable, schema::list as listed};
+use althing_node::outputs::programs::Description;
 use althing_protocol::{Error, Result};
 use althing_sdk::schema;
 use serde_json::{Map, Value, json};
@@ -42,21 +43,22 @@ impl By {
 /// `invalid`, naming the method or the argument that the program does not take.
 pub(super) async fn check(remote: &Remote, by: By, input: &Value) -> Result<()> {
     let wanted = json!({ "program": input.get("program") });
-    let asked = remote.call("query:program.describe.v1", wanted);
+    let asked = remote.ask::<Description>("query:program.describe.v1", wanted);
     // An old node does not know the operation, and not everybody may see programs.
     match tokio::time::timeout(DESCRIPTION_WAIT, asked).await {
-        Ok(Ok(program)) => compare(program.get("description").unwrap_or(&Value::Null), by, input),
+        Ok(Ok(program)) => compare(&program.description.unwrap_or_default(), by, input),
         Ok(Err(_)) | Err(_) => Ok(()),
     }
 }
 
 fn compare(description: &Value, by: By, input: &Value) -> Result<()> {
-    let (program, method) = (text(input, "program"), text(input, "method"));
+    let (program, method) = (inline(&input["program"]), inline(&input["method"]));
     let (_, list, one) = by.names();
     if description.get(list).is_none() {
         return Ok(());
     }
-    let find = |list| rows(description, list).iter().find(|known| text(known, "name") == method);
+    let find =
+        |list| listed(description, list).iter().find(|known| inline(&known["name"]) == method);
     if let Some(known) = find(list) {
         let args = known.get("args").unwrap_or(&Value::Bool(true));
         return compare_args(args, input).map_err(|reason| {

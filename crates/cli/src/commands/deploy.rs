@@ -1,15 +1,21 @@
 //! `althing deploy` and `upgrade`: a package becomes what a program runs.
 
-use super::{migration::follow, number, prepare::prepare, rows, text};
+use super::{
+    migration::{Activation, follow},
+    prepare::prepare,
+};
 use crate::{
     context::{Context, Remote},
     exit::Outcome,
     output::{self, short},
     package::Package,
 };
+use althing_node::outputs::programs::{Image, Program, Programs};
+use althing_operations::sys::Done;
 use althing_protocol::{Error, Result};
 use althing_sandbox::Kind;
 use indicatif::{ProgressBar, ProgressStyle};
+use serde::Serialize;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 
@@ -85,30 +91,61 @@ struct How {
     wait: bool,
 }
 
+/// The result of a deployment.
+#[derive(Serialize)]
+pub(crate) struct Deployed {
+    program: String,
+    image: String,
+    version: String,
+    pub state: State,
+    #[serde(flatten)]
+    activation: Option<Activation>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum State {
+    Unchanged,
+    Checked,
+    Upgrading,
+    Activated,
+}
+
+impl Deployed {
+    /// `line`, with the note below. While actors migrate, the line stands alone.
+    fn with_note(&self, line: String) -> String {
+        match &self.note {
+            Some(note) if self.state != State::Upgrading => format!("{line}\n{note}"),
+            _ => line,
+        }
+    }
+}
+
 pub(crate) async fn deploy(context: &Context, args: Deploy) -> Outcome {
     let package = args.files.package()?;
     let remote = context.remote().await?;
     let own = find(context, &remote, &package, args.files.dry_run).await?;
     let mut deployed = bring(context, &remote, &package, own.as_ref(), args.files.how()).await?;
-    if own.is_some_and(|own| own.get("disabled").is_some()) {
+    if own.is_some_and(|own| own.disabled.is_some()) {
         let program = &package.program;
-        deployed["note"] = format!("it is disabled; run: althing enable {program}").into();
+        deployed.note = Some(format!("it is disabled; run: althing enable {program}"));
     }
-    context.out.show(&deployed, || {
+    context.out.show(&json!(deployed), || {
         let hash = package.hash.to_string();
-        let (program, hash) = (&package.program, short(&hash));
-        match text(&deployed, "state").as_str() {
-            "unchanged" => with_note(format!("{program}: {hash} is active already"), &deployed),
-            "checked" => format!(
+        let (program, hash) = (&deployed.program, short(&hash));
+        match deployed.activation {
+            Some(activation) => {
+                deployed.with_note(activation.line(program, &format!("{hash} is active")))
+            }
+            None if deployed.state == State::Unchanged => {
+                deployed.with_note(format!("{program}: {hash} is active already"))
+            }
+            None => format!(
                 "{program}: would activate {hash}, {}",
                 output::size(package.image.len() as u64)
             ),
-            "upgrading" => goes_on(package.program.as_str(), &deployed),
-            _ => {
-                let entry = number(&deployed, "index");
-                let done = format!("{program}: {hash} is active from entry {entry}");
-                with_note(done + &migrated(&deployed), &deployed)
-            }
         }
     })
 }
@@ -124,51 +161,38 @@ pub(crate) async fn upgrade(context: &Context, args: Upgrade) -> Outcome {
         ))
         .into());
     };
-    let mut upgraded = bring(context, &remote, &package, Some(&own), args.files.how()).await?;
-    upgraded["from"] = match own.get("active") {
-        Some(active) => {
-            json!({ "image": text(active, "image"), "version": text(active, "version") })
-        }
-        None => Value::Null,
-    };
-    context.out.show(&upgraded, || {
-        let program = &package.program;
+    let upgraded = bring(context, &remote, &package, Some(&own), args.files.how()).await?;
+    let mut document = json!(upgraded);
+    document["from"] = own.active.as_ref().map(version_json).into();
+    context.out.show(&document, || {
+        let program = &upgraded.program;
         let to = named(&package.manifest.version, &package.hash.to_string());
-        let from = match upgraded.get("from") {
-            Some(Value::Null) | None => "nothing".to_owned(),
-            Some(from) => named(&text(from, "version"), &text(from, "image")),
-        };
-        match text(&upgraded, "state").as_str() {
-            "unchanged" => format!("{program}: {to} is active already"),
-            "checked" => format!(
+        let from = running(&own);
+        match upgraded.activation {
+            Some(activation) => {
+                upgraded.with_note(activation.line(program, &format!("{from} -> {to},")))
+            }
+            None if upgraded.state == State::Unchanged => {
+                format!("{program}: {to} is active already")
+            }
+            None => format!(
                 "{program}: would go from {from} to {to}, {}",
                 output::size(package.image.len() as u64)
             ),
-            "upgrading" => goes_on(program.as_str(), &upgraded),
-            _ => {
-                let entry = number(&upgraded, "index");
-                let done = format!("{program}: {from} -> {to}, from entry {entry}");
-                with_note(done + &migrated(&upgraded), &upgraded)
-            }
         }
     })
 }
 
-/// What is said of an upgrade that nobody waits for.
-pub(super) fn goes_on(program: &str, document: &Value) -> String {
-    format!(
-        "{program}: migrated {} of {} actors; `althing programs {program}` says how it goes on",
-        output::number(number(document, "migrated")),
-        output::number(number(document, "actors"))
-    )
+/// A version and its image, for `--json`.
+pub(super) fn version_json(info: &Image) -> Value {
+    json!({ "image": info.image, "version": info.manifest.version })
 }
 
-/// What is said of actors that were migrated, behind the rest.
-pub(super) fn migrated(document: &Value) -> String {
-    match number(document, "migrated") {
-        0 => String::new(),
-        1 => ", with its actor migrated".to_owned(),
-        actors => format!(", with its {} actors migrated", output::number(actors)),
+/// The version that `program` runs, for people.
+pub(super) fn running(program: &Program) -> String {
+    match &program.active {
+        Some(info) => named(&info.manifest.version, &info.image),
+        None => "nothing".to_owned(),
     }
 }
 
@@ -186,7 +210,7 @@ pub(crate) async fn deploy_package(
     remote: &Remote,
     package: &Package,
     dry_run: bool,
-) -> Result<Value> {
+) -> Result<Deployed> {
     let own = find(context, remote, package, dry_run).await?;
     bring(context, remote, package, own.as_ref(), How { dry_run, wait: true }).await
 }
@@ -198,83 +222,83 @@ async fn find(
     remote: &Remote,
     package: &Package,
     dry_run: bool,
-) -> Result<Option<Value>> {
+) -> Result<Option<Program>> {
     let uploaded = match dry_run {
         true => Ok(()),
         false => upload(context, remote, package).await,
     };
-    let programs = remote.call("query:program.list.v1", json!({})).await?;
+    let programs: Programs = remote.ask("query:program.list.v1", json!({})).await?;
     let program = package.program.as_str();
-    let own = rows(&programs, "programs").iter().find(|row| text(row, "program") == program);
+    let own = programs.programs.iter().find(|row| row.program == program);
     // A caller that may not upload may still be told that all is as it should be.
-    let is_active = own.and_then(|own| own.get("active")).is_some_and(|info| is_of(info, package));
+    let is_active =
+        own.and_then(|own| own.active.as_ref()).is_some_and(|info| is_of(info, package));
     if !is_active {
         uploaded?;
     }
     Ok(own.cloned())
 }
 
-/// Under what was done, a remark about it.
-fn with_note(done: String, document: &Value) -> String {
-    match document.get("note").and_then(Value::as_str) {
-        Some(note) => format!("{done}\n{note}"),
-        None => done,
-    }
-}
-
 async fn bring(
     context: &Context,
     remote: &Remote,
     package: &Package,
-    own: Option<&Value>,
+    own: Option<&Program>,
     how: How,
-) -> Result<Value> {
+) -> Result<Deployed> {
     let (program, hash) = (package.program.as_str(), package.hash.to_string());
     let version = &package.manifest.version;
-    let state = |state: &str| json!({ "program": program, "image": hash, "version": version, "state": state });
-    let at = |field: &str| own.and_then(|own| own.get(field)).filter(|info| is_of(info, package));
+    let deployed = |state| Deployed {
+        program: program.to_owned(),
+        image: hash.clone(),
+        version: version.clone(),
+        state,
+        activation: None,
+        note: None,
+    };
+    let active = own.and_then(|own| own.active.as_ref());
+    if active.is_some_and(|info| is_of(info, package)) {
+        return Ok(deployed(State::Unchanged));
+    }
     if how.dry_run {
-        return Ok(state(if at("active").is_some() { "unchanged" } else { "checked" }));
+        return Ok(deployed(State::Checked));
     }
-    if at("active").is_some() {
-        return Ok(state("unchanged"));
-    }
-    let signer = package.signature.as_ref().map(|signature| signature.publisher.clone());
-    let staged = at("staged").map(|staged| text(staged, "publisher"));
-    let stages = staged != Some(signer.unwrap_or_default());
     prepare(context, remote, package).await?;
-    if stages {
-        let mut input = json!({ "program": program, "image": hash, "manifest": package.manifest });
-        if let Some(signature) = &package.signature {
-            input["signature"] = json!(signature);
-        }
-        remote.call("action:program.stage.v1", input).await?;
-    }
+    stage(remote, package, own.and_then(|own| own.staged.as_ref())).await?;
     let input = json!({ "program": program, "image": hash });
-    let output = remote.call("action:program.activate.v1", input).await?;
-    let mut activated = state("activated");
-    let before = own.and_then(|own| own.get("active")).map(|active| text(active, "version"));
-    if before.is_some_and(|before| before == *version && !version.is_empty()) {
-        activated["note"] = format!(
+    let Done { index } = remote.ask("action:program.activate.v1", input).await?;
+    let is_same = active.is_some_and(|before| before.manifest.version == *version);
+    let note = (is_same && !version.is_empty()).then(|| {
+        format!(
             "the version is {version} as before; give each change its own in the manifest, so that \
              `althing rollback` can name it"
         )
-        .into();
+    });
+    let activation = match althing_sandbox::report(&package.image).kind {
+        Some(Kind::Actor) => follow(context, remote, (program, &hash, index), how.wait).await?,
+        _ => Activation::Contract { index },
+    };
+    let state = if activation.goes_on() { State::Upgrading } else { State::Activated };
+    Ok(Deployed { activation: Some(activation), note, ..deployed(state) })
+}
+
+/// Stages `package`, unless `staged` is this package with the same publisher.
+async fn stage(remote: &Remote, package: &Package, staged: Option<&Image>) -> Result<()> {
+    let signer = package.signature.as_ref().map(|signature| &signature.publisher);
+    if staged.is_some_and(|info| is_of(info, package) && info.publisher.as_ref() == signer) {
+        return Ok(());
     }
-    let index = number(&output, "index");
-    activated["index"] = index.into();
-    if althing_sandbox::report(&package.image).kind == Some(Kind::Actor) {
-        follow(context, remote, &mut activated, (program, &hash, index), how.wait).await?;
+    let (program, hash) = (package.program.as_str(), package.hash.to_string());
+    let mut input = json!({ "program": program, "image": hash, "manifest": package.manifest });
+    if let Some(signature) = &package.signature {
+        input["signature"] = json!(signature);
     }
-    Ok(activated)
+    remote.call("action:program.stage.v1", input).await.map(drop)
 }
 
 /// Whether the realm has this component with this manifest.
-fn is_of(info: &Value, package: &Package) -> bool {
-    let manifest = json!(package.manifest);
-    let fields = ["version", "description", "fuel_max", "memory_bytes_max"];
-    text(info, "image") == package.hash.to_string()
-        && fields.iter().all(|field| info.get(field) == manifest.get(field))
+fn is_of(info: &Image, package: &Package) -> bool {
+    info.image == package.hash.to_string() && info.manifest == package.manifest
 }
 
 async fn upload(context: &Context, remote: &Remote, package: &Package) -> Result<()> {

@@ -1,12 +1,14 @@
 //! `althing describe`.
 
-use super::{inspect, rows, text};
+use super::inspect;
 use crate::{
+    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{fields, printable},
     schema,
 };
+use althing_node::outputs::programs::Description;
 use althing_protocol::{Error, Result};
 use althing_sandbox::Kind;
 use serde_json::{Value, json};
@@ -27,17 +29,21 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
-    let output = if args.of.ends_with(".wasm") {
-        in_file(Path::new(&args.of))?
-    } else {
-        let input = json!({ "program": args.of });
-        context.remote().await?.call("query:program.describe.v1", input).await?
-    };
-    context.out.show(&output, || shown(&args.of, &output))
+    if args.of.ends_with(".wasm") {
+        let (kind, description) = in_file(Path::new(&args.of))?;
+        let document = json!({ "kind": kind, "description": description });
+        // A file has no program yet.
+        return context.out.show(&document, || shown(&args.of, "PROGRAM", &kind, description));
+    }
+    let input = json!({ "program": args.of });
+    let answer: Answer<Description> =
+        context.remote().await?.ask("query:program.describe.v1", input).await?;
+    let Description { program, kind, description, .. } = answer.output;
+    context.out.show(&answer.json, || shown(&args.of, &program, &kind, description))
 }
 
-/// The description in the component `file`.
-fn in_file(file: &Path) -> Result<Value> {
+/// The kind and the description of the component `file`.
+fn in_file(file: &Path) -> Result<(String, Option<Value>)> {
     let image = inspect::image(file)?;
     let kind = althing_sandbox::inspect(&image)?.kind;
     if kind == Kind::Actor {
@@ -48,12 +54,11 @@ fn in_file(file: &Path) -> Result<Value> {
     }
     let json = althing_sandbox::description(&image);
     let description = json.and_then(|json| serde_json::from_str::<Value>(json).ok());
-    Ok(json!({ "kind": kind.to_string(), "description": description }))
+    Ok((kind.to_string(), description))
 }
 
-fn shown(name: &str, output: &Value) -> String {
-    let kind = text(output, "kind");
-    let description = match output.get("description") {
+fn shown(name: &str, program: &str, kind: &str, description: Option<Value>) -> String {
+    let description = match &description {
         Some(description) if !description.is_null() => description,
         _ if kind == "actor" => {
             return format!("{name}: does not describe its messages and states");
@@ -68,11 +73,9 @@ fn shown(name: &str, output: &Value) -> String {
     if kind == "actor" {
         return super::shown(description);
     }
-    // A file has no program yet.
-    let program = output.get("program").and_then(Value::as_str).unwrap_or("PROGRAM");
     let mut parts = Vec::from_iter(paragraphs(description, ""));
     for (title, list, command) in [("Calls", "calls", "call"), ("Queries", "queries", "query")] {
-        let methods = rows(description, list);
+        let methods = schema::list(description, list);
         if !methods.is_empty() {
             parts.push(format!(
                 "{title}: althing {command} {program} METHOD '{{\"ARGUMENT\": VALUE}}'"
@@ -85,12 +88,12 @@ fn shown(name: &str, output: &Value) -> String {
 
 /// A method with its text, and its arguments below each other.
 fn method(method: &Value) -> String {
-    let mut lines = vec![format!("  {}", printable(&text(method, "name")))];
+    let mut lines = vec![format!("  {}", printable(&schema::text(method, "name")))];
     lines.extend(paragraphs(method, "    "));
     let args = method.get("args").unwrap_or(&Value::Null);
     match args.get("properties").and_then(Value::as_object) {
         Some(properties) => {
-            let required = rows(args, "required");
+            let required = schema::list(args, "required");
             let is_required = |name: &str| required.iter().any(|one| one == name);
             // The required ones have the author's order, and the others that of their names.
             let first = required.iter().filter_map(|name| properties.get_key_value(name.as_str()?));
@@ -114,13 +117,13 @@ fn argument(rule: &Value, is_required: bool) -> String {
         Some(default) if !default.is_null() => told.push_str(&format!(", default {default}")),
         _ => told.push_str(", optional"),
     }
-    let about = text(rule, "description");
+    let about = schema::text(rule, "description");
     if about.is_empty() { told } else { format!("{told}. {}", about.replace('\n', " ")) }
 }
 
 /// The paragraphs of what the author says about `of`, each on its line.
 fn paragraphs(of: &Value, indent: &str) -> Option<String> {
-    let about = text(of, "about");
+    let about = schema::text(of, "about");
     let lines = about.lines().filter(|line| !line.is_empty());
     let lines: Vec<_> = lines.map(|line| format!("{indent}{}", printable(line))).collect();
     (!lines.is_empty()).then(|| lines.join("\n"))

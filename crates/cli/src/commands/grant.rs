@@ -1,15 +1,20 @@
 //! `althing grant`, `revoke`, `grants`: who may do what, and where.
 
-use super::{names::Names, number, rows, text};
+use super::names::Names;
 use crate::{
+    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{self, table},
     values,
 };
+use althing_node::outputs::{admin, tokens};
+use althing_operations::{sys::AddOutput, text::optional_bytes};
 use althing_protocol::{ACTOR, Error, Kind, Result, SYS};
-use serde_json::{Map, Value, json};
+use serde_json::{Map, json};
 use std::time::Duration;
+
+const LIST: &str = "query:grant.list.v1";
 
 /// Let a key, a role or a program use a method of a program
 #[derive(Debug, clap::Args)]
@@ -78,18 +83,18 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     if let Some(expires_us) = expires_us {
         input.insert("expires_us".into(), expires_us.into());
     }
-    let mut output = remote.call("action:grant.add.v1", input.into()).await?;
+    let mut output: Answer<AddOutput> = remote.ask("action:grant.add.v1", input.into()).await?;
     if !has_program(&remote, program).await {
         notes.push(format!(
             "the realm has no program {program:?} yet; if that is a mistake: althing revoke {}",
-            number(&output, "id")
+            output.id
         ));
     }
     if !notes.is_empty() {
-        output["note"] = notes.join("\n").into();
+        output.json["note"] = notes.join("\n").into();
     }
     context.out.show(&output, || {
-        let grant = format!("grant {}", number(&output, "id"));
+        let grant = format!("grant {}", output.id);
         std::iter::once(grant).chain(notes.iter().cloned()).collect::<Vec<_>>().join("\n")
     })
 }
@@ -101,20 +106,51 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
 /// `conflict` when it has ended: a grant would bring it back.
 async fn end_of_token(remote: &Remote, subject: &str) -> Result<Option<u64>> {
     // A caller that may give grants may not always see the tokens.
-    let Ok(list) = remote.call("query:token.list.v1", json!({})).await else { return Ok(None) };
-    let is_it = |token: &&Value| {
-        token["is_everywhere"] == true && subject.strip_prefix("key:") == token["key"].as_str()
+    let Some(list) = remote.ask_if_offered::<tokens::List>("query:token.list.v1").await? else {
+        return Ok(None);
     };
-    let Some(token) = rows(&list, "tokens").iter().find(is_it) else { return Ok(None) };
-    let ends_us = number(token, "ends_us");
-    if token["has_ended"] == true {
+    let is_it = |token: &&tokens::Listed| {
+        token.is_everywhere && subject.strip_prefix("key:") == Some(&token.key)
+    };
+    let Some(token) = list.tokens.iter().find(is_it) else { return Ok(None) };
+    let ends_us = token.ends_us.unwrap_or(0);
+    if token.has_ended {
         return Err(Error::conflict(format!(
             "token {}: has ended, at {}; make a new one, or bring it back with --expires",
-            text(token, "name"),
+            token.name,
             output::time(ends_us)
         )));
     }
     Ok((ends_us > 0).then_some(ends_us))
+}
+
+/// A grant without path and end, which the realm does not have yet.
+pub(super) fn draft(subject: &str, program: &str, method: &str) -> admin::Grant {
+    admin::Grant {
+        id: 0,
+        subject: subject.into(),
+        program: program.into(),
+        method: method.into(),
+        prefix: None,
+        prefix_base64: None,
+        exclusive: false,
+        expires_us: None,
+    }
+}
+
+/// Adds a copy of `grant` to the realm, which chooses the id.
+pub(super) async fn add(remote: &Remote, grant: &admin::Grant) -> Result<()> {
+    let mut input = json!(grant);
+    if let Some(fields) = input.as_object_mut() {
+        fields.remove("id");
+    }
+    remote.call("action:grant.add.v1", input).await.map(drop)
+}
+
+/// The path of `grant`; empty if the grant holds everywhere.
+pub(super) fn prefix(grant: &admin::Grant) -> Result<Vec<u8>> {
+    let prefix = optional_bytes("prefix", grant.prefix.clone(), grant.prefix_base64.clone())?;
+    Ok(prefix.unwrap_or_default())
 }
 
 /// Program and method.
@@ -156,13 +192,14 @@ async fn has_program(remote: &Remote, program: &str) -> bool {
 pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
     let remote = context.remote().await?;
     if args.dry_run {
-        let list = remote.call("query:grant.list.v1", json!({})).await?;
-        let grant = rows(&list, "grants").iter().find(|grant| number(grant, "id") == args.id);
+        let list: admin::Grants = remote.ask(LIST, json!({})).await?;
+        let grant = list.grants.iter().find(|grant| grant.id == args.id);
         let grant = grant.ok_or_else(|| {
             Error::not_found(format!("grant {}: not there; `althing grants` lists them", args.id))
         })?;
         let names = Names::of(context, &remote).await;
-        return context.out.show(grant, || listed(std::slice::from_ref(grant), &names));
+        let table = listed(std::slice::from_ref(grant), &names)?;
+        return context.out.show(&json!(grant), || table);
     }
     let output = remote.call("action:grant.revoke.v1", json!({ "id": args.id })).await?;
     context.out.show(&output, || format!("revoked grant {}", args.id))
@@ -178,11 +215,10 @@ pub(super) async fn left(
     revokes: bool,
 ) -> Result<Option<String>> {
     // Who may not see the grants cannot revoke them either.
-    let Ok(list) = remote.call("query:grant.list.v1", json!({})).await else { return Ok(None) };
+    let Some(list) = remote.ask_if_offered::<admin::Grants>(LIST).await? else { return Ok(None) };
     let subjects: Vec<String> = keys.iter().map(|key| format!("key:{key}")).collect();
-    let is_left = |grant: &&Value| subjects.contains(&text(grant, "subject"));
-    let left: Vec<u64> =
-        rows(&list, "grants").iter().filter(is_left).map(|grant| number(grant, "id")).collect();
+    let is_left = |grant: &&admin::Grant| subjects.contains(&grant.subject);
+    let left: Vec<u64> = list.grants.iter().filter(is_left).map(|grant| grant.id).collect();
     if left.is_empty() {
         return Ok(None);
     }
@@ -207,28 +243,28 @@ pub(super) async fn left(
 
 pub(crate) async fn grants(context: &Context, _: Grants) -> Outcome {
     let remote = context.remote().await?;
-    let output = remote.call("query:grant.list.v1", json!({})).await?;
+    let output: Answer<admin::Grants> = remote.ask(LIST, json!({})).await?;
     let names = Names::of(context, &remote).await;
-    context.out.show(&output, || listed(rows(&output, "grants"), &names))
+    let table = listed(&output.grants, &names)?;
+    context.out.show(&output, || table)
 }
 
-fn listed(grants: &[Value], names: &Names) -> String {
-    let row = |grant: &Value| {
-        let prefix = values::extract(grant, "prefix").unwrap_or_default();
+fn listed(grants: &[admin::Grant], names: &Names) -> Result<String> {
+    let row = |grant: &admin::Grant| {
+        let prefix = prefix(grant)?;
         let place = if prefix.is_empty() {
             "everywhere".to_owned()
         } else {
             output::preview(&prefix, usize::MAX)
         };
-        let exclusive = grant.get("exclusive") == Some(&Value::Bool(true));
-        let expires = number(grant, "expires_us");
-        vec![
-            text(grant, "id"),
-            named(names, &text(grant, "subject")),
-            format!("{}/{}", text(grant, "program"), text(grant, "method")),
-            if exclusive { format!("{place} (exclusive)") } else { place },
-            if expires == 0 { "never".to_owned() } else { output::time(expires) },
-        ]
+        Ok(vec![
+            grant.id.to_string(),
+            named(names, &grant.subject),
+            format!("{}/{}", grant.program, grant.method),
+            if grant.exclusive { format!("{place} (exclusive)") } else { place },
+            grant.expires_us.map_or_else(|| "never".to_owned(), output::time),
+        ])
     };
-    table(&["ID", "SUBJECT", "MAY", "AT", "EXPIRES"], grants.iter().map(row), "no grants")
+    let rows = grants.iter().map(row).collect::<Result<Vec<_>>>()?;
+    Ok(table(&["ID", "SUBJECT", "MAY", "AT", "EXPIRES"], rows, "no grants"))
 }

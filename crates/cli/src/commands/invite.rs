@@ -1,14 +1,16 @@
 //! `althing invite` and `uninvite`: who may join.
 
-use super::{members, number, rows, text, token};
+use super::{members, token};
 use crate::{
     context::Context,
     exit::Outcome,
     output::{short, time},
     values,
 };
+use althing_node::outputs::members::{InviteShown, MemberShown};
+use althing_operations::sys::Done;
 use althing_protocol::{Contact, Error, JoinToken, Result, limits, v1};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::{str::FromStr, time::Duration};
 
 /// Let one machine join the realm, and print the token that it joins with
@@ -79,17 +81,17 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
         .ok_or_else(|| Error::invalid("--ttl: too far away; give a shorter time"))?;
     let list = members::list(&remote, false).await?;
     let token = JoinToken {
-        realm: text(&list, "realm").parse()?,
+        realm: list.realm.parse()?,
         secret: althing_client::generate()?,
-        contacts: contacts(rows(&list, "members"))?,
+        contacts: contacts(&list.members)?,
     };
     let invite = token.invite().to_string();
     let input = json!({ "invite": invite, "role": role, "expires_us": expires_us });
-    let output = remote.call("action:member.invite.v1", input).await?;
+    let output: Done = remote.ask("action:member.invite.v1", input).await?;
     let token = token.text();
     let document = json!({
         "token": *token, "invite": invite, "role": role, "expires_us": expires_us,
-        "index": number(&output, "index"),
+        "index": output.index,
     });
     context.out.show(&document, || {
         format!(
@@ -103,9 +105,9 @@ pub(crate) async fn invite(context: &Context, args: Invite) -> Outcome {
 }
 
 /// Members that a machine can ask to let it in, voters first: one of them is near the leader.
-fn contacts(members: &[Value]) -> Result<Vec<Contact>> {
-    let reached = |member: &&Value| !text(member, "address").is_empty();
-    let mut reached: Vec<_> = members.iter().filter(reached).collect();
+fn contacts(members: &[MemberShown]) -> Result<Vec<Contact>> {
+    let reached = members.iter().filter_map(|member| Some((member, member.address.clone()?)));
+    let mut reached: Vec<_> = reached.collect();
     if reached.is_empty() {
         return Err(Error::conflict(
             "members of the realm: no member says at which address other machines reach it, so \
@@ -113,25 +115,25 @@ fn contacts(members: &[Value]) -> Result<Vec<Contact>> {
              beside its data) and start the node again",
         ));
     }
-    reached.sort_by_key(|member| text(member, "role") != v1::MemberRole::Voter.to_string());
-    let contact = |member: &&Value| {
-        Ok(Contact { address: text(member, "address"), key: text(member, "key").parse()? })
+    reached.sort_by_key(|(member, _)| member.role != v1::MemberRole::Voter.to_string());
+    let contact = |(member, address): (&MemberShown, String)| {
+        Ok(Contact { address, key: member.key.parse()? })
     };
-    reached.iter().take(limits::JOIN_CONTACTS_MAX).map(contact).collect()
+    reached.into_iter().take(limits::JOIN_CONTACTS_MAX).map(contact).collect()
 }
 
 pub(crate) async fn uninvite(context: &Context, args: Uninvite) -> Outcome {
     let remote = context.remote().await?;
     let list = members::list(&remote, false).await?;
-    let invite = find(rows(&list, "invites"), &args.invite)?;
-    let output = remote.call("action:member.uninvite.v1", json!({ "invite": invite })).await?;
-    let document = json!({ "invite": invite, "index": number(&output, "index") });
+    let invite = find(&list.invites, &args.invite)?;
+    let output: Done = remote.ask("action:member.uninvite.v1", json!({ "invite": invite })).await?;
+    let document = json!({ "invite": invite, "index": output.index });
     context.out.show(&document, || format!("took invitation {} back", short(&invite)))
 }
 
 /// The one invitation that begins with `wanted`.
-fn find(invites: &[Value], wanted: &str) -> Result<String> {
-    let keys = invites.iter().map(|invite| text(invite, "invite"));
+fn find(invites: &[InviteShown], wanted: &str) -> Result<String> {
+    let keys = invites.iter().map(|invite| invite.invite.clone());
     let mut found = keys.filter(|key| wanted.len() >= 6 && key.starts_with(wanted));
     match (found.next(), found.next()) {
         (Some(one), None) => Ok(one),
@@ -151,8 +153,13 @@ mod tests {
     use super::*;
     use althing_protocol::Kind;
 
-    fn member(n: u8, role: &str, address: Option<&str>) -> Value {
-        json!({"id": n, "key": format!("{n:02}").repeat(32), "role": role, "address": address})
+    fn member(n: u8, role: &str, address: Option<&str>) -> MemberShown {
+        let key = format!("{n:02}").repeat(32);
+        MemberShown {
+            key,
+            address: address.map(Into::into),
+            ..members::tests::member(n.into(), role)
+        }
     }
 
     #[test]
@@ -162,7 +169,7 @@ mod tests {
             member(2, "learner", Some("pi:1")),
             member(3, "voter", Some("nas:1")),
         ];
-        let addresses = |members: &[Value]| {
+        let addresses = |members: &[MemberShown]| {
             let contacts = contacts(members).unwrap().into_iter();
             contacts.map(|contact| contact.address).collect::<Vec<_>>()
         };
@@ -178,8 +185,13 @@ mod tests {
 
     #[test]
     fn an_invitation_is_named_by_its_beginning() {
-        let invites =
-            [json!({"invite": "ab".repeat(32)}), json!({"invite": format!("{:c<64}", "ababab")})];
+        let invites = ["ab".repeat(32), format!("{:c<64}", "ababab")].map(|invite| InviteShown {
+            invite,
+            role: "voter".into(),
+            expires_us: 0,
+            index: 1,
+            author: String::new(),
+        });
         assert_eq!(find(&invites, "abababa"), Ok("ab".repeat(32)));
         assert_eq!(find(&invites, &"ab".repeat(32)), Ok("ab".repeat(32)));
         assert_eq!(find(&invites, "ababab").unwrap_err().kind, Kind::Invalid);

@@ -2,8 +2,9 @@
 
 mod watch;
 
-use super::{confirm, number, rows};
+use super::confirm;
 use crate::{
+    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{self, preview, table},
@@ -12,8 +13,12 @@ use crate::{
 };
 use althing_capsules::{attached, path::RESERVED};
 use althing_client::shell_word;
-use althing_operations::text;
-use althing_protocol::{Error, is_prefix, limits};
+use althing_node::outputs::kv::Item;
+use althing_operations::{
+    sys::{DeleteOutput, OpOutput, PutOutput, TxnOutput},
+    text,
+};
+use althing_protocol::{Error, Result, is_prefix, limits};
 use serde_json::{Map, Value, json};
 
 /// Read and write keys
@@ -150,9 +155,9 @@ async fn put(context: &Context, args: Put) -> Outcome {
         input.insert("expected".into(), expected.into());
         "action:kv.cas.v1"
     };
-    let output = context.remote().await?.call(operation, input.into()).await?;
+    let output: Answer<PutOutput> = context.remote().await?.ask(operation, input.into()).await?;
     context.out.show(&output, || {
-        let (create, modify) = (number(&output, "create"), number(&output, "modify"));
+        let PutOutput { create, modify } = *output;
         let made = if create == modify { "created" } else { "changed" };
         format!("{made} at {modify}")
     })
@@ -166,12 +171,12 @@ fn named(key: &str, is_base64: bool) -> Map<String, Value> {
 
 async fn get(context: &Context, args: Get) -> Outcome {
     let input = named(&args.key, args.base64).into();
-    let output = context.remote().await?.call("query:kv.get.v1", input).await?;
+    let output: Answer<Item> = context.remote().await?.ask("query:kv.get.v1", input).await?;
     if context.out.json() {
         return context.out.show(&output, String::new);
     }
     // A file with the record in it would pass for a copy of the capsule.
-    if let Some(bytes) = output["capsule_bytes"].as_u64() {
+    if let Some(bytes) = output.capsule_bytes {
         let (key, size) = (shell_word(&args.key), output::size(bytes));
         return Err(Error::invalid(format!(
             "key {key}: holds a capsule of {size}; read it with `althing capsule get {key}`, or its \
@@ -179,9 +184,7 @@ async fn get(context: &Context, args: Get) -> Outcome {
         ))
         .into());
     }
-    let value = values::extract(&output, "value")
-        .ok_or_else(|| Error::internal(format!("key {}: the answer has no value", args.key)))?;
-    context.out.bytes(&value)
+    context.out.bytes(&output.value_bytes()?)
 }
 
 async fn delete(context: &Context, args: Del) -> Outcome {
@@ -198,11 +201,10 @@ async fn delete(context: &Context, args: Del) -> Outcome {
             if existed { format!("would delete {}", args.key) } else { "nothing to delete".into() }
         });
     }
-    let output = remote.call("action:kv.delete.v1", input).await?;
-    context.out.show(&output, || {
-        let existed = output.get("existed") == Some(&Value::Bool(true));
-        if existed { "deleted".into() } else { "was not there".into() }
-    })
+    let output: Answer<DeleteOutput> = remote.ask("action:kv.delete.v1", input).await?;
+    context
+        .out
+        .show(&output, || if output.existed { "deleted".into() } else { "was not there".into() })
 }
 
 /// Counts, asks, then deletes page by page. What others write meanwhile may stay.
@@ -214,12 +216,11 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
         false => args.key.clone().into_bytes(),
     };
     let mut pages = Pages::new(&remote, &start).keys_only();
-    while let Some(mut page) = pages.next().await? {
-        page.retain(|pair| !is_spared(pair, &start));
+    while let Some(page) = pages.next().await? {
+        let page = deletable(&page, &start)?;
         keys += page.len() as u64;
         if args.dry_run {
-            let names = page.iter().filter_map(|pair| values::extract(pair, "key"));
-            names.into_iter().try_for_each(|key| context.out.say(preview(&key, usize::MAX)))?;
+            page.iter().try_for_each(|key| context.out.say(preview(key, usize::MAX)))?;
         }
     }
     if args.dry_run {
@@ -231,23 +232,25 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
     }
     let mut deleted = 0u64;
     let mut pages = Pages::new(&remote, &start).keys_only();
-    while let Some(mut page) = pages.next().await? {
-        page.retain(|pair| !is_spared(pair, &start));
+    while let Some(page) = pages.next().await? {
+        let page = deletable(&page, &start)?;
         for some in page.chunks(limits::TXN_OPS_MAX) {
-            let ops: Vec<Value> =
-                some.iter().map(|pair| json!({ "delete": key_of(pair) })).collect();
-            let output = remote.call("action:kv.txn.v1", json!({ "success": ops })).await?;
-            let there = |result: &&Value| result["delete"]["existed"] == Value::Bool(true);
-            deleted += rows(&output, "results").iter().filter(there).count() as u64;
+            let ops: Vec<Value> = some.iter().map(|key| deletion(key)).collect();
+            let output: TxnOutput =
+                remote.ask("action:kv.txn.v1", json!({ "success": ops })).await?;
+            let there = |result: &&OpOutput| matches!(result, OpOutput::Delete { existed: true });
+            deleted += output.results.iter().filter(there).count() as u64;
         }
     }
     context.out.show(&json!({ "deleted": deleted }), || format!("deleted {}", counted(deleted)))
 }
 
 /// Policies and realm keys go only if `start` names their path. Without the keys, all capsules are lost.
-fn is_spared(pair: &Value, start: &[u8]) -> bool {
+fn deletable(page: &[Item], start: &[u8]) -> Result<Vec<Vec<u8>>> {
     let is_reserved = |key: &[u8]| is_prefix(RESERVED.as_bytes(), key);
-    !is_reserved(start) && values::extract(pair, "key").is_some_and(|key| is_reserved(&key))
+    let mut keys = page.iter().map(Item::key_bytes).collect::<Result<Vec<_>>>()?;
+    keys.retain(|key| is_reserved(start) || !is_reserved(key));
+    Ok(keys)
 }
 
 /// A capsule in the place of a value.
@@ -262,13 +265,19 @@ fn counted(keys: u64) -> String {
     }
 }
 
-/// The fields that name the key of a pair.
-fn key_of(pair: &Value) -> Value {
-    let fields = ["key", "key_base64"].into_iter();
-    fields
-        .filter_map(|name| Some((name.to_owned(), pair.get(name)?.clone())))
-        .collect::<Map<_, _>>()
-        .into()
+/// The step of a transaction that deletes `key`.
+fn deletion(key: &[u8]) -> Value {
+    let mut named = Map::new();
+    values::insert(&mut named, "key", key.to_vec());
+    json!({ "delete": named })
+}
+
+fn row(item: &Item) -> Result<Vec<String>> {
+    let value = match item.capsule_bytes {
+        Some(bytes) => capsule(bytes),
+        None => preview(&item.value_bytes()?, 60),
+    };
+    Ok(vec![preview(&item.key_bytes()?, usize::MAX), item.modify.to_string(), value])
 }
 
 async fn list(context: &Context, args: List) -> Outcome {
@@ -279,22 +288,18 @@ async fn list(context: &Context, args: List) -> Outcome {
     let (mut items, mut hidden) = (Vec::new(), 0);
     while let Some(page) = pages.next().await? {
         for pair in page {
-            match values::extract(&pair, "key") {
-                Some(key) if !shows_all && is_attached(&key) => hidden += 1,
-                _ => items.push(pair),
+            if !shows_all && is_attached(&pair.key_bytes()?) {
+                hidden += 1;
+            } else {
+                items.push(pair);
             }
         }
         pages = pages.limit(args.limit.saturating_sub(items.len() as u64));
     }
     let more = pages.more();
+    let rows = items.iter().map(row).collect::<Result<Vec<_>>>()?;
     context.out.show(&json!({ "items": items, "more": more }), || {
-        let row = |pair: &Value| {
-            let value = values::extract(pair, "value").unwrap_or_default();
-            let key = values::extract(pair, "key").unwrap_or_default();
-            let value = pair["capsule_bytes"].as_u64().map_or_else(|| preview(&value, 60), capsule);
-            vec![preview(&key, usize::MAX), number(pair, "modify").to_string(), value]
-        };
-        let mut text = table(&["KEY", "CHANGED", "VALUE"], items.iter().map(row), "no keys");
+        let mut text = table(&["KEY", "CHANGED", "VALUE"], rows, "no keys");
         if hidden > 0 {
             text += &format!("\n(without {} of metadata and sidecars: --all)", counted(hidden));
         }
@@ -307,12 +312,15 @@ async fn list(context: &Context, args: List) -> Outcome {
 
 async fn txn(context: &Context, args: Txn) -> Outcome {
     let document = args.document.read_json(4 * limits::INSTRUCTION_BYTES_MAX)?;
-    let output = context.remote().await?.call("action:kv.txn.v1", document).await?;
+    let output: Answer<TxnOutput> =
+        context.remote().await?.ask("action:kv.txn.v1", document).await?;
     context.out.show(&output, || {
-        let succeeded = output.get("succeeded") == Some(&Value::Bool(true));
-        let branch =
-            if succeeded { "conditions held: success" } else { "conditions did not hold: failure" };
-        let lines = rows(&output, "results").iter().map(|result| result.to_string());
+        let branch = if output.succeeded {
+            "conditions held: success"
+        } else {
+            "conditions did not hold: failure"
+        };
+        let lines = output.results.iter().map(|result| json!(result).to_string());
         std::iter::once(branch.to_owned()).chain(lines).collect::<Vec<_>>().join("\n")
     })
 }

@@ -1,8 +1,9 @@
 //! `althing leave` and `transfer-leader`: what a node does about its own place.
 
-use super::{capsule::check_may_depart, confirm, members::consequence, number, text};
-use crate::{context::Context, exit::Outcome, output::fields};
-use serde_json::{Map, Value, json};
+use super::{capsule::check_may_depart, confirm, members::consequence};
+use crate::{answer::Answer, context::Context, exit::Outcome, output::fields};
+use althing_node::outputs::{admin::Status, members::Transferred, node::Left};
+use serde_json::{Map, json};
 
 /// End this node's membership in its realm
 #[derive(Debug, clap::Args)]
@@ -42,18 +43,18 @@ pub(crate) struct TransferLeader {
 
 pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
     let remote = context.remote().await?;
-    let status = remote.call("query:realm.status.v1", json!({})).await?;
-    let (id, role) = (number(&status, "member"), text(&status, "role"));
-    let voters = number(&status, "voters") - u64::from(role == "voter");
+    let status: Status = remote.ask("query:realm.status.v1", json!({})).await?;
+    let (id, role) = (status.member, &status.role);
+    let voters = status.voters - u64::from(role == "voter");
     let then = consequence(usize::try_from(voters).unwrap_or(usize::MAX));
     if args.dry_run {
         let document = json!({
-            "member": id, "role": role, "realm": status["realm"], "voters_left": voters,
+            "member": id, "role": role, "realm": status.realm, "voters_left": voters,
             "dry_run": true,
         });
         return context.out.show(&document, || {
             fields(&[
-                ("would leave", text(&status, "name")),
+                ("would leave", status.name.clone()),
                 ("member", format!("{id}, {role}")),
                 ("then", then),
             ])
@@ -64,13 +65,12 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
         check_may_depart(&remote, id).await?;
     }
     if voters > 0 && !args.yes {
-        let realm = text(&status, "name");
+        let realm = &status.name;
         let question =
             format!("Leave realm {realm} as member {id}, {role}, for good? Then {then}.");
         confirm(&question, "--yes")?;
     }
-    let left = remote.call("action:node.leave.v1", json!({})).await?;
-    let index = left.get("index").cloned();
+    let Left { index } = remote.ask("action:node.leave.v1", json!({})).await?;
     let document = json!({ "member": id, "index": index });
     context.out.show(&document, || match &index {
         Some(index) => format!("member {id}: left, by entry {index}; the node stops"),
@@ -83,10 +83,10 @@ pub(crate) async fn transfer_leader(context: &Context, args: TransferLeader) -> 
     let mut input = Map::new();
     input.extend(args.member.map(|id| ("to".to_owned(), id.into())));
     let remote = context.remote().await?;
-    let output = remote.call("action:leader.transfer.v1", input.into()).await?;
+    let output: Answer<Transferred> = remote.ask("action:leader.transfer.v1", input.into()).await?;
     context.out.show(&output, || {
-        let leads = format!("member {} leads", number(&output, "leader"));
-        match output.get("returns_to").and_then(Value::as_u64) {
+        let leads = format!("member {} leads", output.leader);
+        match output.returns_to {
             None => leads,
             Some(id) => format!(
                 "{leads}; member {id} has a higher priority, so it becomes the leader again once it \

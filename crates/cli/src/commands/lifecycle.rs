@@ -2,20 +2,22 @@
 
 use super::{
     confirm,
-    deploy::{goes_on, migrated, named},
+    deploy::{State, named, running, version_json},
     members,
-    migration::follow,
-    number,
-    programs::{find, find_counted, keys, state},
-    rows, text,
+    migration::{Activation, follow},
+    programs::{find, find_counted, keys, state, upgrades},
 };
 use crate::{
+    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{self, short},
 };
+use althing_node::outputs::programs::{Image, Program, Shown};
+use althing_operations::sys::{Done, RemoveOutput};
 use althing_protocol::{Error, Result};
 use indicatif::{ProgressBar, ProgressStyle};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 /// Go back to an earlier version of a program
@@ -88,46 +90,56 @@ pub(crate) struct Remove {
     pub(super) grants: bool,
 }
 
+/// The result of a rollback.
+#[derive(Serialize)]
+struct RolledBack<'a> {
+    program: &'a str,
+    dry_run: bool,
+    from: Option<Value>,
+    to: Value,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    state: Option<State>,
+    #[serde(flatten)]
+    activation: Option<Activation>,
+}
+
 pub(crate) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let remote = context.remote().await?;
     let program = find(&remote, &args.program).await?;
     let target = target(&program, args.to.as_deref())?;
-    let version =
-        |info: &Value| json!({ "image": text(info, "image"), "version": text(info, "version") });
-    let mut document = json!({
-        "program": args.program, "dry_run": args.dry_run, "to": version(target),
-        "from": program.get("active").map(version),
-    });
+    let name = args.program.as_str();
+    let mut activation = None;
     if !args.dry_run {
-        let input = json!({ "program": args.program, "image": text(target, "image") });
-        let output = remote.call("action:program.rollback.v1", input).await?;
-        let index = number(&output, "index");
-        document["index"] = index.into();
-        if text(target, "kind") == "actor" {
-            let image = text(target, "image");
-            let upgrade = (args.program.as_str(), image.as_str(), index);
-            follow(context, &remote, &mut document, upgrade, !args.no_wait).await?;
-        }
-    }
-    context.out.show(&document, || {
-        let name = |info: &Value| named(&text(info, "version"), &text(info, "image"));
-        let from = program.get("active").map_or_else(|| "nothing".to_owned(), name);
-        let (program, to) = (&args.program, name(target));
-        match args.dry_run {
-            true => format!("{program}: would go back from {from} to {to}"),
-            false if text(&document, "state") == "upgrading" => goes_on(program, &document),
-            false => {
-                let entry = number(&document, "index");
-                format!("{program}: {from} -> {to}, from entry {entry}{}", migrated(&document))
+        let input = json!({ "program": name, "image": target.image });
+        let Done { index } = remote.ask("action:program.rollback.v1", input).await?;
+        activation = Some(match target.kind.as_str() {
+            "actor" => {
+                follow(context, &remote, (name, &target.image, index), !args.no_wait).await?
             }
+            _ => Activation::Contract { index },
+        });
+    }
+    let document = RolledBack {
+        program: name,
+        dry_run: args.dry_run,
+        from: program.active.as_ref().map(version_json),
+        to: version_json(target),
+        state: activation.is_some_and(Activation::goes_on).then_some(State::Upgrading),
+        activation,
+    };
+    context.out.show(&json!(document), || {
+        let (from, to) = (running(&program), named(&target.manifest.version, &target.image));
+        match activation {
+            None => format!("{name}: would go back from {from} to {to}"),
+            Some(activation) => activation.line(name, &format!("{from} -> {to},")),
         }
     })
 }
 
 /// The kept version that `to` means: the last one, the one of that version, or the one whose image
 /// begins so.
-fn target<'a>(program: &'a Value, to: Option<&str>) -> Result<&'a Value> {
-    let (name, kept) = (text(program, "program"), rows(program, "versions"));
+fn target<'a>(program: &'a Program, to: Option<&str>) -> Result<&'a Image> {
+    let (name, kept) = (&program.program, &program.versions);
     let Some(to) = to else {
         return kept.first().ok_or_else(|| {
             Error::conflict(format!(
@@ -135,16 +147,16 @@ fn target<'a>(program: &'a Value, to: Option<&str>) -> Result<&'a Value> {
             ))
         });
     };
-    let matches = |info: &&Value| {
-        text(info, "version") == to || (to.len() >= 6 && text(info, "image").starts_with(to))
+    let matches = |info: &&Image| {
+        info.manifest.version == to || (to.len() >= 6 && info.image.starts_with(to))
     };
     let mut found = kept.iter().filter(matches);
     match (found.next(), found.next()) {
         (Some(one), None) => Ok(one),
         (Some(one), Some(other)) => Err(Error::invalid(format!(
             "--to {to}: fits image {} and image {}; give the start of one of these hashes",
-            short(&text(one, "image")),
-            short(&text(other, "image"))
+            short(&one.image),
+            short(&other.image)
         ))),
         (None, _) => Err(Error::not_found(format!(
             "--to {to}: fits none of the {} kept versions of program {name}; `althing programs {name}` \
@@ -163,10 +175,9 @@ pub(crate) async fn enable(context: &Context, args: Enable) -> Outcome {
 }
 
 async fn switch(context: &Context, program: &str, operation: &str, does: &str) -> Outcome {
-    let output = context.remote().await?.call(operation, json!({ "program": program })).await?;
-    context
-        .out
-        .show(&output, || format!("{program}: {does} from entry {}", number(&output, "index")))
+    let output: Answer<Done> =
+        context.remote().await?.ask(operation, json!({ "program": program })).await?;
+    context.out.show(&output, || format!("{program}: {does} from entry {}", output.index))
 }
 
 /// A program's id begins with a letter, so a number is a member.
@@ -180,21 +191,20 @@ pub(crate) async fn remove(context: &Context, args: Remove) -> Outcome {
 async fn remove_program(context: &Context, args: Remove) -> Outcome {
     let name = &args.what;
     let remote = context.remote().await?;
-    let program = find_counted(&remote, name).await?;
-    let images = ["active", "staged"].iter().filter(|which| program.get(which).is_some()).count()
-        + rows(&program, "versions").len();
+    let counted = find_counted(&remote, name).await?;
+    let program = &counted.program;
+    let images = program.active.iter().chain(&program.staged).chain(&program.versions).count();
     let what = format!(
         "program {name} with {} keys and {}",
-        keys(&program),
+        keys(&counted),
         output::counted(images as u64, "image")
     );
-    let told = remote.call("query:actor.upgrade.v1", json!({ "program": name })).await?;
-    let actors = number(&told, "actors");
-    let is_disabled = program.get("disabled").is_some();
+    let actors = upgrades(&remote, name).await?.upgrade.actors;
+    let is_disabled = program.disabled.is_some();
     if args.dry_run {
         let document = json!({
-            "program": name, "dry_run": true, "keys": number(&program, "keys"),
-            "keys_more": program.get("keys_more"), "images": images, "state": state(&program),
+            "program": name, "dry_run": true, "keys": counted.keys,
+            "keys_more": counted.keys_more, "images": images, "state": state(program),
             "actors": actors,
         });
         return context.out.show(&document, || {
@@ -214,7 +224,7 @@ async fn remove_program(context: &Context, args: Remove) -> Outcome {
     if may && !args.yes {
         confirm(&format!("Delete {what}?"), "--yes")?;
     }
-    let (keys, grants) = remove_all(context, &remote, name, &program).await?;
+    let (keys, grants) = remove_all(context, &remote, name, &counted).await?;
     let document = json!({ "program": name, "keys": keys, "grants": grants });
     context.out.show(&document, || format!("{name}: deleted, with {} keys", output::number(keys)))
 }
@@ -224,11 +234,11 @@ async fn remove_all(
     context: &Context,
     remote: &Remote,
     program: &str,
-    shown: &Value,
+    shown: &Shown,
 ) -> Result<(u64, u64)> {
     let bar = match context.out.json() {
         true => ProgressBar::hidden(),
-        false => ProgressBar::new(number(shown, "keys")),
+        false => ProgressBar::new(shown.keys.unwrap_or(0)),
     };
     if let Ok(style) = ProgressStyle::with_template("{msg} {bar:30} {human_pos} keys") {
         bar.set_style(style);
@@ -236,12 +246,12 @@ async fn remove_all(
     bar.set_message(format!("removing {program}"));
     let (mut keys, mut grants) = (0, 0);
     loop {
-        let removed =
-            remote.call("action:program.remove.v1", json!({ "program": program })).await?;
-        keys += number(&removed, "keys");
-        grants += number(&removed, "grants");
+        let removed: RemoveOutput =
+            remote.ask("action:program.remove.v1", json!({ "program": program })).await?;
+        keys += removed.keys;
+        grants += removed.grants;
         bar.set_position(keys);
-        if removed.get("more") != Some(&Value::Bool(true)) {
+        if !removed.more {
             bar.finish_and_clear();
             return Ok((keys, grants));
         }
@@ -257,12 +267,12 @@ mod tests {
     #[test]
     fn a_version_is_named_by_itself_or_its_image() {
         let image = |n: u8| format!("{n:02}").repeat(32);
-        let program = json!({"program": "p", "versions": [
-            {"version": "2", "image": image(2)},
-            {"version": "1", "image": image(1)},
-            {"version": "1", "image": image(11)},
-        ]});
-        let of = |to: Option<&str>| target(&program, to).map(|info| text(info, "image"));
+        let kept = [("2", 2), ("1", 1), ("1", 11)].map(|(version, n)| {
+json!({"version": version, "image": image(n), "kind": "contract", "staged_index": n})
+});
+        let program = json!({"program": "p", "versions": kept, "owner": "", "publishers": []});
+        let program: Program = serde_json::from_value(program).unwrap();
+        let of = |to: Option<&str>| target(&program, to).map(|info| info.image.clone());
         assert_eq!(of(None), Ok(image(2)));
         assert_eq!(of(Some("2")), Ok(image(2)));
         assert_eq!(of(Some(&image(11))), Ok(image(11)));
@@ -272,7 +282,7 @@ mod tests {
         for none in ["3", "0202", "", &image(3)] {
             assert_eq!(of(Some(none)).unwrap_err().kind, Kind::NotFound, "{none}");
         }
-        let nothing = json!({"program": "p", "versions": []});
+        let nothing = Program { versions: Vec::new(), ..program };
         assert_eq!(target(&nothing, None).unwrap_err().kind, Kind::Conflict);
     }
 }

@@ -1,10 +1,15 @@
 //! `althing log`: the log of the realm.
 
-use super::{names::Names, number, rows, text};
+use super::{inline, names::Names};
 use crate::{
+    answer::{self, Answer},
     context::{Context, Remote},
     exit::{Outcome, Stop},
-    output::{self, fields, preview},
+    output::{self, fields, or_blank, preview},
+};
+use althing_node::outputs::{
+    admin::Status,
+    log::{Page, ShownEntry, ShownEvent, ShownInstruction, Verified, VerifyRange},
 };
 use althing_protocol::{Error, Kind, Result};
 use futures::StreamExt as _;
@@ -58,8 +63,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 
 async fn tail(context: &Context, args: Tail) -> Outcome {
     let remote = context.remote().await?;
-    let status = remote.call("query:realm.status.v1", json!({})).await?;
-    let (last, first) = (number(&status, "index"), number(&status, "first_kept"));
+    let status: Status = remote.ask("query:realm.status.v1", json!({})).await?;
+    let (last, first) = (status.index, status.first_kept);
     let from = args.from.unwrap_or_else(|| (last + 1).saturating_sub(args.lines)).max(first);
     let names = Names::of(context, &remote).await;
     let next = print(context, &remote, &names, from, last).await?;
@@ -92,16 +97,17 @@ async fn print(
             context.out.item(entry, || line(entry, names))?;
         }
         match entries.last() {
-            Some(entry) => next = number(entry, "index") + 1,
+            Some(entry) => next = entry.index + 1,
             None => break,
         }
     }
     Ok(next)
 }
 
-async fn entries(remote: &Remote, from: u64, limit: u64) -> Result<Vec<Value>> {
-    let page = remote.call("query:log.list.v1", json!({ "from": from, "limit": limit })).await?;
-    Ok(rows(&page, "entries").to_vec())
+async fn entries(remote: &Remote, from: u64, limit: u64) -> Result<Vec<Answer<ShownEntry>>> {
+    let page: Page<_> =
+        remote.ask("query:log.list.v1", json!({ "from": from, "limit": limit })).await?;
+    Ok(page.entries)
 }
 
 async fn show(context: &Context, args: Show) -> Outcome {
@@ -118,44 +124,44 @@ async fn show(context: &Context, args: Show) -> Outcome {
 }
 
 /// An entry on one line.
-fn line(entry: &Value, names: &Names) -> String {
-    let instructions = rows(entry, "instructions");
-    let mut said = match (instructions, text(entry, "summary")) {
-        ([], _) => format!("{}  {}", text(entry, "kind"), emitted(entry)).trim_end().to_owned(),
+fn line(entry: &ShownEntry, names: &Names) -> String {
+    let instructions = entry.instructions.as_slice();
+    let mut said = match (instructions, entry.summary.as_str()) {
+        ([], _) => format!("{}  {}", entry.kind, emitted(entry)).trim_end().to_owned(),
         // A node of an older version has no words for it.
-        (_, words) if words.is_empty() => {
+        (_, "") => {
             format!("{}  {}", author(entry, names), calls(instructions))
         }
-        (_, words) => format!("{}  {}", author(entry, names), output::printable(&words)),
+        (_, words) => format!("{}  {}", author(entry, names), output::printable(words)),
     };
-    let failed =
-        instructions.iter().find(|instruction| instruction["outcome"]["ok"] == Value::Bool(false));
-    if let Some(outcome) = failed.map(|instruction| &instruction["outcome"]) {
-        let message = preview(text(outcome, "message").as_bytes(), 60);
-        said.push_str(&format!("  ({}: {message})", text(outcome, "kind")));
+    let mut outcomes = instructions.iter().filter_map(|instruction| instruction.outcome.as_ref());
+    if let Some(outcome) = outcomes.find(|outcome| !outcome.ok) {
+        let message = preview(or_blank(outcome.message.as_ref()).as_bytes(), 60);
+        said.push_str(&format!("  ({}: {message})", or_blank(outcome.kind.as_ref())));
     }
-    format!("{:>8}  {:24}  {said}", number(entry, "index"), time(entry))
+    format!("{:>8}  {:24}  {said}", entry.index, time(entry))
 }
 
-fn author(entry: &Value, names: &Names) -> String {
-    output::printable(&names.or_short(&text(entry, "author"))).into_owned()
+fn author(entry: &ShownEntry, names: &Names) -> String {
+    output::printable(&names.or_short(entry.author.as_deref().unwrap_or_default())).into_owned()
 }
 
-fn time(entry: &Value) -> String {
-    entry.get("timestamp_us").and_then(Value::as_u64).map(output::time).unwrap_or_default()
+fn time(entry: &ShownEntry) -> String {
+    entry.timestamp_us.map(output::time).unwrap_or_default()
 }
 
 /// Topics of what an entry without instructions emitted: a tick, at the end of an upgrade.
-fn emitted(entry: &Value) -> String {
-    let topic = |event: &Value| format!("{}/{}", text(event, "program"), text(event, "topic"));
-    rows(&entry["outcome"], "events").iter().map(topic).collect::<Vec<_>>().join(", ")
+fn emitted(entry: &ShownEntry) -> String {
+    let topic = |event: &ShownEvent| format!("{}/{}", event.program, event.topic);
+    let events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
+    events.map(topic).collect::<Vec<_>>().join(", ")
 }
 
 /// What is called: neighbours that are alike are counted.
-fn calls(instructions: &[Value]) -> String {
+fn calls(instructions: &[ShownInstruction]) -> String {
     let mut runs: Vec<(String, usize)> = Vec::new();
     for instruction in instructions {
-        let name = format!("{}/{}", text(instruction, "program"), text(instruction, "method"));
+        let name = format!("{}/{}", instruction.program, instruction.method);
         match runs.last_mut() {
             Some((last, count)) if *last == name => *count += 1,
             _ => runs.push((name, 1)),
@@ -168,61 +174,62 @@ fn calls(instructions: &[Value]) -> String {
 }
 
 /// An entry on a page.
-fn page(entry: &Value, names: &Names) -> String {
+fn page(entry: &ShownEntry, names: &Names) -> String {
     let mut pairs = vec![
-        ("index", text(entry, "index")),
-        ("term", text(entry, "term")),
-        ("kind", text(entry, "kind")),
+        ("index", entry.index.to_string()),
+        ("term", entry.term.to_string()),
+        ("kind", entry.kind.clone()),
     ];
-    if entry.get("timestamp_us").is_some() {
-        pairs.push(("time", time(entry)));
+    let optional = [
+        ("time", entry.timestamp_us.map(output::time)),
+        ("author", entry.author.as_ref().map(|key| names.with_key(key))),
+        ("session", entry.session.map(|session| session.to_string())),
+        ("sequence", entry.sequence.map(|sequence| sequence.to_string())),
+        ("signature", entry.signature.clone()),
+        ("emitted", entry.outcome.is_some().then(|| emitted(entry))),
+    ];
+    pairs.extend(optional.into_iter().filter_map(|(name, value)| Some((name, value?))));
+    if let Some(checkpoint) = entry.checkpoint.clone() {
+        pairs.extend([
+            ("holds", String::new()),
+            ("entry_chain", checkpoint.entry_chain),
+            ("index", checkpoint.index.to_string()),
+            ("result_chain", checkpoint.result_chain),
+            ("state_hash", checkpoint.state_hash),
+        ]);
     }
-    if entry.get("author").is_some() {
-        pairs.push(("author", names.with_key(&text(entry, "author"))));
-    }
-    for field in ["session", "sequence", "signature"] {
-        if entry.get(field).is_some() {
-            pairs.push((field, text(entry, field)));
-        }
-    }
-    if entry.get("outcome").is_some() {
-        pairs.push(("emitted", emitted(entry)));
-    }
-    if let Some(checkpoint) = entry.get("checkpoint").and_then(Value::as_object) {
-        let values = checkpoint.iter().map(|(name, value)| (name.as_str(), super::shown(value)));
-        pairs.push(("holds", String::new()));
-        pairs.extend(values);
-    }
-    let instructions = rows(entry, "instructions")
-        .iter()
-        .map(|instruction| format!("\n\n{}", called(instruction)));
+    let instructions =
+        entry.instructions.iter().map(|instruction| format!("\n\n{}", called(instruction)));
     fields(&pairs) + &instructions.collect::<String>()
 }
 
-fn called(instruction: &Value) -> String {
-    let args = format!("{}{}", text(instruction, "args"), text(instruction, "args_base64"));
-    let outcome = &instruction["outcome"];
-    let done = match outcome.get("ok") {
-        None => "its outcome is no longer kept".to_owned(),
-        Some(Value::Bool(true)) => {
-            let gave = format!("{}{}", text(outcome, "output"), text(outcome, "output_base64"));
-            format!(
-                "ok, fuel {}  {}",
-                output::number(number(outcome, "fuel")),
-                preview(gave.as_bytes(), 80)
-            )
-        }
-        Some(_) => format!("{}: {}", text(outcome, "kind"), text(outcome, "message")),
+fn called(instruction: &ShownInstruction) -> String {
+    let either = |json: &Option<Value>, base64: &Option<String>| {
+        json.as_ref().map_or_else(|| or_blank(base64.as_ref()), inline)
     };
-    let name = format!("{}/{}", text(instruction, "program"), text(instruction, "method"));
+    let args = either(&instruction.args, &instruction.args_base64);
+    let done = match &instruction.outcome {
+        None => "its outcome is no longer kept".to_owned(),
+        Some(outcome) if outcome.ok => {
+            let gave = either(&outcome.output, &outcome.output_base64);
+            format!("ok, fuel {}  {}", output::number(outcome.fuel), preview(gave.as_bytes(), 80))
+        }
+        Some(outcome) => {
+            format!("{}: {}", or_blank(outcome.kind.as_ref()), or_blank(outcome.message.as_ref()))
+        }
+    };
+    let name = format!("{}/{}", instruction.program, instruction.method);
     format!("{name}  {}\n  {}", preview(args.as_bytes(), 80), output::printable(&done))
 }
 
 async fn verify(context: &Context) -> Outcome {
     let remote = context.patient_remote().await?;
-    match remote.call("query:log.verify.v1", json!({})).await {
-        Ok(mut verdict) => {
-            verdict["agrees"] = true.into();
+    let operation = "query:log.verify.v1";
+    // Not `ask`: an answer of an unknown shape is no verdict on the log.
+    match remote.call(operation, json!({})).await {
+        Ok(json) => {
+            let mut verdict: Answer<Verified> = answer::read(operation, json)?;
+            verdict.json["agrees"] = true.into();
             context.out.show(&verdict, || verified(&verdict))
         }
         // The node could be asked, and what it found does not agree.
@@ -235,41 +242,42 @@ async fn verify(context: &Context) -> Outcome {
     }
 }
 
-fn verified(verdict: &Value) -> String {
-    let from = match verdict["from"].get("checkpoint") {
-        Some(index) => format!("the oldest checkpoint kept, at entry {index}"),
-        None => "genesis".to_owned(),
+fn verified(verdict: &Verified) -> String {
+    let from = match verdict.from {
+        VerifyRange::Checkpoint(index) => format!("the oldest checkpoint kept, at entry {index}"),
+        VerifyRange::Genesis => "genesis".to_owned(),
     };
-    let count = |name| output::number(number(verdict, name));
     let pairs = [
         ("from", from),
-        ("to", format!("entry {}", text(verdict, "to"))),
-        ("entries", count("entries")),
-        ("signatures", count("signatures")),
-        ("checkpoints", count("checkpoints")),
-        ("entry chain", text(verdict, "entry_chain")),
-        ("result chain", text(verdict, "result_chain")),
-        ("state on disk", format!("entry {}", text(verdict, "state_index"))),
-        ("its hash", text(verdict, "state_hash")),
+        ("to", format!("entry {}", verdict.to)),
+        ("entries", output::number(verdict.entries)),
+        ("signatures", output::number(verdict.signatures)),
+        ("checkpoints", output::number(verdict.checkpoints)),
+        ("entry chain", verdict.entry_chain.clone()),
+        ("result chain", verdict.result_chain.clone()),
+        ("state on disk", format!("entry {}", verdict.state_index)),
+        ("its hash", verdict.state_hash.clone()),
     ];
     fields(&pairs) + "\n\nall of it agrees"
 }
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
     use super::*;
 
-    fn entry() -> Value {
+    fn entry() -> ShownEntry {
         let put =
             |ok: Value| json!({ "program": "sys", "method": "put", "args": "/a", "outcome": ok });
-        json!({
+        let entry = json!({
             "index": 7, "term": 1, "kind": "signed", "timestamp_us": 1_500_000, "author": "ab".repeat(32),
             "session": 3, "sequence": 9,
             "instructions": [
-                put(json!({ "ok": true, "fuel": 0 })),
-                put(json!({ "ok": false, "kind": "denied", "message": "put: no\u{7}", "fuel": 0 })),
+                put(json!({ "index": 7, "ok": true, "fuel": 0 })),
+                put(json!({ "index": 7, "ok": false, "kind": "denied", "message": "put: no\u{7}", "fuel": 0 })),
             ],
-        })
+        });
+        serde_json::from_value(entry).unwrap()
     }
 
     #[test]
@@ -278,7 +286,7 @@ mod tests {
         let old = line(&entry, &Names::default());
         assert!(old.contains("sys/put x2") && old.contains("(denied: put: no"), "{old}");
         assert!(old.contains("1970-01-01") && old.contains("abababababab "), "{old}");
-        entry["summary"] = "put /a, failed to put /a".into();
+        entry.summary = "put /a, failed to put /a".into();
         let line = line(&entry, &Names::default());
         assert!(line.contains("abababababab  put /a, failed to put /a  (denied: "), "{line}");
     }
@@ -286,10 +294,12 @@ mod tests {
     #[test]
     fn a_tick_says_what_it_emitted() {
         let event = json!({ "program": "sys", "topic": "program.activated", "data_text": "p" });
-        let mut tick = json!({ "index": 7, "term": 1, "kind": "tick", "timestamp_us": 1_500_000 });
+        let tick = json!({ "index": 7, "term": 1, "kind": "tick", "timestamp_us": 1_500_000 });
+        let mut tick: ShownEntry = serde_json::from_value(tick).unwrap();
         let names = Names::default();
         assert!(line(&tick, &names).ends_with("  tick"), "{}", line(&tick, &names));
-        tick["outcome"] = json!({ "index": 7, "ok": true, "fuel": 5, "events": [event] });
+        let outcome = json!({ "index": 7, "ok": true, "fuel": 5, "events": [event] });
+        tick.outcome = serde_json::from_value(outcome).unwrap();
         for told in [line(&tick, &names), page(&tick, &names)] {
             assert!(told.contains("sys/program.activated"), "{told}");
         }

@@ -2,13 +2,16 @@
 
 use super::{
     capsule::check_may_depart, confirm, grant, keys::rotate_after_removal, lifecycle::Remove,
-    names::Names, number, rows, text,
+    names::Names,
 };
 use crate::{
+    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
-    output::{fields, short, table, time},
+    output::{fields, or_blank, short, table, time},
 };
+use althing_node::outputs::members::{InviteShown, MemberList, MemberNow, MemberShown};
+use althing_operations::sys::Done;
 use althing_protocol::{Error, Result, v1};
 use serde_json::{Map, Value, json};
 
@@ -45,8 +48,8 @@ pub(crate) struct Demote {
 }
 
 /// Members and open invitations, as the realm has them.
-pub(super) async fn list(remote: &Remote, removed: bool) -> Result<Value> {
-    remote.call("query:member.list.v1", json!({ "removed": removed })).await
+pub(super) async fn list(remote: &Remote, removed: bool) -> Result<Answer<MemberList>> {
+    remote.ask("query:member.list.v1", json!({ "removed": removed })).await
 }
 
 pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
@@ -54,41 +57,40 @@ pub(crate) async fn members(context: &Context, args: Members) -> Outcome {
     let output = list(&remote, args.removed).await?;
     let names = Names::of(context, &remote).await;
     context.out.show(&output, || {
-        let mut parts = vec![listed(rows(&output, "members"), &names)];
-        let invites = rows(&output, "invites");
+        let mut parts = vec![listed(&output.members, &names)];
+        let invites = &output.invites;
         parts.extend((!invites.is_empty()).then(|| invited(invites, &names)));
-        let old = text(&output, "unsettled");
-        parts.extend((!old.is_empty()).then(|| format!("This may be old: {old}")));
+        parts.extend(output.unsettled.as_ref().map(|old| format!("This may be old: {old}")));
         parts.join("\n\n")
     })
 }
 
-fn listed(members: &[Value], names: &Names) -> String {
-    let row = |member: &Value| {
-        let role = match number(member, "removed") {
-            0 => text(member, "role"),
-            index => format!("removed at entry {index}"),
+fn listed(members: &[MemberShown], names: &Names) -> String {
+    let row = |member: &MemberShown| {
+        let role = match member.removed {
+            None => member.role.clone(),
+            Some(index) => format!("removed at entry {index}"),
         };
-        let live = member.get("live").unwrap_or(&Value::Null);
+        let live = member.live.as_ref();
         vec![
-            text(member, "id"),
-            names.find(&text(member, "key")).unwrap_or_default(),
+            member.id.to_string(),
+            names.find(&member.key).unwrap_or_default(),
             role,
-            state(live),
-            text(live, "behind"),
-            heard(live),
-            text(member, "priority"),
-            text(member, "address"),
+            or_blank(live.map(state)),
+            or_blank(live.and_then(|live| live.behind)),
+            or_blank(live.map(heard)),
+            member.priority.to_string(),
+            or_blank(member.address.as_ref()),
             labels(member),
-            short(&text(member, "key")).to_owned(),
+            short(&member.key).to_owned(),
         ]
     };
     let titles =
         ["ID", "NAME", "ROLE", "NOW", "BEHIND", "HEARD", "PRIORITY", "ADDRESS", "LABELS", "KEY"];
     let members_table = table(&titles, members.iter().map(row), "no members");
     let unfit = members.iter().filter_map(|member| {
-        let why = member.pointer("/live/unfit")?.as_str()?;
-        Some(format!("member {} cannot lead: {why}", number(member, "id")))
+        let why = member.live.as_ref()?.unfit.as_ref()?;
+        Some(format!("member {} cannot lead: {why}", member.id))
     });
     let unfit: Vec<_> = unfit.collect();
     if unfit.is_empty() {
@@ -99,11 +101,11 @@ fn listed(members: &[Value], names: &Names) -> String {
 }
 
 /// What a member does now; its role says what it is to do.
-fn state(live: &Value) -> String {
-    if let Some(ms) = live.get("silent_ms").and_then(Value::as_u64) {
+fn state(live: &MemberNow) -> String {
+    if let Some(ms) = live.silent_ms {
         return format!("silent for {} s", ms / 1_000);
     }
-    match text(live, "is").as_str() {
+    match live.is.as_str() {
         "leader" => "leads",
         "voter" => "votes",
         "learner" => "learns",
@@ -113,32 +115,28 @@ fn state(live: &Value) -> String {
     .to_owned()
 }
 
-fn heard(live: &Value) -> String {
-    let ms = |field| live.get(field).and_then(Value::as_u64);
-    match (ms("heard_ms_ago"), ms("silent_ms")) {
+fn heard(live: &MemberNow) -> String {
+    match (live.heard_ms_ago, live.silent_ms) {
         (Some(ms), Some(_)) => format!("{} s ago", ms / 1_000),
         (Some(_), None) => "now".to_owned(),
         // The member that leads has not heard this one since it began to lead.
         (None, Some(ms)) => format!("not heard for {} s", ms / 1_000),
-        (None, None) if live.is_null() => String::new(),
         (None, None) => "not heard yet".to_owned(),
     }
 }
 
-fn labels(member: &Value) -> String {
-    let labels = member.get("labels").and_then(Value::as_object);
-    let label =
-        |(name, value): (&String, &Value)| format!("{name}={}", value.as_str().unwrap_or_default());
-    labels.into_iter().flatten().map(label).collect::<Vec<_>>().join(" ")
+fn labels(member: &MemberShown) -> String {
+    let labels = member.labels.iter().map(|(name, value)| format!("{name}={value}"));
+    labels.collect::<Vec<_>>().join(" ")
 }
 
-fn invited(invites: &[Value], names: &Names) -> String {
-    let row = |invite: &Value| {
+fn invited(invites: &[InviteShown], names: &Names) -> String {
+    let row = |invite: &InviteShown| {
         vec![
-            short(&text(invite, "invite")).to_owned(),
-            text(invite, "role"),
-            time(number(invite, "expires_us")),
-            names.or_short(&text(invite, "author")),
+            short(&invite.invite).to_owned(),
+            invite.role.clone(),
+            time(invite.expires_us),
+            names.or_short(&invite.author),
         ]
     };
     table(&["INVITATION", "ROLE", "EXPIRES", "BY"], invites.iter().map(row), "")
@@ -163,14 +161,14 @@ async fn change(
     input.insert("role".into(), role.to_string().into());
     input.extend(priority.map(|priority| ("priority".to_owned(), priority.into())));
     let mut document = Value::Object(input.clone());
-    let output = context.remote().await?.call("action:member.set.v1", input.into()).await?;
-    document["index"] = number(&output, "index").into();
+    let output: Done = context.remote().await?.ask("action:member.set.v1", input.into()).await?;
+    document["index"] = output.index.into();
     context.out.show(&document, || {
         let with = priority.map(|priority| format!(" with priority {priority}"));
         format!(
             "member {id}: is to be a {role}{}, by entry {}; the node that leads sees to it",
             with.unwrap_or_default(),
-            number(&document, "index")
+            output.index
         )
     })
 }
@@ -178,8 +176,8 @@ async fn change(
 pub(super) async fn remove(context: &Context, id: u64, args: &Remove) -> Outcome {
     let remote = context.remote().await?;
     let list = list(&remote, false).await?;
-    let members = rows(&list, "members");
-    let member = members.iter().find(|member| number(member, "id") == id).ok_or_else(|| {
+    let members = &list.members;
+    let member = members.iter().find(|member| member.id == id).ok_or_else(|| {
         Error::not_found(format!(
             "member {id}: is none of the {} there are; `althing members` lists them",
             members.len()
@@ -187,13 +185,13 @@ pub(super) async fn remove(context: &Context, id: u64, args: &Remove) -> Outcome
     })?;
     let voters = voters_without(members, id);
     if args.dry_run {
-        let mut document = member.clone();
+        let mut document = json!(member);
         document["dry_run"] = true.into();
         document["voters_left"] = voters.into();
         return context.out.show(&document, || {
             fields(&[
                 ("would remove", named(member)),
-                ("key", text(member, "key")),
+                ("key", member.key.clone()),
                 ("then", consequence(voters)),
             ])
         });
@@ -211,17 +209,17 @@ pub(super) async fn remove(context: &Context, id: u64, args: &Remove) -> Outcome
 async fn end_membership(
     context: &Context,
     remote: &Remote,
-    member: &Value,
+    member: &MemberShown,
     with_grants: bool,
 ) -> Outcome {
-    let id = number(member, "id");
-    let output = remote.call("action:member.remove.v1", json!({ "id": id })).await?;
+    let id = member.id;
+    let output: Done = remote.ask("action:member.remove.v1", json!({ "id": id })).await?;
     // Callers on that machine sign with a key of their own.
-    let local = member.pointer("/labels/local").and_then(Value::as_str).map(str::to_owned);
-    let keys: Vec<String> = [Some(text(member, "key")), local].into_iter().flatten().collect();
+    let local = member.labels.get("local").cloned();
+    let keys: Vec<String> = [Some(member.key.clone()), local].into_iter().flatten().collect();
     let left = grant::left(remote, &keys, with_grants).await;
     let (rotated, rotation) = rotate_after_removal(remote).await;
-    let (index, left) = (number(&output, "index"), left?);
+    let (index, left) = (output.index, left?);
     let document = json!({
         "id": id, "index": index, "note": left, "keys_rotated": rotated, "keys_note": rotation,
     });
@@ -231,18 +229,18 @@ async fn end_membership(
     })
 }
 
-fn voters_without(members: &[Value], id: u64) -> usize {
+fn voters_without(members: &[MemberShown], id: u64) -> usize {
     let voter = v1::MemberRole::Voter.to_string();
-    let votes = |member: &&Value| text(member, "role") == voter && number(member, "id") != id;
+    let votes = |member: &&MemberShown| member.role == voter && member.id != id;
     members.iter().filter(votes).count()
 }
 
-fn named(member: &Value) -> String {
-    let place = match text(member, "address") {
-        address if address.is_empty() => String::new(),
-        address => format!(" at {address}"),
+fn named(member: &MemberShown) -> String {
+    let place = match &member.address {
+        None => String::new(),
+        Some(address) => format!(" at {address}"),
     };
-    format!("member {}, a {}{place}", number(member, "id"), text(member, "role"))
+    format!("member {}, a {}{place}", member.id, member.role)
 }
 
 /// What it takes to write with so many voters.
@@ -255,17 +253,30 @@ pub(super) fn consequence(voters: usize) -> String {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
 
-    fn members() -> Vec<Value> {
-        let member = |id: u64, role: &str| json!({"id": id, "role": role});
+    pub(crate) fn member(id: u64, role: &str) -> MemberShown {
+        MemberShown {
+            id,
+            key: String::new(),
+            role: role.into(),
+            priority: 100,
+            address: None,
+            labels: [].into(),
+            joined: 1,
+            removed: None,
+            live: None,
+        }
+    }
+
+    fn members() -> Vec<MemberShown> {
         vec![member(1, "voter"), member(2, "learner"), member(3, "voter"), member(4, "voter")]
     }
 
     #[test]
     fn who_removes_a_member_is_told_what_is_left() {
-        let then = |members: &[Value], id| consequence(voters_without(members, id));
+        let then = |members: &[MemberShown], id| consequence(voters_without(members, id));
         assert_eq!(then(&members(), 1), "2 voters are left, and writes need 2 of them");
         assert_eq!(then(&members(), 2), "3 voters are left, and writes need 2 of them");
         assert_eq!(then(&members()[..3], 1), "one voter is left, and writes need it");
@@ -274,25 +285,26 @@ mod tests {
 
     #[test]
     fn members_and_labels_in_a_table() {
-        let member = json!({
-            "id": 2, "role": "voter", "priority": 100, "address": "pi:1", "key": "ab".repeat(32),
-            "labels": {"arch": "arm64", "gpu": "yes"},
-            "live": {"is": "leader", "behind": 0, "heard_ms_ago": 0},
+        let voter = |id, priority, live: Value| MemberShown {
+            priority,
+            live: serde_json::from_value(live).ok(),
+            ..member(id, "voter")
+        };
+        let leader = MemberShown {
+            address: Some("pi:1".into()),
+            key: "ab".repeat(32),
+            labels: [("arch".into(), "arm64".into()), ("gpu".into(), "yes".into())].into(),
+            ..voter(2, 100, json!({"is": "leader", "behind": 0, "heard_ms_ago": 0}))
+        };
+        let silence = json!({
+            "is": "voter", "behind": 7, "heard_ms_ago": 61_000, "silent_ms": 61_000,
+            "unfit": "no disk",
         });
-        let silent = json!({
-            "id": 4, "role": "voter", "priority": 90, "key": "",
-            "live": {
-                "is": "voter", "behind": 7, "heard_ms_ago": 61_000, "silent_ms": 61_000,
-                "unfit": "no disk",
-            },
-        });
-        let unheard = json!({
-            "id": 5, "role": "voter", "priority": 90, "key": "",
-            "live": {"is": "voter", "silent_ms": 51_999},
-        });
-        let gone = json!({"id": 3, "role": "voter", "priority": 100, "key": "", "removed": 9});
+        let silent = voter(4, 90, silence);
+        let unheard = voter(5, 90, json!({"is": "voter", "silent_ms": 51_999}));
+        let gone = MemberShown { removed: Some(9), ..member(3, "voter") };
         assert_eq!(
-            listed(&[member, gone, silent, unheard], &Names::default()),
+            listed(&[leader, gone, silent, unheard], &Names::default()),
             "\
 ID  NAME  ROLE                NOW              BEHIND  HEARD               PRIORITY  ADDRESS  LABELS              KEY
 2         voter               leads            0       now                 100       pi:1     arch=arm64 gpu=yes  abababababab

@@ -1,11 +1,15 @@
 //! Waiting until the actors of a program are migrated to another version, while a bar shows how far it
 //! is.
 
-use super::{number, text};
-use crate::context::{Context, Remote};
+use super::programs::upgrades;
+use crate::{
+    context::{Context, Remote},
+    output::number,
+};
+use althing_operations::actor::ShownUpgrade;
 use althing_protocol::{Error, Kind, Result};
 use indicatif::{ProgressBar, ProgressStyle};
-use serde_json::{Value, json};
+use serde::Serialize;
 use std::time::Duration;
 
 /// How often the node is asked.
@@ -22,38 +26,72 @@ enum Standing {
     Discarded(Error),
 }
 
-/// After the entry `begun`, which activated `image`: says in `document` whether the upgrade goes on or
-/// has ended, and in which entry, and waits for that end if `wait`.
+/// How far the activation of a version has come.
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(untagged)]
+pub(super) enum Activation {
+    /// The contract runs from entry `index`.
+    Contract { index: u64 },
+    /// The upgrade of the actors began in entry `index`, and goes on.
+    Migrating { index: u64, migrated: u64, actors: u64 },
+    /// The upgrade of the actors began in entry `begun`, and ended in entry `index`.
+    Migrated { begun: u64, index: u64, migrated: u64 },
+}
+
+impl Activation {
+    pub(super) fn goes_on(self) -> bool {
+        matches!(self, Self::Migrating { .. })
+    }
+
+    /// The line for people. `change` names the change, for the case that the version runs.
+    pub(super) fn line(self, program: &str, change: &str) -> String {
+        let (index, with) = match self {
+            Self::Migrating { migrated, actors, .. } => {
+                let (migrated, actors) = (number(migrated), number(actors));
+                return format!(
+                    "{program}: migrated {migrated} of {actors} actors; `althing programs \
+                     {program}` says how it goes on"
+                );
+            }
+            Self::Contract { index } | Self::Migrated { index, migrated: 0, .. } => {
+                (index, String::new())
+            }
+            Self::Migrated { index, migrated: 1, .. } => {
+                (index, ", with its actor migrated".into())
+            }
+            Self::Migrated { index, migrated, .. } => {
+                (index, format!(", with its {} actors migrated", number(migrated)))
+            }
+        };
+        format!("{program}: {change} from entry {index}{with}")
+    }
+}
+
+/// Follows the upgrade to `image` that began in entry `begun`. With `wait`, waits for its end.
 ///
 /// # Errors
 /// Why the upgrade was discarded.
 pub(super) async fn follow(
     context: &Context,
     remote: &Remote,
-    document: &mut Value,
     (program, image, begun): (&str, &str, u64),
     wait: bool,
-) -> Result<()> {
+) -> Result<Activation> {
     let bar = bar(context, program);
     loop {
-        let told = remote.call("query:actor.upgrade.v1", json!({ "program": program })).await?;
-        match standing(&told, program, image, begun) {
+        let told = upgrades(remote, program).await?;
+        match standing(&told.upgrade, program, image, begun) {
             Standing::Goes { migrated, actors } if wait => {
                 bar.set_length(actors);
                 bar.set_position(migrated);
                 tokio::time::sleep(POLL).await;
             }
             Standing::Goes { migrated, actors } => {
-                document["state"] = "upgrading".into();
-                (document["migrated"], document["actors"]) = (migrated.into(), actors.into());
-                return Ok(());
+                return Ok(Activation::Migrating { index: begun, migrated, actors });
             }
             Standing::Runs { since, migrated } => {
                 bar.finish_and_clear();
-                document["begun"] = begun.into();
-                document["index"] = since.unwrap_or(begun).into();
-                document["migrated"] = migrated.into();
-                return Ok(());
+                return Ok(Activation::Migrated { begun, index: since.unwrap_or(begun), migrated });
             }
             Standing::Discarded(error) => {
                 bar.finish_and_clear();
@@ -63,30 +101,26 @@ pub(super) async fn follow(
     }
 }
 
-fn standing(told: &Value, program: &str, image: &str, begun: u64) -> Standing {
-    let is_of = |upgrade: &&Value| text(upgrade, "image") == image;
-    if let Some(upgrade) = told.get("upgrade").filter(is_of) {
-        let actors = number(told, "actors");
-        return Standing::Goes { migrated: number(upgrade, "migrated"), actors };
+fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Standing {
+    if let Some(upgrade) = told.upgrade.as_ref().filter(|upgrade| upgrade.image == image) {
+        return Standing::Goes { migrated: upgrade.migrated, actors: told.actors };
     }
     // The last one may be an earlier one: without actors a version switches at once.
-    let last = told.get("last").filter(is_of).filter(|last| number(last, "index") >= begun);
+    let last = told.last.as_ref().filter(|last| last.image == image && last.index >= begun);
     let Some(last) = last else { return Standing::Runs { since: None, migrated: 0 } };
-    let Some(failure) = last.get("failure") else {
-        let (since, migrated) = (Some(number(last, "index")), number(last, "migrated"));
-        return Standing::Runs { since, migrated };
+    let Some(failure) = &last.failure else {
+        return Standing::Runs { since: Some(last.index), migrated: last.migrated };
     };
-    let whose = match text(last, "actor") {
-        none if none.is_empty() => none,
-        actor => format!(" because of actor {actor}"),
+    let whose = match &last.actor {
+        None => String::new(),
+        Some(actor) => format!(" because of actor {actor}"),
     };
-    let kind = Kind::ALL.into_iter().find(|kind| kind.name() == text(failure, "kind"));
+    let kind = Kind::ALL.into_iter().find(|kind| kind.name() == failure.kind);
     Standing::Discarded(Error::new(
         kind.unwrap_or(Kind::Internal),
         format!(
             "upgrade of {program}: discarded in entry {}{whose}, so the previous version keeps running: {}",
-            number(last, "index"),
-            text(failure, "message")
+            last.index, failure.message
         ),
     ))
 }
@@ -104,17 +138,24 @@ fn bar(context: &Context, program: &str) -> ProgressBar {
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
     use super::*;
+    use serde_json::{Value, json};
 
     #[test]
     fn an_upgrade_goes_on_runs_or_is_discarded() {
-        let of = |told: Value| standing(&told, "ledger", "ab", 10);
+        let of = |mut told: Value| {
+            (told["program"], told["actors"], told["generation"]) =
+                ("ledger".into(), 5.into(), 1.into());
+            standing(&serde_json::from_value(told).unwrap(), "ledger", "ab", 10)
+        };
         let at_once = Standing::Runs { since: None, migrated: 0 };
-        let goes = json!({"actors": 5, "upgrade": {"image": "ab", "index": 10, "migrated": 3}});
+        let goes = json!({"upgrade": {"version": "2", "image": "ab", "index": 10, "migrated": 3}});
         assert_eq!(of(goes), Standing::Goes { migrated: 3, actors: 5 });
-        let others = json!({"actors": 5, "upgrade": {"image": "cd", "index": 12, "migrated": 3}});
+        let others =
+            json!({"upgrade": {"version": "2", "image": "cd", "index": 12, "migrated": 3}});
         assert_eq!(of(others), at_once);
-        assert_eq!(of(json!({"actors": 0})), at_once);
+        assert_eq!(of(json!({})), at_once);
         assert_eq!(
             of(json!({"last": {"image": "ab", "index": 12, "migrated": 5}})),
             Standing::Runs { since: Some(12), migrated: 5 }

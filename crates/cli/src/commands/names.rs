@@ -1,23 +1,14 @@
 //! Names of keys: those of this user's keystore, and those of the node, which knows tokens and machines.
 
-use super::{rows, text};
 use crate::{
     context::{Context, Remote},
     output::short,
 };
+use althing_node::outputs::node::{self, Named};
 use althing_protocol::{Error, PublicKey, Result};
-use serde_json::{Value, json};
+use serde_json::json;
 
-/// A key with one of its names.
-#[derive(Debug, PartialEq)]
-struct Named {
-    key: String,
-    name: String,
-    /// Whose it is: `key` is one of the keystore, the others are the node's words.
-    is: String,
-}
-
-/// Names of keys, those of the keystore first.
+/// Names of keys, those of the keystore first. For these, `is` says `key`.
 #[derive(Debug, Default)]
 pub(super) struct Names(Vec<Named>);
 
@@ -26,13 +17,8 @@ impl Names {
     pub(super) async fn of(context: &Context, remote: &Remote) -> Self {
         let mut names = keystore(context);
         // A node of an older version does not know the operation, and a caller may lack the grant.
-        if let Ok(told) = remote.call("query:name.list.v1", json!({})).await {
-            let named = |each: &Value| Named {
-                key: text(each, "key"),
-                name: text(each, "name"),
-                is: text(each, "is"),
-            };
-            names.extend(rows(&told, "names").iter().map(named));
+        if let Ok(told) = remote.ask::<node::Names>("query:name.list.v1", json!({})).await {
+            names.extend(told.names);
         }
         Self(names)
     }

@@ -1,10 +1,11 @@
 //! `althing ops`: everything that the node can do.
 
-use super::{shown, text};
+use super::shown;
 use crate::{
     context::Context,
     exit::Outcome,
     output::table,
+    schema,
     values::{self, Source},
 };
 use althing_operations::Descriptor;
@@ -92,10 +93,10 @@ fn properties(schema: &Value) -> String {
             Some(Value::Array(kinds)) => {
                 kinds.iter().filter_map(Value::as_str).collect::<Vec<_>>().join(" or ")
             }
-            _ => text(field, "type"),
+            _ => schema::text(field, "type"),
         };
         let name = if wanted { format!("  {name} (required)") } else { format!("  {name}") };
-        vec![name, kind, text(field, "description").replace('\n', " ")]
+        vec![name, kind, schema::text(field, "description").replace('\n', " ")]
     };
     table(&["  FIELD", "TYPE", "MEANING"], fields.iter().map(row), "  nothing") + "\n"
 }

@@ -2,8 +2,7 @@
 
 use super::{
     build::{blocking, build_into, tools},
-    deploy::deploy_package,
-    rows, text,
+    deploy::{Deployed, deploy_package},
 };
 use crate::{
     context::{Context, Remote},
@@ -13,6 +12,7 @@ use crate::{
     shipped::{self, Shipped},
     values::file_error,
 };
+use althing_node::outputs::programs::{Program, Programs};
 use althing_packaging::write_if_changed;
 use althing_protocol::{Error, Result};
 use serde_json::{Value, json};
@@ -200,7 +200,7 @@ pub(super) async fn install_missing(context: &Context, remote: &Remote) -> Outco
 }
 
 /// Builds a sample in the directory of the user's tools and deploys it.
-async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<Value> {
+async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<Deployed> {
     let tools = tools()?.locked();
     let dir = tools.dir().join(FOLDER);
     let project = shipped::open(package, &dir)?;
@@ -212,7 +212,9 @@ async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<
 
 /// The programs of the realm that run something, with the versions that they run.
 async fn active(remote: &Remote) -> Result<BTreeMap<String, String>> {
-    let programs = remote.call("query:program.list.v1", json!({})).await?;
-    let named = |row: &Value| (text(row, "program"), text(&row["active"], "version"));
-    Ok(rows(&programs, "programs").iter().map(named).collect())
+    let programs: Programs = remote.ask("query:program.list.v1", json!({})).await?;
+    let named = |row: Program| {
+        (row.program, row.active.map(|info| info.manifest.version).unwrap_or_default())
+    };
+    Ok(programs.programs.into_iter().map(named).collect())
 }

@@ -1,14 +1,14 @@
 //! Compiling an image on the node, while a bar shows how far it is.
 
-use super::{number, text};
 use crate::{
     context::{Context, Remote},
     package::Package,
 };
+use althing_node::outputs::programs::{ImageState, ImageStatus};
 use althing_packaging::Patience;
 use althing_protocol::{Error, Result};
 use indicatif::{ProgressBar, ProgressStyle};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::Duration;
 
 /// How often the node is asked.
@@ -19,19 +19,19 @@ const POLL: Duration = Duration::from_millis(100);
 pub(super) async fn prepare(context: &Context, remote: &Remote, package: &Package) -> Result<()> {
     let image = package.hash.to_string();
     let input = json!({ "image": image });
-    let mut status = remote.call("action:image.prepare.v1", input.clone()).await?;
+    let mut status: ImageStatus = remote.ask("action:image.prepare.v1", input.clone()).await?;
     let bar = bar(context, package);
     // Where no bar is seen.
     let is_silent = bar.is_hidden() && !context.out.json();
     let _patience = is_silent.then(|| Patience::with(format!("compiling {}", package.program)));
-    while text(&status, "state") == "compiling" {
-        bar.set_length(number(&status, "functions_total"));
-        bar.set_position(number(&status, "functions_done"));
+    while status.state == ImageState::Compiling {
+        bar.set_length(status.functions_total.into());
+        bar.set_position(status.functions_done.into());
         tokio::time::sleep(POLL).await;
-        status = remote.call("query:image.status.v1", input.clone()).await?;
+        status = remote.ask("query:image.status.v1", input.clone()).await?;
     }
     bar.finish_and_clear();
-    outcome(&image, &status)
+    outcome(&image, status)
 }
 
 fn bar(context: &Context, package: &Package) -> ProgressBar {
@@ -47,11 +47,11 @@ fn bar(context: &Context, package: &Package) -> ProgressBar {
 }
 
 /// What became of it.
-fn outcome(image: &str, status: &Value) -> Result<()> {
-    let reason = text(status, "reason");
-    match text(status, "state").as_str() {
-        "ready" => Ok(()),
-        "refused" => Err(Error::invalid(reason)),
+fn outcome(image: &str, status: ImageStatus) -> Result<()> {
+    let reason = status.reason.unwrap_or_default();
+    match status.state {
+        ImageState::Ready => Ok(()),
+        ImageState::Refused => Err(Error::invalid(reason)),
         _ if reason.is_empty() => Err(Error::unavailable(format!(
             "image {image}: the node did not compile it; deploy it again"
         ))),
@@ -67,13 +67,16 @@ mod tests {
 
     #[test]
     fn what_is_not_ready_is_an_error_that_says_why() {
-        let after = |status: Value| outcome("abc", &status);
-        after(json!({"state": "ready"})).unwrap();
-        let refused = after(json!({"state": "refused", "reason": "imports `x`"})).unwrap_err();
+        let after = |state, reason: Option<&str>| {
+            let reason = reason.map(Into::into);
+            outcome("abc", ImageStatus { state, functions_done: 0, functions_total: 0, reason })
+        };
+        after(ImageState::Ready, None).unwrap();
+        let refused = after(ImageState::Refused, Some("imports `x`")).unwrap_err();
         assert_eq!((refused.kind, refused.message.as_str()), (Kind::Invalid, "imports `x`"));
-        let failed = after(json!({"state": "present", "reason": "disk full"})).unwrap_err();
+        let failed = after(ImageState::Present, Some("disk full")).unwrap_err();
         assert_eq!((failed.kind, failed.message.as_str()), (Kind::Unavailable, "disk full"));
-        let gone = after(json!({"state": "absent"})).unwrap_err();
+        let gone = after(ImageState::Absent, None).unwrap_err();
         assert!(gone.message.contains("image abc"), "{gone}");
     }
 }

@@ -1,9 +1,10 @@
 //! Roles that a realm gets when somebody first has them.
 
-use super::{rows, text};
-use crate::{context::Remote, values};
+use super::grant;
+use crate::context::Remote;
+use althing_node::outputs::admin::{Grant, Grants};
 use althing_protocol::{ACTOR, Result, SYS, is_prefix};
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// A grant: program and methods.
 type May = (&'static str, &'static str);
@@ -28,23 +29,19 @@ fn preset(role: &str) -> Vec<May> {
     }
 }
 
-/// The grants of `role`, as the inputs that would make them: those that the realm has, else those of the preset.
+/// The grants of `role`: those that the realm has, else those of the preset.
 ///
 /// # Errors
 /// When the realm does not show its grants.
-pub(super) async fn grants_of(remote: &Remote, role: &str) -> Result<(Vec<Value>, bool)> {
+pub(super) async fn grants_of(remote: &Remote, role: &str) -> Result<(Vec<Grant>, bool)> {
     let subject = format!("role:{role}");
-    let list = remote.call("query:grant.list.v1", json!({})).await?;
-    let is_of_role = |grant: &&Value| text(grant, "subject") == subject;
-    let mut there: Vec<Value> = rows(&list, "grants").iter().filter(is_of_role).cloned().collect();
+    let list: Grants = remote.ask("query:grant.list.v1", json!({})).await?;
+    let there = Vec::from_iter(list.grants.into_iter().filter(|grant| grant.subject == subject));
     if !there.is_empty() {
-        for grant in there.iter_mut().filter_map(Value::as_object_mut) {
-            grant.remove("id");
-        }
         return Ok((there, true));
     }
-    let input = |(program, method): May| json!({ "subject": subject, "program": program, "method": method });
-    Ok((preset(role).into_iter().map(input).collect(), false))
+    let draft = |(program, method): May| grant::draft(&subject, program, method);
+    Ok((preset(role).into_iter().map(draft).collect(), false))
 }
 
 /// Gives `role` the grants of its preset, if it has one and the realm has no grants for the role yet. Says so.
@@ -60,29 +57,28 @@ pub(super) async fn prepare(remote: &Remote, role: &str) -> Result<Option<String
         return Ok(None);
     }
     for grant in &grants {
-        remote.call("action:grant.add.v1", grant.clone()).await?;
+        grant::add(remote, grant).await?;
     }
-    let may = grants.iter().map(|g| format!("{}/{}", text(g, "program"), text(g, "method")));
+    let may = grants.iter().map(|g| format!("{}/{}", g.program, g.method));
     Ok(Some(format!("role {role} is new, and may use {}", may.collect::<Vec<_>>().join(", "))))
 }
 
 /// The part of `grant` that holds at `path` and below it, if there is one. Only keys have paths, and only `sys` has keys.
-pub(super) fn below(path: &str, mut grant: Value) -> Option<Value> {
-    let own = values::extract(&grant, "prefix").unwrap_or_default();
+pub(super) fn below(path: &str, grant: Grant) -> Result<Option<Grant>> {
+    let own = grant::prefix(&grant)?;
     if path.is_empty() || is_prefix(path.as_bytes(), &own) {
-        return Some(grant);
+        return Ok(Some(grant));
     }
-    let is_of_keys = ["*", SYS].contains(&text(&grant, "program").as_str());
+    let is_of_keys = ["*", SYS].contains(&grant.program.as_str());
     if !is_of_keys || !is_prefix(&own, path.as_bytes()) {
-        return None;
+        return Ok(None);
     }
-    grant["prefix"] = path.into();
-    grant.as_object_mut()?.remove("prefix_base64");
-    Some(grant)
+    Ok(Some(Grant { prefix: Some(path.into()), prefix_base64: None, ..grant }))
 }
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
     use super::*;
     use althing_protocol::limits;
 
@@ -99,8 +95,9 @@ mod tests {
     #[test]
     fn a_role_gives_no_more_at_a_path_than_it_has_there() {
         let at = |program: &str, prefix: &str, path: &str| {
-            let grant = json!({ "program": program, "method": "get", "prefix": prefix });
-            below(path, grant).map(|grant| text(&grant, "prefix"))
+            let grant =
+                Grant { prefix: Some(prefix.into()), ..grant::draft("any", program, "get") };
+            below(path, grant).unwrap()?.prefix
         };
         assert_eq!(at(SYS, "", "/notes").as_deref(), Some("/notes"));
         assert_eq!(at(SYS, "/notes", "/notes/a").as_deref(), Some("/notes/a"));

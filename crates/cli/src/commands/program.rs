@@ -2,14 +2,17 @@
 
 use super::{
     arguments::{self, By},
-    number, rows, shown, text,
+    inline, shown,
 };
 use crate::{
+    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{self, fields},
     values::{self, Source},
 };
+use althing_node::outputs::programs::{self, Lines};
+use althing_operations::{sys::CallOutput, text::decode_base64};
 use althing_protocol::{Error, Kind, ProgramId, Result, limits};
 use data_encoding::BASE64;
 use serde_json::{Map, Value, json};
@@ -99,14 +102,15 @@ pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
     let input = args.method.input()?;
     let remote = context.remote().await?;
     arguments::check(&remote, By::Call, &input).await?;
-    let output = remote.call("action:program.call.v1", input).await?;
-    given(context, &output)?;
+    let Answer::<CallOutput> { output: called, json } =
+        remote.ask("action:program.call.v1", input).await?;
+    given(context, &json, called.output, called.output_base64)?;
     if context.verbose() {
-        let pairs =
-            [("index", text(&output, "index")), ("fuel", output::number(number(&output, "fuel")))];
+        let pairs = [("index", called.index.to_string()), ("fuel", output::number(called.fuel))];
         context.out.say(fields(&pairs))?;
-        for event in rows(&output, "events") {
-            context.out.say(format!("event  {}  {}", text(event, "topic"), text(event, "data")))?;
+        for event in called.events {
+            let data = inline(&event.data.unwrap_or_default());
+            context.out.say(format!("event  {}  {data}", event.topic))?;
         }
     }
     Ok(())
@@ -116,18 +120,24 @@ pub(crate) async fn query(context: &Context, args: Query) -> Outcome {
     let input = args.method.input()?;
     let remote = context.remote().await?;
     arguments::check(&remote, By::Query, &input).await?;
-    let output = remote.call("query:program.query.v1", input).await?;
-    given(context, &output)
+    let Answer::<programs::Answer> { output: answered, json } =
+        remote.ask("query:program.query.v1", input).await?;
+    given(context, &json, answered.output, answered.output_base64)
 }
 
 /// What a program gave: JSON for people, or its bytes as they are.
-fn given(context: &Context, output: &Value) -> Outcome {
+fn given(
+    context: &Context,
+    document: &Value,
+    output: Option<Value>,
+    base64: Option<String>,
+) -> Outcome {
     if context.out.json() {
-        return context.out.show(output, String::new);
+        return context.out.show(document, String::new);
     }
-    match output.get("output") {
-        Some(json) => context.out.show(output, || shown(json)),
-        None => context.out.bytes(&values::extract(output, "output").unwrap_or_default()),
+    match &output {
+        Some(json) => context.out.show(document, || shown(json)),
+        None => context.out.bytes(&decode_base64("output_base64", &base64.unwrap_or_default())?),
     }
 }
 
@@ -140,23 +150,23 @@ pub(crate) async fn logs(context: &Context, args: Logs) -> Outcome {
     let mut input = json!({ field: args.of, "limit": LINES_MAX });
     let mut wanted = args.lines;
     loop {
-        let output = remote.call(operation, input.clone()).await?;
-        let lines = rows(&output, "lines");
+        let output: Lines = remote.ask(operation, input.clone()).await?;
+        let lines = &output.lines;
         for line in &lines[lines.len().saturating_sub(wanted)..] {
-            context.out.item(line, || {
+            context.out.item(&json!(line), || {
                 // The lines of one actor need not all say that they are.
-                let actor = line.get("actor").and_then(Value::as_str).filter(|id| **id != args.of);
+                let actor = line.actor.as_ref().filter(|id| **id != args.of);
                 format!(
                     "{:>8}  {:5}  {}{}",
-                    number(line, "index"),
-                    text(line, "level"),
+                    line.index,
+                    line.level,
                     actor.map(|id| format!("{id}: ")).unwrap_or_default(),
-                    output::printable(&text(line, "text"))
+                    output::printable(&line.text)
                 )
             })?;
         }
         if let Some(last) = lines.last() {
-            input["after"] = number(last, "number").into();
+            input["after"] = last.number.into();
         }
         if !args.follow {
             return Ok(());

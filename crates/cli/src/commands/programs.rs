@@ -1,13 +1,19 @@
 //! `althing programs` and `rules`: which programs there are, and who manages them.
 
-use super::{deploy::named, names::Names, number, rows, text};
+use super::{deploy::named, names::Names};
 use crate::{
+    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
-    output::{self, fields, short, table},
+    output::{self, fields, or_blank, short, table},
 };
+use althing_node::outputs::{
+    actors::UpgradeOutput,
+    programs::{self, Image, Program, Shown},
+};
+use althing_operations::actor::ShownUpgrade;
 use althing_protocol::Result;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, json};
 
 /// List the programs of the realm, or show one
 #[derive(Debug, clap::Args)]
@@ -56,57 +62,67 @@ pub(crate) struct Rules {
 }
 
 /// The program as the realm has it.
-pub(super) async fn find(remote: &Remote, program: &str) -> Result<Value> {
-    remote.call("query:program.show.v1", json!({ "program": program })).await
+pub(super) async fn find(remote: &Remote, program: &str) -> Result<Program> {
+    let shown: Shown = remote.ask("query:program.show.v1", json!({ "program": program })).await?;
+    Ok(shown.program)
 }
 
 /// The program, and how many keys it has.
-pub(super) async fn find_counted(remote: &Remote, program: &str) -> Result<Value> {
-    remote.call("query:program.show.v1", json!({ "program": program, "count_keys": true })).await
+pub(super) async fn find_counted(remote: &Remote, program: &str) -> Result<Answer<Shown>> {
+    remote.ask("query:program.show.v1", json!({ "program": program, "count_keys": true })).await
+}
+
+/// The number of the program's actors, and their upgrades.
+pub(super) async fn upgrades(remote: &Remote, program: &str) -> Result<Answer<UpgradeOutput>> {
+    remote.ask("query:actor.upgrade.v1", json!({ "program": program })).await
+}
+
+/// The active image, or else the staged one.
+fn current(program: &Program) -> Option<&Image> {
+    program.active.as_ref().or(program.staged.as_ref())
 }
 
 pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
     let remote = context.remote().await?;
     if let Some(program) = args.program {
         let mut output = find_counted(&remote, &program).await?;
-        let kind = output.pointer("/active/kind").or(output.pointer("/staged/kind"));
-        if kind.and_then(Value::as_str) == Some("actor") {
-            let input = json!({ "program": program });
-            output["actors"] = remote.call("query:actor.upgrade.v1", input).await?;
+        let mut actors = None;
+        if current(&output.program).is_some_and(|info| info.kind == "actor") {
+            let told = upgrades(&remote, &program).await?;
+            output.json["actors"] = told.json;
+            actors = Some(told.output.upgrade);
         }
         let names = Names::of(context, &remote).await;
-        return context.out.show(&output, || shown(&output, &names));
+        return context.out.show(&output, || shown(&output, actors.as_ref(), &names));
     }
-    let output = remote.call("query:program.list.v1", json!({})).await?;
+    let output: Answer<programs::Programs> = remote.ask("query:program.list.v1", json!({})).await?;
     context.out.show(&output, || {
-        let row = |program: &Value| {
-            let (active, staged) = (program.get("active"), program.get("staged"));
-            let of = |info: Option<&Value>, field| {
-                info.map(|info| text(info, field)).unwrap_or_default()
-            };
+        let row = |program: &Program| {
+            let current = current(program);
+            let hash = |info: Option<&Image>| or_blank(info.map(|info| short(&info.image)));
             vec![
-                text(program, "program"),
-                of(active.or(staged), "kind"),
-                of(active.or(staged), "version"),
-                short(&of(active, "image")).to_owned(),
-                short(&of(staged, "image")).to_owned(),
+                program.program.clone(),
+                or_blank(current.map(|info| &info.kind)),
+                or_blank(current.map(|info| &info.manifest.version)),
+                hash(program.active.as_ref()),
+                hash(program.staged.as_ref()),
                 state(program).to_owned(),
-                of(active.or(staged), "description"),
+                or_blank(current.map(|info| &info.manifest.description)),
             ]
         };
         let titles = ["PROGRAM", "KIND", "VERSION", "ACTIVE", "STAGED", "STATE", "DESCRIPTION"];
         table(
             &titles,
-            rows(&output, "programs").iter().map(row),
+            output.programs.iter().map(row),
             "no programs; `althing deploy FILE` adds one",
         )
     })
 }
 
 /// Whether calls reach a program, in a word.
-pub(super) fn state(program: &Value) -> &'static str {
-    match (program.get("disabled"), program.get("active")) {
-        (Some(disabled), _) if disabled.get("removing") == Some(&Value::Bool(true)) => "removing",
+pub(super) fn state(program: &Program) -> &'static str {
+    match (&program.disabled, &program.active) {
+        (Some(disabled), _) if disabled.removing => "removing",
         (Some(_), _) => "disabled",
         (None, Some(_)) => "runs",
         (None, None) => "staged",
@@ -114,71 +130,62 @@ pub(super) fn state(program: &Value) -> &'static str {
 }
 
 /// How many keys a program has, as far as they were counted.
-pub(super) fn keys(program: &Value) -> String {
-    let more = program.get("keys_more") == Some(&Value::Bool(true));
-    let keys = output::number(number(program, "keys"));
+pub(super) fn keys(program: &Shown) -> String {
+    let more = program.keys_more == Some(true);
+    let keys = output::number(program.keys.unwrap_or(0));
     if more { format!("more than {keys}") } else { keys }
 }
 
-fn shown(program: &Value, names: &Names) -> String {
-    let state = match program.get("disabled") {
+fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> String {
+    let program = &counted.program;
+    let state = match &program.disabled {
         Some(by) => {
-            format!(
-                "{}, by {} at entry {}",
-                state(program),
-                names.or_key(&text(by, "key")),
-                number(by, "index")
-            )
+            format!("{}, by {} at entry {}", state(program), names.or_key(&by.key), by.index)
         }
         None => state(program).to_owned(),
     };
-    let mut pairs = vec![("program", text(program, "program")), ("state", state)];
+    let mut pairs = vec![("program", program.program.clone()), ("state", state)];
     pairs.extend(managers(program, names));
-    match program.get("actors") {
+    match upgrades {
         Some(told) => pairs.extend(actors(told)),
-        None => pairs.push(("keys", keys(program))),
+        None => pairs.push(("keys", keys(counted))),
     }
-    let image = |which: &str, info: &Value| {
-        let entry = |field: &str| match number(info, field) {
-            0 => String::new(),
-            index => index.to_string(),
-        };
+    let image = |which: &str, info: &Image| {
         vec![
             which.to_owned(),
-            text(info, "version"),
-            short(&text(info, "image")).to_owned(),
-            entry("staged_index"),
-            entry("activated_index"),
-            names.or_short(&text(info, "publisher")),
+            info.manifest.version.clone(),
+            short(&info.image).to_owned(),
+            info.staged_index.to_string(),
+            or_blank(info.activated_index),
+            or_blank(info.publisher.as_ref().map(|key| names.or_short(key))),
         ]
     };
-    let own = ["active", "staged"].into_iter();
-    let own = own.filter_map(|which| Some(image(which, program.get(which)?)));
-    let kept = rows(program, "versions").iter().map(|info| image("kept", info));
+    let own = [("active", &program.active), ("staged", &program.staged)].into_iter();
+    let own = own.filter_map(|(which, info)| Some(image(which, info.as_ref()?)));
+    let kept = program.versions.iter().map(|info| image("kept", info));
     let titles = ["IMAGE", "VERSION", "HASH", "STAGED", "ACTIVATED", "SIGNED BY"];
     format!("{}\n\n{}", fields(&pairs), table(&titles, own.chain(kept), "no images"))
 }
 
 /// How many actors there are, and how they are with the versions of their program.
-fn actors(told: &Value) -> Vec<(&'static str, String)> {
-    let all = output::number(number(told, "actors"));
+fn actors(told: &ShownUpgrade) -> Vec<(&'static str, String)> {
+    let all = output::number(told.actors);
     let mut pairs = vec![("actors", all.clone())];
-    if let Some(upgrade) = told.get("upgrade") {
-        let to = named(&text(upgrade, "version"), &text(upgrade, "image"));
-        let migrated = output::number(number(upgrade, "migrated"));
+    if let Some(upgrade) = &told.upgrade {
+        let to = named(&upgrade.version, &upgrade.image);
+        let migrated = output::number(upgrade.migrated);
         pairs.push(("upgrade", format!("to {to}: migrated {migrated} of {all}")));
     }
-    if let Some(last) = told.get("last") {
-        let (image, entry) = (text(last, "image"), number(last, "index"));
-        let image = short(&image);
-        let ended = match last.get("failure") {
+    if let Some(last) = &told.last {
+        let (image, entry) = (short(&last.image), last.index);
+        let ended = match &last.failure {
             Some(failure) => format!(
                 "to {image}: discarded in entry {entry}, {}: {}",
-                text(last, "actor"),
-                text(failure, "message")
+                or_blank(last.actor.as_ref()),
+                failure.message
             ),
             None => {
-                format!("to {image}: done in entry {entry}, {} migrated", number(last, "migrated"))
+                format!("to {image}: done in entry {entry}, {} migrated", last.migrated)
             }
         };
         pairs.push(("last upgrade", ended));
@@ -186,16 +193,12 @@ fn actors(told: &Value) -> Vec<(&'static str, String)> {
     pairs
 }
 
-fn managers(program: &Value, names: &Names) -> Vec<(&'static str, String)> {
+fn managers(program: &Program, names: &Names) -> Vec<(&'static str, String)> {
     let or = |text: String, none: &str| if text.is_empty() { none.to_owned() } else { text };
-    let publishers: Vec<_> = rows(program, "publishers")
-        .iter()
-        .filter_map(Value::as_str)
-        .map(|key| names.or_key(key))
-        .collect();
+    let publishers: Vec<_> = program.publishers.iter().map(|key| names.or_key(key)).collect();
     vec![
-        ("owner", names.or_key(&text(program, "owner"))),
-        ("role", or(text(program, "role"), "none")),
+        ("owner", names.or_key(&program.owner)),
+        ("role", or(or_blank(program.role.as_ref()), "none")),
         ("publishers", or(publishers.join(", "), "none: images need no signature")),
     ]
 }
@@ -220,8 +223,8 @@ pub(crate) async fn rules(context: &Context, args: Rules) -> Outcome {
     }
     let program = find(&remote, &args.program).await?;
     let rules = json!({
-        "program": args.program, "owner": program.get("owner"), "role": program.get("role"),
-        "publishers": program.get("publishers"),
+        "program": args.program, "owner": program.owner, "role": program.role,
+        "publishers": program.publishers,
     });
     context.out.show(&rules, || fields(&managers(&program, &names)))
 }

@@ -1,11 +1,13 @@
 //! `althing role`.
 
-use super::{names::Names, presets, rows, text};
+use super::{names::Names, presets};
 use crate::{
+    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{printable, table},
 };
+use althing_node::outputs::admin;
 use serde_json::json;
 
 const ADD: &str = "action:role.add.v1";
@@ -67,12 +69,10 @@ async fn change(context: &Context, member: &Member, operation: &str, verb: &str)
 
 async fn list(context: &Context) -> Outcome {
     let remote = context.remote().await?;
-    let output = remote.call("query:role.list.v1", json!({})).await?;
+    let output: Answer<admin::Roles> = remote.ask("query:role.list.v1", json!({})).await?;
     let names = Names::of(context, &remote).await;
     context.out.show(&output, || {
-        let row = |member: &serde_json::Value| {
-            vec![text(member, "role"), names.or_key(&text(member, "key"))]
-        };
-        table(&["ROLE", "KEY"], rows(&output, "members").iter().map(row), "no roles")
+        let row = |member: &admin::Member| vec![member.role.clone(), names.or_key(&member.key)];
+        table(&["ROLE", "KEY"], output.members.iter().map(row), "no roles")
     })
 }

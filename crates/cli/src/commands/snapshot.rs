@@ -1,13 +1,17 @@
 //! `althing snapshot`: the state in a file, and back.
 
-use super::{confirm, number, text};
+use super::confirm;
 use crate::{
+    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{self, counted, fields, printable},
 };
 use althing_capsules::{limits::PATHS_SHOWN_MAX, path::RESERVED};
-use althing_node::Restored;
+use althing_node::{
+    Restored,
+    outputs::admin::{Saved, Status},
+};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
@@ -62,9 +66,10 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 
 async fn save(context: &Context, args: Save) -> Outcome {
     let remote = context.patient_remote().await?;
-    let saved = remote.call("action:snapshot.save.v1", json!({ "name": args.name })).await?;
-    let status = remote.call("query:realm.status.v1", json!({})).await.unwrap_or_default();
-    if number(&status, "voters") > 1 {
+    let saved: Answer<Saved> =
+        remote.ask("action:snapshot.save.v1", json!({ "name": args.name })).await?;
+    let status = remote.ask::<Status>("query:realm.status.v1", json!({})).await;
+    if status.is_ok_and(|status| status.voters > 1) {
         context.out.note(
             "several members vote, so `snapshot restore` refuses this file; to back up capsules, run \
              `althing capsule get / FOLDER --raw`",
@@ -72,10 +77,10 @@ async fn save(context: &Context, args: Save) -> Outcome {
     }
     context.out.show(&saved, || {
         let saved = fields(&[
-            ("file", text(&saved, "path")),
-            ("entry", text(&saved, "index")),
-            ("pairs", output::number(number(&saved, "pairs"))),
-            ("state hash", text(&saved, "state_hash")),
+            ("file", saved.path.display().to_string()),
+            ("entry", saved.snapshot.index.to_string()),
+            ("pairs", output::number(saved.snapshot.pairs)),
+            ("state hash", saved.snapshot.state_hash.clone()),
         ]);
         format!(
             "{saved}\n\nThe file holds no programs. Keep their .wasm files with it.\n\

@@ -3,13 +3,15 @@
 mod issue;
 mod s3;
 
-use super::{grant, number, page, rows, text};
+use super::{grant, page};
 use crate::{
+    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{table, time},
     values,
 };
+use althing_node::outputs::tokens::{List, Listed, Shown};
 use althing_protocol::{Error, Kind, Result, SYS};
 use serde_json::{Value, json};
 use std::{
@@ -88,23 +90,22 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 const LIST: &str = "query:token.list.v1";
 
 /// The tokens called `name`: the one that only this node takes, and the one that every node takes.
-async fn named(remote: &Remote, name: &str) -> Result<Vec<Value>> {
-    let list = remote.call(LIST, json!({})).await?;
-    Ok(rows(&list, "tokens").iter().filter(|token| text(token, "name") == name).cloned().collect())
+async fn named(remote: &Remote, name: &str) -> Result<Vec<Listed>> {
+    let list: List = remote.ask(LIST, json!({})).await?;
+    Ok(list.tokens.into_iter().filter(|token| token.name == name).collect())
 }
 
 async fn revoke(context: &Context, args: Revoke) -> Outcome {
     let remote = context.remote().await?;
     let found = named(&remote, &args.name).await?;
-    let (everywhere, here): (Vec<_>, Vec<_>) =
-        found.iter().partition(|token| token["is_everywhere"] == true);
+    let (everywhere, here): (Vec<_>, Vec<_>) = found.iter().partition(|token| token.is_everywhere);
     for token in &everywhere {
-        issue::end(&remote, &text(token, "key")).await?;
+        issue::end(&remote, &token.key).await?;
     }
     let mut left = None;
     if everywhere.is_empty() || !here.is_empty() {
         remote.call("action:token.revoke.v1", json!({ "name": args.name })).await?;
-        let keys: Vec<String> = here.iter().map(|token| text(token, "key")).collect();
+        let keys: Vec<String> = here.iter().map(|token| token.key.clone()).collect();
         left = grant::left(&remote, &keys, args.grants).await?;
     }
     context.out.show(&json!({ "name": args.name, "note": left }), || {
@@ -137,11 +138,11 @@ async fn new(context: &Context, args: New) -> Outcome {
     let mut output = json!({
         "name": args.name, "key": issued.key, "token": *token, "page": issued.page, "notes": issued.notes,
     });
-    put_aside(&args, &mut output)?;
+    put_aside(&args, &token, &mut output)?;
     let page = issued.page.as_ref().filter(|_| args.qr);
     let shown = page.map(|page| page::qr(page).map(|code| (page, code))).transpose()?;
     context.out.show(&output, || {
-        let mut lines = vec![told(&args, &output)];
+        let mut lines = vec![told(&args, &issued.key, &token)];
         lines.extend(issued.notes.iter().cloned());
         if let Some((page, code)) = &shown {
             lines.push(format!(
@@ -160,9 +161,8 @@ pub(super) async fn invite_observer(
     remote: &Remote,
     ttl: Option<Duration>,
 ) -> Outcome {
-    let list = remote.call(LIST, json!({})).await?;
-    let taken: Vec<String> =
-        rows(&list, "tokens").iter().map(|token| text(token, "name")).collect();
+    let list: List = remote.ask(LIST, json!({})).await?;
+    let taken: Vec<String> = list.tokens.iter().map(|token| token.name.clone()).collect();
     let names =
         std::iter::once("observer".to_owned()).chain((2..).map(|n| format!("observer-{n}")));
     let name = names.into_iter().find(|name| !taken.contains(name)).unwrap_or_default();
@@ -199,18 +199,19 @@ pub(super) async fn invite_observer(
 
 /// Makes a token that only this node takes, for a caller that may manage the node, and not the realm.
 async fn new_here(context: &Context, remote: &Remote, args: &New, why: &Error) -> Outcome {
-    let mut output = remote.call("action:token.create.v1", json!({ "name": args.name })).await?;
-    put_aside(args, &mut output)?;
+    let Answer::<Shown> { output: made, json: mut output } =
+        remote.ask("action:token.create.v1", json!({ "name": args.name })).await?;
+    put_aside(args, &made.token, &mut output)?;
     output["notes"] = json!([format!("only this node takes it: {}", why.message)]);
     context.out.show(&output, || {
-        format!("{}\nonly this node takes it: {}", told(args, &output), why.message)
+        format!("{}\nonly this node takes it: {}", told(args, &made.key, &made.token), why.message)
     })
 }
 
 /// Writes the token to its file, if there is to be one.
-fn put_aside(args: &New, output: &mut Value) -> Result<()> {
+fn put_aside(args: &New, token: &str, output: &mut Value) -> Result<()> {
     let Some(path) = &args.out else { return Ok(()) };
-    write_secret(path, &text(output, "token")).map_err(|error| {
+    write_secret(path, token).map_err(|error| {
         Error::new(error.kind, format!("{}; the token is made, and lost: revoke it", error.message))
     })?;
     output["token"] = Value::Null;
@@ -218,12 +219,12 @@ fn put_aside(args: &New, output: &mut Value) -> Result<()> {
     Ok(())
 }
 
-fn told(args: &New, output: &Value) -> String {
+fn told(args: &New, key: &str, token: &str) -> String {
     let token = match &args.out {
         Some(path) => format!("its token is in {}", path.display()),
-        None => format!("token {}", text(output, "token")),
+        None => format!("token {token}"),
     };
-    format!("key {}\n{token}", text(output, "key"))
+    format!("key {key}\n{token}")
 }
 
 /// A new file for its owner alone; one that is there stays.
@@ -234,27 +235,27 @@ fn write_secret(path: &Path, secret: &str) -> Result<()> {
 }
 
 async fn list(context: &Context) -> Outcome {
-    let output = context.remote().await?.call(LIST, json!({})).await?;
+    let output: Answer<List> = context.remote().await?.ask(LIST, json!({})).await?;
     context.out.show(&output, || {
-        let row = |token: &Value| {
-            let made = number(token, "created_us");
-            let ends = match token["ends_us"].as_u64() {
+        let row = |token: &Listed| {
+            let made = token.created_us;
+            let ends = match token.ends_us {
                 None => "may do nothing".to_owned(),
                 Some(0) => "never".to_owned(),
-                Some(ends) if token["has_ended"] == true => format!("ended {}", time(ends)),
+                Some(ends) if token.has_ended => format!("ended {}", time(ends)),
                 Some(ends) => time(ends),
             };
             vec![
-                text(token, "name"),
-                text(token, "key"),
-                if token["is_everywhere"] == true { "every node" } else { "this node" }.to_owned(),
+                token.name.clone(),
+                token.key.clone(),
+                if token.is_everywhere { "every node" } else { "this node" }.to_owned(),
                 if made == 0 { String::new() } else { time(made) },
                 ends,
             ]
         };
         table(
             &["NAME", "KEY", "TAKEN BY", "MADE", "GRANTS END"],
-            rows(&output, "tokens").iter().map(row),
+            output.tokens.iter().map(row),
             "no tokens",
         )
     })

@@ -12,10 +12,16 @@ use crate::{
     values::file_error,
 };
 use althing_client::Endpoint;
-use althing_node::{Config, Node, Overrides};
-use althing_operations::Freshness;
+use althing_node::{
+    Config, Node, Overrides,
+    outputs::programs::{Answer, Lines},
+};
+use althing_operations::{
+    Freshness,
+    sys::{CallOutput, Emitted},
+};
 use althing_protocol::{Error, Hash, Result, SecretKey};
-use serde::Serialize;
+use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
@@ -164,15 +170,17 @@ impl<'a> Session<'a> {
             Action::Call { method, args, signer } => {
                 let by = if signer == OPERATOR { String::new() } else { format!(" as {signer}") };
                 let output = self.ask("action:program.call.v1", signer, method, args).await;
-                (format!("call {method}{by}"), output)
+                (format!("call {method}{by}"), output.map(Got::of_call))
             }
             Action::Query { method, args } => {
                 let output = self.ask("query:program.query.v1", OPERATOR, method, args).await;
-                (format!("query {method}"), output)
+                (format!("query {method}"), output.map(Got::of_query))
             }
-            Action::Upgrade => ("upgrade".to_owned(), self.upgrade().await),
+            Action::Upgrade => {
+                ("upgrade".to_owned(), self.upgrade().await.map(|()| Got::default()))
+            }
         };
-        let fuel = result.as_ref().ok().and_then(|output| output.get("fuel")?.as_u64());
+        let fuel = result.as_ref().ok().and_then(|got| got.fuel);
         let differences = self.judge(&step.expected, &result);
         let passed = differences.is_empty();
         let log = if passed { Vec::new() } else { self.log().await? };
@@ -185,32 +193,31 @@ impl<'a> Session<'a> {
             .ok_or_else(|| Error::internal(format!("scenario: nobody connected as {signer}")))
     }
 
-    async fn ask(
+    async fn ask<T: DeserializeOwned>(
         &self,
         operation: &str,
         signer: &str,
         method: &str,
         args: &Value,
-    ) -> Result<Value> {
+    ) -> Result<T> {
         let input = json!({
             "program": self.package.program.as_str(), "method": method, "args": self.named(args),
         });
-        self.remote(signer)?.call(operation, input).await
+        self.remote(signer)?.ask(operation, input).await
     }
 
     /// Puts what was built in place of what runs. Where that is the same, its bytes are made others.
-    async fn upgrade(&self) -> Result<Value> {
+    async fn upgrade(&self) -> Result<()> {
         let remote = self.remote(OPERATOR)?;
         let done = deploy::deploy_package(self.context, remote, self.package, false).await?;
-        if done["state"] != "unchanged" {
-            return Ok(done);
+        if done.state == deploy::State::Unchanged {
+            deploy::deploy_package(self.context, remote, &self.package.remarked(), false).await?;
         }
-        let again = self.package.remarked();
-        deploy::deploy_package(self.context, remote, &again, false).await
+        Ok(())
     }
 
     /// What is wrong with `result`; nothing when it is as expected.
-    fn judge(&self, expected: &Expected, result: &Result<Value>) -> Vec<String> {
+    fn judge(&self, expected: &Expected, result: &Result<Got>) -> Vec<String> {
         match (expected, result) {
             (Expected::Failure(words), Err(error)) => {
                 let (words, error) = (self.names_in(words), error.to_string());
@@ -219,18 +226,16 @@ impl<'a> Session<'a> {
                     false => vec![format!("error: expected one with {words:?}, got {error:?}")],
                 }
             }
-            (Expected::Failure(words), Ok(output)) => {
-                vec![format!("expected an error with {words:?}, got {}", answer(output))]
+            (Expected::Failure(words), Ok(got)) => {
+                vec![format!("expected an error with {words:?}, got {}", got.output)]
             }
             (Expected::Success { .. }, Err(error)) => vec![format!("failed: {error}")],
             (Expected::Success { output, events }, Ok(got)) => {
                 let mut lines = output.as_ref().map_or_else(Vec::new, |(value, extent)| {
-                    differences(&self.named(value), &answer(got), *extent)
+                    differences(&self.named(value), &got.output, *extent)
                 });
                 if let Some(events) = events {
-                    let none = json!([]);
-                    let got = got.get("events").unwrap_or(&none);
-                    let found = differences(&self.named(events), got, Extent::Part);
+                    let found = differences(&self.named(events), &json!(got.events), Extent::Part);
                     lines.extend(found.into_iter().map(|line| format!("events{line}")));
                 }
                 lines
@@ -256,16 +261,31 @@ impl<'a> Session<'a> {
 
     async fn log(&self) -> Result<Vec<String>> {
         let input = json!({ "program": self.package.program.as_str(), "limit": 1_000 });
-        let output = self.remote(OPERATOR)?.call("query:program.logs.v1", input).await?;
-        let lines = output["lines"].as_array().map_or(&[][..], Vec::as_slice);
-        let text = |line: &Value, field: &str| line[field].as_str().unwrap_or_default().to_owned();
+        let Lines { lines } = self.remote(OPERATOR)?.ask("query:program.logs.v1", input).await?;
         let last = &lines[lines.len().saturating_sub(LOG_LINES)..];
-        Ok(last.iter().map(|l| format!("{}: {}", text(l, "level"), text(l, "text"))).collect())
+        Ok(last.iter().map(|l| format!("{}: {}", l.level, l.text)).collect())
     }
 }
 
-/// What the program answered: JSON, or its bytes.
-fn answer(output: &Value) -> Value {
-    let bytes = || output.get("output_base64").cloned().unwrap_or_default();
-    output.get("output").cloned().unwrap_or_else(bytes)
+/// The result of a step that succeeded.
+#[derive(Default)]
+struct Got {
+    /// The program's answer: JSON, or its bytes in base64.
+    output: Value,
+    fuel: Option<u64>,
+    events: Vec<Emitted>,
+}
+
+impl Got {
+    fn of_call(CallOutput { output, output_base64, fuel, events, .. }: CallOutput) -> Self {
+        Self { output: output.unwrap_or(output_base64.into()), fuel: Some(fuel), events }
+    }
+
+    fn of_query(Answer { output, output_base64, fuel, .. }: Answer) -> Self {
+        Self {
+            output: output.unwrap_or(output_base64.into()),
+            fuel: Some(fuel),
+            events: Vec::new(),
+        }
+    }
 }

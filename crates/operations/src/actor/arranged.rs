@@ -4,11 +4,11 @@ use super::shown::{ShownFailure, hex, json};
 use crate::text::text_or_base64;
 use althing_protocol::v1;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// A timer of an actor.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownTimer {
     /// The actor's id.
     pub actor: String,
@@ -42,7 +42,7 @@ impl From<v1::ActorTimer> for ShownTimer {
 }
 
 /// A subscription of an actor: events that it gets as messages.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownSubscription {
     /// The actor's id.
     pub actor: String,
@@ -82,7 +82,7 @@ impl From<v1::ActorSubscription> for ShownSubscription {
 }
 
 /// The actors of a program, and the upgrade that migrates them.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownUpgrade {
     /// The program's id.
     pub program: String,
@@ -99,7 +99,7 @@ pub struct ShownUpgrade {
 }
 
 /// An upgrade in progress. The program's actors handle no messages until it ends.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownUpgrading {
     /// BLAKE3 of the new component.
     pub image: String,
@@ -112,7 +112,7 @@ pub struct ShownUpgrading {
 }
 
 /// How an upgrade ended.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownUpgraded {
     /// BLAKE3 of the new component.
     pub image: String,

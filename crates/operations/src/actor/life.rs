@@ -67,32 +67,29 @@ struct RollbackInput {
     to: u64,
     /// The state after that step. Give it only if the realm no longer keeps it. It must match the
     /// hash in the history.
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "crate::present")]
     state: Option<Value>,
 }
 
-/// A state may be `null`, which is another thing than none.
-fn present<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
-    Value::deserialize(deserializer).map(Some)
-}
-
 /// The actor after the entry.
-#[derive(Serialize, JsonSchema)]
-struct InfoOutput {
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct InfoOutput {
+    /// The actor.
     #[serde(flatten)]
-    actor: ShownActor,
+    pub actor: ShownActor,
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct RemoveOutput {
+/// One round of the removal of an actor.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RemoveOutput {
     /// Keys deleted.
-    keys: u64,
+    pub keys: u64,
     /// Whether the actor has more keys. If so, it still exists: remove it again.
-    more: bool,
+    pub more: bool,
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
 }
 
 fn program(program: String) -> Result<String> {

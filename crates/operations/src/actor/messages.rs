@@ -74,31 +74,34 @@ struct RetryInput {
     letter: u64,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct WaitingOutput {
+/// A message that waits for its actor.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct WaitingOutput {
     /// Messages that wait for this actor, including this one.
-    waiting: u64,
+    pub waiting: u64,
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct ReplyOutput {
+/// The step that an actor took for a request.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ReplyOutput {
     /// The number of the step that handled the message.
-    step: u64,
+    pub step: u64,
     /// The new state. Absent if it is too long for an outcome: query:actor.state.v1 returns it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    state: Option<Value>,
+    #[serde(default, deserialize_with = "crate::present")]
+    pub state: Option<Value>,
     /// BLAKE3 of the new state as canonical JSON.
-    state_hash: String,
+    pub state_hash: String,
     /// Messages that the actor sent, in order.
-    sends: Vec<ShownOut>,
+    pub sends: Vec<ShownOut>,
     /// Fuel used.
-    fuel: u64,
+    pub fuel: u64,
     /// Hash chain over the actor's history, up to this step.
-    chain: String,
+    pub chain: String,
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
 }
 
 fn waiting(outcomes: &[v1::Outcome]) -> Result<WaitingOutput> {

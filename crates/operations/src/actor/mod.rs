@@ -12,6 +12,8 @@ mod timers;
 mod topics;
 
 pub use arranged::{ShownSubscription, ShownTimer, ShownUpgrade, ShownUpgraded, ShownUpgrading};
+pub use life::{InfoOutput, RemoveOutput};
+pub use messages::{ReplyOutput, WaitingOutput};
 pub use shown::{
     ShownActor, ShownFailure, ShownLetter, ShownMail, ShownOut, ShownSender, ShownStep,
     ShownStepKind, json,

@@ -3,7 +3,7 @@
 use althing_protocol::{Error, Kind, v1};
 use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// The value of the canonical JSON that the realm keeps; `None` for what is none.
@@ -16,14 +16,14 @@ pub(super) fn hex(bytes: &[u8]) -> String {
 }
 
 /// An actor.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownActor {
     /// The actor's id.
     pub actor: String,
     /// The program that handles the actor's messages.
     pub program: String,
     /// `running`, `stopped`, or `removing` if some of its keys are already deleted.
-    pub status: &'static str,
+    pub status: String,
     /// Index of the entry that made the actor.
     pub spawned: u64,
     /// Public key that signed that entry.
@@ -57,7 +57,7 @@ impl From<v1::ActorInfo> for ShownActor {
         Self {
             actor: info.actor,
             program: info.program,
-            status,
+            status: status.into(),
             spawned: info.spawned,
             author: hex(&info.author),
             step: info.step,
@@ -73,10 +73,10 @@ impl From<v1::ActorInfo> for ShownActor {
 }
 
 /// Why a message, a step or an upgrade failed.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownFailure {
     /// Kind of error.
-    pub kind: &'static str,
+    pub kind: String,
     /// The error's text.
     pub message: String,
 }
@@ -84,18 +84,19 @@ pub struct ShownFailure {
 impl From<v1::Failure> for ShownFailure {
     fn from(failure: v1::Failure) -> Self {
         let error = Error::from(&failure);
-        Self { kind: Kind::name(error.kind), message: error.message }
+        Self { kind: Kind::name(error.kind).into(), message: error.message }
     }
 }
 
 /// A message that an actor sent.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownOut {
     /// The receiver's id.
     pub to: String,
     /// The message. Absent in the history, and in an outcome if the message is too long: there is
     /// only its hash.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(default, deserialize_with = "crate::present")]
     pub message: Option<Value>,
     /// BLAKE3 of the message as canonical JSON.
     pub hash: String,
@@ -108,7 +109,7 @@ impl From<v1::ActorOut> for ShownOut {
 }
 
 /// The sender of a message.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum ShownSender {
     /// A signed instruction.
@@ -140,6 +141,7 @@ pub enum ShownSender {
         author: String,
     },
     /// A kind of sender that this version of althing does not know.
+    #[serde(other)]
     Unknown,
 }
 
@@ -161,7 +163,7 @@ impl From<v1::ActorSender> for ShownSender {
 }
 
 /// A message with its sender.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownMail {
     /// The sender.
     pub from: ShownSender,
@@ -186,7 +188,7 @@ impl From<v1::ActorMail> for ShownMail {
 }
 
 /// One step of an actor's history.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownStep {
     /// The step's number. The first step is 1.
     pub step: u64,
@@ -210,14 +212,14 @@ pub struct ShownStep {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failure: Option<ShownFailure>,
     /// Messages that the actor sent, in order.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sends: Vec<ShownOut>,
     /// Hash chain over the steps before this one.
     pub previous: String,
 }
 
 /// The effect of a step.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
 pub enum ShownStepKind {
     /// The actor was made.
@@ -239,6 +241,7 @@ pub enum ShownStepKind {
         from_image: String,
     },
     /// A kind of step that this version of althing does not know.
+    #[serde(other)]
     Unknown,
 }
 
@@ -274,7 +277,7 @@ impl From<v1::ActorStep> for ShownStep {
 }
 
 /// A message that could not be delivered.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct ShownLetter {
     /// The dead letter's number.
     pub letter: u64,

@@ -74,12 +74,13 @@ struct AddInput {
     expires_us: u64,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct AddOutput {
+/// A new grant.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AddOutput {
     /// The grant's number. `action:grant.revoke.v1` needs it.
-    id: u64,
+    pub id: u64,
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
 }
 
 /// Names a grant.

@@ -51,20 +51,22 @@ struct Instruction {
     args_base64: String,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct SubmitOutput {
+/// The outcomes of submitted instructions.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SubmitOutput {
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
     /// The result of each instruction, in order.
-    outcomes: Vec<Given>,
+    pub outcomes: Vec<Given>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Given {
+/// The outcome of one instruction.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Given {
     /// The output, in base64.
-    output_base64: String,
+    pub output_base64: String,
     /// Fuel used.
-    fuel: u64,
+    pub fuel: u64,
 }
 
 /// Names a session.

@@ -171,40 +171,46 @@ enum Op {
 }
 
 /// The entries that created the key and last changed it, by index.
-#[derive(Serialize, JsonSchema)]
-struct PutOutput {
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PutOutput {
     /// Index of the entry that created the key.
-    create: u64,
+    pub create: u64,
     /// Index of the entry that wrote this value.
-    modify: u64,
+    pub modify: u64,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct DeleteOutput {
+/// The result of a delete.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct DeleteOutput {
     /// Whether the key existed.
-    existed: bool,
+    pub existed: bool,
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct TxnOutput {
+/// The result of a transaction.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TxnOutput {
     /// Whether the conditions held.
-    succeeded: bool,
+    pub succeeded: bool,
     /// The result of each operation, in order.
-    results: Vec<OpOutput>,
+    pub results: Vec<OpOutput>,
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
 }
 
-#[derive(Serialize, JsonSchema)]
+/// The result of one step of a transaction.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-enum OpOutput {
+pub enum OpOutput {
+    /// The result of a put.
     Put(PutOutput),
+    /// The result of a delete.
     Delete {
         /// Whether the key existed.
         existed: bool,
     },
+    /// The result of a get.
     Get {
         /// Null when the key does not exist.
         pair: Option<Pair>,
@@ -212,20 +218,24 @@ enum OpOutput {
 }
 
 /// A key with its value. Bytes that are not UTF-8 come in base64.
-#[derive(Serialize, JsonSchema)]
-struct Pair {
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Pair {
+    /// The key. Present if the key is text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    key: Option<String>,
+    pub key: Option<String>,
+    /// The key in base64. Present if the key is not text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    key_base64: Option<String>,
+    pub key_base64: Option<String>,
+    /// The value. Present if the value is text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    value: Option<String>,
+    pub value: Option<String>,
+    /// The value in base64. Present if the value is not text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    value_base64: Option<String>,
+    pub value_base64: Option<String>,
     /// Index of the entry that created the key.
-    create: u64,
+    pub create: u64,
     /// Index of the entry that last changed the key.
-    modify: u64,
+    pub modify: u64,
 }
 
 fn put(input: PutInput) -> Result<v1::Put> {

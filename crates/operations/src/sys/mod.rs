@@ -8,12 +8,19 @@ mod instructions;
 mod kv;
 mod members;
 mod programs;
+mod semantics;
+
+pub use grants::AddOutput;
+pub use instructions::{Given, SubmitOutput};
+pub use kv::{DeleteOutput, OpOutput, Pair, PutOutput, TxnOutput};
+pub use programs::{CallOutput, Emitted, RemoveOutput};
+pub use semantics::SwitchInput;
 
 use crate::Operation;
 use althing_protocol::{Error, Result, v1};
 use prost::Message;
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The actions of `sys`.
 pub fn actions() -> Vec<Operation> {
@@ -21,15 +28,16 @@ pub fn actions() -> Vec<Operation> {
     all.extend(grants::actions());
     all.extend(programs::actions());
     all.extend(members::actions());
+    all.extend(semantics::actions());
     all.extend(instructions::actions());
     all
 }
 
 /// The output of an action that has nothing else to say.
-#[derive(Serialize, JsonSchema)]
-pub(crate) struct Done {
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Done {
     /// Index of the log entry. A read with the freshness `at-least` this index sees the change.
-    index: u64,
+    pub index: u64,
 }
 
 pub(crate) fn done(outcomes: &[v1::Outcome]) -> Result<Done> {

@@ -99,9 +99,15 @@ struct StageInput {
     image: String,
     /// Version, description and limits of the package.
     #[serde(default)]
-    manifest: Manifest,
+    #[schemars(transform = without_default)]
+    manifest: v1::Manifest,
     /// A publisher's signature. A program that has publishers requires it.
     signature: Option<Signature>,
+}
+
+/// If a schema names a default, the generator of the TypeScript client makes the field required.
+fn without_default(schema: &mut schemars::Schema) {
+    schema.remove("default");
 }
 
 /// A publisher's signature over the program's id, the image and the version, as `althing sign`
@@ -113,20 +119,6 @@ struct Signature {
     publisher: String,
     /// 64 bytes, in hexadecimal.
     signature: String,
-}
-
-/// Version, description and limits of a package. Fields left out have their defaults.
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields, default)]
-struct Manifest {
-    /// The package's version.
-    version: String,
-    /// One sentence for people.
-    description: String,
-    /// The most fuel that one call may use. 0: the default limit.
-    fuel_max: u64,
-    /// The most linear memory that one call may use, in bytes. 0: the default limit.
-    memory_bytes_max: u64,
 }
 
 /// The staged image of a program.
@@ -158,16 +150,17 @@ struct ProgramInput {
     program: String,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct RemoveOutput {
+/// One round of the removal of a program.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RemoveOutput {
     /// Keys deleted.
-    keys: u64,
+    pub keys: u64,
     /// Whether the program has more keys. If so, it still exists: remove it again.
-    more: bool,
+    pub more: bool,
     /// Grants to the program that were deleted with it.
-    grants: u64,
+    pub grants: u64,
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
 }
 
 /// The owner, role and publishers of a program.
@@ -199,42 +192,45 @@ struct CallInput {
     args_base64: Option<String>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct CallOutput {
+/// The result of a call.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct CallOutput {
     /// The output, if it is JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
-    output: Option<Value>,
+    #[serde(default, deserialize_with = "crate::present")]
+    pub output: Option<Value>,
     /// The output, in base64, if it is not JSON and not empty.
     #[serde(skip_serializing_if = "Option::is_none")]
-    output_base64: Option<String>,
+    pub output_base64: Option<String>,
     /// Fuel used.
-    fuel: u64,
+    pub fuel: u64,
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
     /// Events that the call emitted.
-    events: Vec<Emitted>,
+    pub events: Vec<Emitted>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Emitted {
+/// An event that a call emitted.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Emitted {
     /// The program that emitted the event.
-    program: String,
+    pub program: String,
     /// The event's topic.
-    topic: String,
+    pub topic: String,
     /// The data, if it is JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
-    data: Option<Value>,
+    #[serde(default, deserialize_with = "crate::present")]
+    pub data: Option<Value>,
     /// The data, in base64, if it is not JSON and not empty.
     #[serde(skip_serializing_if = "Option::is_none")]
-    data_base64: Option<String>,
+    pub data_base64: Option<String>,
 }
 
 fn stage(input: StageInput) -> Result<v1::Stage> {
-    let Manifest { version, description, fuel_max, memory_bytes_max } = input.manifest;
     Ok(v1::Stage {
         program: input.program,
         image: text::hash("image", &input.image)?.0.to_vec(),
-        manifest: Some(v1::Manifest { version, description, fuel_max, memory_bytes_max }),
+        manifest: Some(input.manifest),
         signature: input.signature.map(signature).transpose()?,
     })
 }

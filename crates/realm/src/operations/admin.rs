@@ -61,32 +61,35 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Grants {
-    grants: Vec<Grant>,
+/// The grants of the realm.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Grants {
+    /// One item for each grant.
+    pub grants: Vec<Grant>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Grant {
+/// A permission to use a method.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Grant {
     /// The grant's number. `action:grant.revoke.v1` needs it.
-    id: u64,
+    pub id: u64,
     /// `key:HEX`, `role:NAME`, `program:ID` or `any`.
-    subject: String,
+    pub subject: String,
     /// A program, or `*`.
-    program: String,
+    pub program: String,
     /// A method, several with `|` between, or `*`.
-    method: String,
+    pub method: String,
     /// Path prefix. Present if it is text. Without any prefix the grant holds everywhere.
     #[serde(skip_serializing_if = "Option::is_none")]
-    prefix: Option<String>,
+    pub prefix: Option<String>,
     /// Path prefix in base64. Present if it is not text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    prefix_base64: Option<String>,
+    pub prefix_base64: Option<String>,
     /// Whether the grant reserves its path: grants for shorter prefixes do not apply there.
-    exclusive: bool,
+    pub exclusive: bool,
     /// When the grant ends, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
-    expires_us: Option<u64>,
+    pub expires_us: Option<u64>,
 }
 
 async fn grants(realm: Arc<Realm>, context: Context) -> Result<Grants> {
@@ -111,17 +114,20 @@ async fn grants(realm: Arc<Realm>, context: Context) -> Result<Grants> {
     .await
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Roles {
-    members: Vec<Member>,
+/// The roles of all keys.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Roles {
+    /// One item for each key in each role.
+    pub members: Vec<Member>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Member {
+/// A key, and a role that the key has.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Member {
     /// The role.
-    role: String,
+    pub role: String,
     /// Public key that holds the role.
-    key: String,
+    pub key: String,
 }
 
 async fn roles(realm: Arc<Realm>, context: Context) -> Result<Roles> {
@@ -164,12 +170,13 @@ async fn status(realm: Arc<Realm>) -> Result<Status> {
     blocking(move || realm.status()).await
 }
 
-#[derive(Serialize, JsonSchema)]
-struct GenesisShown {
+/// The document that founded the realm.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct GenesisShown {
     /// The realm's id: the hash of the genesis.
-    realm: String,
+    pub realm: String,
     /// The genesis, a message in base64.
-    genesis_base64: String,
+    pub genesis_base64: String,
 }
 
 fn genesis(realm: &Realm) -> GenesisShown {
@@ -186,13 +193,14 @@ struct SaveInput {
     name: Option<String>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Saved {
+/// A snapshot that the node wrote.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Saved {
     /// Path of the file on this node.
-    path: PathBuf,
+    pub path: PathBuf,
     /// The content of the file.
     #[serde(flatten)]
-    snapshot: RestoredSnapshot,
+    pub snapshot: RestoredSnapshot,
 }
 
 async fn save(realm: Arc<Realm>, input: SaveInput) -> Result<Saved> {

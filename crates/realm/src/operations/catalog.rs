@@ -31,69 +31,68 @@ pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     ]
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Programs {
-    programs: Vec<Program>,
+/// The programs of the realm.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Programs {
+    /// One item for each program.
+    pub programs: Vec<Program>,
 }
 
 /// A program of the realm.
-#[derive(Serialize, JsonSchema)]
-struct Program {
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Program {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// The image that calls run.
     #[serde(skip_serializing_if = "Option::is_none")]
-    active: Option<Image>,
+    pub active: Option<Image>,
     /// The image that can be activated next.
     #[serde(skip_serializing_if = "Option::is_none")]
-    staged: Option<Image>,
+    pub staged: Option<Image>,
     /// Earlier images, newest first. A rollback can activate them again.
-    versions: Vec<Image>,
+    pub versions: Vec<Image>,
     /// Public key of the program's owner, who may manage it.
-    owner: String,
+    pub owner: String,
     /// The role whose members may manage the program like its owner.
     #[serde(skip_serializing_if = "Option::is_none")]
-    role: Option<String>,
+    pub role: Option<String>,
     /// Public keys of the program's publishers. One of them must have signed each new image. Empty:
     /// images need no signature.
-    publishers: Vec<String>,
+    pub publishers: Vec<String>,
     /// Present while the program is disabled: it refuses calls and queries.
     #[serde(skip_serializing_if = "Option::is_none")]
-    disabled: Option<Disabled>,
+    pub disabled: Option<Disabled>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Image {
+/// A version of a program: a component and its manifest.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Image {
     /// BLAKE3 of the component.
-    image: String,
+    pub image: String,
     /// `contract`, or `actor`.
-    kind: &'static str,
-    /// The package's version.
-    version: String,
-    /// One sentence about the package.
-    description: String,
-    /// The most fuel that one call may use. 0: the default limit.
-    fuel_max: u64,
-    /// The most linear memory that one call may use, in bytes. 0: the default limit.
-    memory_bytes_max: u64,
+    pub kind: String,
+    /// The manifest with which the image was staged.
+    #[serde(flatten)]
+    pub manifest: v1::Manifest,
     /// Index of the entry that staged the image.
-    staged_index: u64,
+    pub staged_index: u64,
     /// Index of the entry that last activated the image.
     #[serde(skip_serializing_if = "Option::is_none")]
-    activated_index: Option<u64>,
+    pub activated_index: Option<u64>,
     /// Public key of the publisher that signed the image.
     #[serde(skip_serializing_if = "Option::is_none")]
-    publisher: Option<String>,
+    pub publisher: Option<String>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Disabled {
+/// The entry that disabled a program.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Disabled {
     /// Index of the entry that disabled the program.
-    index: u64,
+    pub index: u64,
     /// Public key that signed that entry.
-    key: String,
+    pub key: String,
     /// Whether the program's keys are being deleted. If so, the program cannot be enabled again.
-    removing: bool,
+    pub removing: bool,
 }
 
 /// What an image is, in a word.
@@ -105,15 +104,11 @@ pub(super) fn kind(info: &v1::ImageInfo) -> &'static str {
 }
 
 fn image(info: v1::ImageInfo) -> Image {
-    let kind = kind(&info);
-    let manifest = info.manifest.unwrap_or_default();
+    let kind = kind(&info).to_owned();
     Image {
         image: HEXLOWER.encode(&info.image),
         kind,
-        version: manifest.version,
-        description: manifest.description,
-        fuel_max: manifest.fuel_max,
-        memory_bytes_max: manifest.memory_bytes_max,
+        manifest: info.manifest.unwrap_or_default(),
         staged_index: info.staged,
         activated_index: (info.activated > 0).then_some(info.activated),
         publisher: info.signature.map(|signature| HEXLOWER.encode(&signature.publisher)),
@@ -158,17 +153,19 @@ struct ShowInput {
     count_keys: bool,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Shown {
+/// A program, with the number of its keys.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Shown {
+    /// The program.
     #[serde(flatten)]
-    program: Program,
+    pub program: Program,
     /// Number of the program's keys. Present if the input asked for it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    keys: Option<u64>,
+    pub keys: Option<u64>,
     /// Whether the program has more keys. Counting ends at 100,000 keys, or at 64 MiB of keys and
     /// values.
     #[serde(skip_serializing_if = "Option::is_none")]
-    keys_more: Option<bool>,
+    pub keys_more: Option<bool>,
 }
 
 pub(super) fn unknown(program: &str) -> Error {

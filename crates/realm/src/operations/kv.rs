@@ -75,36 +75,56 @@ impl ListInput {
 }
 
 /// A key with its value.
-#[derive(Serialize, JsonSchema)]
-struct Item {
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Item {
     /// The key. Present if the key is text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    key: Option<String>,
+    pub key: Option<String>,
     /// The key in base64. Present if the key is not text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    key_base64: Option<String>,
+    pub key_base64: Option<String>,
     /// The value. Present if the value is text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    value: Option<String>,
+    pub value: Option<String>,
     /// The value in base64. Present if the value is not text.
     #[serde(skip_serializing_if = "Option::is_none")]
-    value_base64: Option<String>,
+    pub value_base64: Option<String>,
     /// Present if the value is the record of a capsule: the size of the capsule, in bytes.
     #[serde(skip_serializing_if = "Option::is_none")]
-    capsule_bytes: Option<u64>,
+    pub capsule_bytes: Option<u64>,
     /// Index of the entry that created the key.
-    create: u64,
+    pub create: u64,
     /// Index of the entry that last changed the key.
-    modify: u64,
+    pub modify: u64,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Page {
-    items: Vec<Item>,
+impl Item {
+    /// The key's bytes.
+    ///
+    /// # Errors
+    /// `invalid`, when the item has no key or wrong base64.
+    pub fn key_bytes(&self) -> Result<Vec<u8>> {
+        text::bytes("key", self.key.clone(), self.key_base64.clone())
+    }
+
+    /// The value's bytes.
+    ///
+    /// # Errors
+    /// `invalid`, when the item has no value or wrong base64.
+    pub fn value_bytes(&self) -> Result<Vec<u8>> {
+        text::bytes("value", self.value.clone(), self.value_base64.clone())
+    }
+}
+
+/// A page of keys.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Page {
+    /// The keys, in order.
+    pub items: Vec<Item>,
     /// Whether there are more keys after this page.
-    more: bool,
+    pub more: bool,
     /// Index of the state that was read.
-    index: u64,
+    pub index: u64,
 }
 
 fn item(realm: &Realm, view: &View, key: Vec<u8>, stored: &[u8], keys_only: bool) -> Result<Item> {

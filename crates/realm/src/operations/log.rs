@@ -61,15 +61,19 @@ struct ListInput {
     changes: Option<bool>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Page {
-    entries: Vec<ShownEntry>,
+/// A page of the log.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+// With `E`, a client can keep the JSON of each entry.
+pub struct Page<E = ShownEntry> {
+    /// The entries, oldest first.
+    pub entries: Vec<E>,
     /// First entry that is kept.
-    first_kept: u64,
+    pub first_kept: u64,
     /// Last entry that is applied.
-    last: u64,
+    pub last: u64,
     /// The first entry that was looked at. To read on backwards, pass it as `before`.
-    from: u64,
+    #[serde(default)] // An older node lacks the field.
+    pub from: u64,
 }
 
 async fn list(realm: Arc<Realm>, input: ListInput) -> Result<Page> {

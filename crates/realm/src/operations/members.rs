@@ -53,18 +53,19 @@ struct TransferInput {
     to: Option<u64>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Transferred {
+/// The leadership after a transfer.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Transferred {
     /// The member that leads now.
-    leader: u64,
+    pub leader: u64,
     /// The voter that gets the leadership back when it has been well for a while: its priority is
     /// higher.
     #[serde(skip_serializing_if = "Option::is_none")]
-    returns_to: Option<u64>,
+    pub returns_to: Option<u64>,
 }
 
 /// The members of a realm, as one of them knows them.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MemberList {
     /// Id of the realm.
     pub realm: String,
@@ -87,7 +88,7 @@ pub struct MemberList {
 }
 
 /// A member, as it is to be, and as it is.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct MemberShown {
     /// Its number, which no other member ever has.
     pub id: u64,
@@ -113,7 +114,7 @@ pub struct MemberShown {
 }
 
 /// How a member is, as another one sees it.
-#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct MemberNow {
     /// What it is in the log: `leader`, `voter`, `learner`, or `none` before it is added.
     pub is: String,
@@ -132,7 +133,7 @@ pub struct MemberNow {
     /// Version of its binary.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
-    /// Number of the semantics that it runs.
+    /// The highest number of the semantics that its binary runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub semantics: Option<u32>,
     /// Its clock less that of the member that says so, in microseconds.
@@ -141,7 +142,7 @@ pub struct MemberNow {
 }
 
 /// An invitation that is open.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct InviteShown {
     /// Its public key, in hexadecimal: what takes it back.
     pub invite: String,
@@ -201,7 +202,7 @@ impl Realm {
 
 /// Without a leader nothing is linearizable, and that is when people want to see the members: then it
 /// is what this node has, and why.
-async fn view(realm: &Realm, read: Freshness) -> Result<(View, Option<String>)> {
+pub(super) async fn view(realm: &Realm, read: Freshness) -> Result<(View, Option<String>)> {
     match realm.view(read).await {
         Ok(view) => Ok((view, None)),
         Err(error) if error.kind == Kind::Unavailable => {

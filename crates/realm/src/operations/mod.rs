@@ -3,15 +3,16 @@
 //! Queries of `sys`'s own tables need grants on `sys`; those of a program, on the program. Queries
 //! are methods too: `sys/get` and `sys/list` at the key, `counter/value` for a contract's query.
 
-mod actors;
-mod admin;
+pub(crate) mod actors;
+pub(crate) mod admin;
 mod blobs;
-mod catalog;
+pub(crate) mod catalog;
 mod images;
-mod kv;
-mod log;
-mod members;
-mod programs;
+pub(crate) mod kv;
+pub(crate) mod log;
+pub(crate) mod members;
+pub(crate) mod programs;
+pub(crate) mod semantics;
 
 pub(crate) use blobs::receive as receive_blob;
 pub use members::{InviteShown, MemberList, MemberNow, MemberShown};
@@ -34,6 +35,7 @@ impl Realm {
         all.extend(images::operations(self));
         all.extend(admin::operations(self));
         all.extend(members::operations(self));
+        all.extend(semantics::operations(self));
         all.extend(log::operations(self));
         all.extend(blobs::operations(self));
         all

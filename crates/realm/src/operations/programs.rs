@@ -53,20 +53,21 @@ struct DescribeInput {
     program: String,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Description {
+/// The description that a program gives of itself.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Description {
     /// The program's id.
-    program: String,
+    pub program: String,
     /// The version that runs.
-    version: String,
+    pub version: String,
     /// `contract`, or `actor`.
-    kind: &'static str,
+    pub kind: String,
     /// What the version that runs says of itself; `null` if it says nothing. For a contract, an object
     /// with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
     /// perhaps a text `about`. For actors, an object with the JSON schemas `message` and `state`.
-    description: Option<Value>,
+    pub description: Option<Value>,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
 async fn describe(
@@ -77,7 +78,7 @@ async fn describe(
     let view = realm.view(context.read).await?;
     let (program, index) = (input.program, view.applied().index);
     let image = active(&realm, &view, &program).await?;
-    let kind = catalog::kind(&image);
+    let kind = catalog::kind(&image).to_owned();
     let description = match image.kind() {
         Kind::Actor => actors::description(realm, view, program.clone()).await?,
         Kind::Contract => {
@@ -116,18 +117,20 @@ struct QueryInput {
     args_base64: Option<String>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Answer {
+/// A contract's answer to a query.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Answer {
     /// The answer. Present if the answer is JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
-    output: Option<Value>,
+    #[serde(default, deserialize_with = "althing_operations::present")]
+    pub output: Option<Value>,
     /// The answer in base64. Present if the answer is not JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
-    output_base64: Option<String>,
+    pub output_base64: Option<String>,
     /// Fuel used.
-    fuel: u64,
+    pub fuel: u64,
     /// Index of the last entry that the query saw.
-    index: u64,
+    pub index: u64,
 }
 
 async fn query(realm: Arc<Realm>, context: Context, input: QueryInput) -> Result<Answer> {
@@ -174,10 +177,11 @@ struct LogsInput {
     limit: Option<u64>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Lines {
+/// Lines that a guest logged on this node.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Lines {
     /// The lines, oldest first.
-    lines: Vec<LoggedLine>,
+    pub lines: Vec<LoggedLine>,
 }
 
 async fn logs(realm: Arc<Realm>, input: LogsInput) -> Result<Lines> {

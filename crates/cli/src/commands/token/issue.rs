@@ -4,15 +4,19 @@
 
 use super::{New, s3};
 use crate::{
-    commands::{grant, members, page, presets, rows, text},
+    commands::{grant, members, page, presets},
     context::Remote,
     values,
 };
 use althing_client::{Endpoint, Token, generate};
+use althing_node::outputs::{
+    admin::{Grant, Roles},
+    members::MemberShown,
+};
 use althing_protocol::{
     AccessToken, Contact, Error, RealmId, Result, TOKEN_ROLE, check_address, limits, v1,
 };
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// A new token, and notes about it for a person.
 pub(super) struct Issued {
@@ -68,13 +72,11 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
     };
     let mut notes = Vec::new();
     let mut grants = Vec::new();
+    let subject = format!("key:{key}");
     for method in &args.grant {
         let (program, method) = grant::split(method)?;
-        let mut input = json!({ "program": program, "method": method });
-        if let Some(prefix) = &args.prefix {
-            input["prefix"] = prefix.as_str().into();
-        }
-        grants.push(input);
+        grants
+            .push(Grant { prefix: args.prefix.clone(), ..grant::draft(&subject, program, method) });
     }
     match &args.role {
         Some(role) if ends == 0 && args.prefix.is_none() => {
@@ -85,17 +87,18 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
         Some(role) => {
             let of_role = presets::grants_of(remote, role).await?.0;
             let path = args.prefix.as_deref().unwrap_or_default();
-            grants.extend(of_role.into_iter().filter_map(|grant| presets::below(path, grant)));
+            for grant in of_role {
+                grants.extend(presets::below(path, grant)?);
+            }
             if grants.is_empty() {
                 return Err(Error::invalid(format!("role {role}: may do nothing at {path:?}")));
             }
         }
         None => {}
     }
-    for mut grant in grants {
-        grant["subject"] = format!("key:{key}").into();
-        grant["expires_us"] = ends.into();
-        remote.call("action:grant.add.v1", grant).await?;
+    for grant in grants {
+        let own = Grant { subject: subject.clone(), expires_us: Some(ends), ..grant };
+        grant::add(remote, &own).await?;
     }
     if args.grant.is_empty() && args.role.is_none() {
         notes.push(format!("it may do nothing yet: althing grant {} sys/get", args.name));
@@ -110,11 +113,12 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
 pub(super) async fn end(remote: &Remote, key: &str) -> Result<()> {
     s3::forget(remote, key).await?;
     grant::left(remote, &[key.to_owned()], true).await?;
-    let list = remote.call("query:role.list.v1", json!({})).await?;
-    let mut roles: Vec<String> = rows(&list, "members")
+    let list: Roles = remote.ask("query:role.list.v1", json!({})).await?;
+    let mut roles: Vec<String> = list
+        .members
         .iter()
-        .filter(|member| text(member, "key") == key)
-        .map(|member| text(member, "role"))
+        .filter(|member| member.key == key)
+        .map(|member| member.role.clone())
         .collect();
     // The name goes last: until then, the same command finds the token again.
     roles.sort_by_key(|role| role.starts_with(TOKEN_ROLE));
@@ -127,18 +131,18 @@ pub(super) async fn end(remote: &Remote, key: &str) -> Result<()> {
 /// The realm, and the nodes that clients on other machines reach, voters first.
 async fn nodes(remote: &Remote, names: Names) -> Result<(RealmId, Vec<Contact>)> {
     let list = members::list(remote, false).await?;
-    let votes = |member: &Value| text(member, "role") == v1::MemberRole::Voter.to_string();
-    let members = rows(&list, "members").iter();
+    let votes = |member: &MemberShown| member.role == v1::MemberRole::Voter.to_string();
+    let members = list.members.iter();
     let mut members: Vec<_> =
         members.filter(|member| names == Names::Nodes || votes(member)).collect();
     members.sort_by_key(|member| !votes(member));
-    let contact = |member: &Value| {
-        let address = text(&member["labels"], "https");
+    let contact = |member: &MemberShown| {
+        let address = member.labels.get("https")?.clone();
         check_address(&address).ok()?;
-        Some(Contact { address, key: text(member, "key").parse().ok()? })
+        Some(Contact { address, key: member.key.parse().ok()? })
     };
     let nodes = members.into_iter().filter_map(contact).take(limits::ACCESS_CONTACTS_MAX);
-    Ok((text(&list, "realm").parse()?, nodes.collect()))
+    Ok((list.realm.parse()?, nodes.collect()))
 }
 
 /// Where a browser on another machine opens the page with `token`.

@@ -1,6 +1,6 @@
 //! `query:actor.history.v1` and `query:actor.replay.v1`.
 
-use super::{PAGE_MAX, need, on_actor, outcome, page_limit, present, read};
+use super::{PAGE_MAX, need, on_actor, outcome, page_limit, read};
 use crate::Realm;
 use althing_machine::Machine;
 use althing_operations::{
@@ -44,17 +44,19 @@ struct HistoryInput {
     limit: Option<u64>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct HistoryPage {
-    steps: Vec<ShownStep>,
+/// A page of an actor's history.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct HistoryPage {
+    /// The steps of this page.
+    pub steps: Vec<ShownStep>,
     /// Whether there are more steps after this page.
-    more: bool,
+    pub more: bool,
     /// Number of the actor's newest step.
-    last: u64,
+    pub last: u64,
     /// Hash chain over all steps.
-    chain: String,
+    pub chain: String,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
 fn history(machine: &Machine, view: &View, input: &HistoryInput) -> Result<HistoryPage> {
@@ -96,44 +98,46 @@ struct ReplayInput {
     to: Option<u64>,
     /// The state before the first step. Give it only if the realm no longer keeps it. It must match the
     /// hash in the history.
-    #[serde(default, deserialize_with = "present")]
+    #[serde(default, deserialize_with = "althing_operations::present")]
     state: Option<Value>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Replayed {
+/// The result of running an actor's steps again.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Replayed {
     /// Number of steps that ran and agreed with the history.
-    steps: u64,
+    pub steps: u64,
     /// The last step that ran and agreed.
-    last: u64,
+    pub last: u64,
     /// The last step of the whole replay.
-    to: u64,
+    pub to: u64,
     /// The first difference from the history.
     #[serde(skip_serializing_if = "Option::is_none")]
-    first_difference: Option<Difference>,
+    pub first_difference: Option<Difference>,
     /// The next page starts with this step: give it as `from`, together with `state`. Absent on the last
     /// page.
     #[serde(skip_serializing_if = "Option::is_none")]
-    next: Option<u64>,
+    pub next: Option<u64>,
     /// The state after the last step.
-    state: Value,
+    pub state: Value,
     /// Hash chain over the history. Present if the replay agreed up to the newest step.
     #[serde(skip_serializing_if = "Option::is_none")]
-    chain: Option<String>,
+    pub chain: Option<String>,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Difference {
+/// A step whose replay differs from its record.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Difference {
     /// The step that differs.
-    step: u64,
+    pub step: u64,
     /// The field of the step that differs.
-    what: String,
+    pub what: String,
     /// The field's value in the history.
-    recorded: String,
+    pub recorded: String,
     /// The field's value in the replay.
-    replayed: String,
+    pub replayed: String,
 }
 
 async fn replay(realm: Arc<Realm>, context: Context, input: ReplayInput) -> Result<Replayed> {

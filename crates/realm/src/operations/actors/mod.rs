@@ -1,9 +1,9 @@
 //! Actors: their states, their history, and what waits for them.
 
-mod history;
-mod programs;
-mod states;
-mod waiting;
+pub(crate) mod history;
+pub(crate) mod programs;
+pub(crate) mod states;
+pub(crate) mod waiting;
 
 pub(super) use programs::description;
 
@@ -13,8 +13,6 @@ use althing_machine::{Fault, Machine};
 use althing_operations::{Context, GrantNeeded, Need, Operation};
 use althing_protocol::{ACTOR, ActorId, Error, Result};
 use althing_state::View;
-use serde::{Deserialize, Deserializer};
-use serde_json::Value;
 use std::sync::Arc;
 
 /// Items of one page.
@@ -59,9 +57,4 @@ async fn read<T: Send + 'static>(
 ) -> Result<T> {
     let view = realm.view(context.read).await?;
     blocking(move || read(&realm.core.machine, &view)).await
-}
-
-/// A state may be `null`, which is another thing than none.
-fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Value>, D::Error> {
-    Value::deserialize(deserializer).map(Some)
 }

@@ -5,7 +5,7 @@ use super::{
     super::{catalog, need_sys, on_sys},
     PAGE_MAX, blocking, internal, need, on_actor, outcome, page_limit, read,
 };
-use crate::{LoggedLine, Realm};
+use crate::{Realm, operations::programs::Lines};
 use althing_operations::{
     Context, GrantNeeded, Need, Operation,
     actor::{ShownUpgrade, json as json_of},
@@ -44,12 +44,14 @@ struct ProgramInput {
     program: String,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct UpgradeOutput {
+/// The upgrades of a program's actors.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct UpgradeOutput {
+    /// The running upgrade and the last one.
     #[serde(flatten)]
-    upgrade: ShownUpgrade,
+    pub upgrade: ShownUpgrade,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
 pub(super) fn describe_query(realm: &Arc<Realm>) -> Operation {
@@ -66,14 +68,16 @@ pub(super) fn describe_query(realm: &Arc<Realm>) -> Operation {
     .example(json!({"program": "ledger"}))
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Description {
+/// The description that a program gives of itself.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Description {
     /// The program's description of its messages and states. Programs made with an SDK give an object
     /// with the JSON schemas `message` and `state`. Absent if the program has no description.
     #[serde(skip_serializing_if = "Option::is_none")]
-    description: Option<Value>,
+    #[serde(default, deserialize_with = "althing_operations::present")]
+    pub description: Option<Value>,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
 async fn describe(realm: Arc<Realm>, context: Context, input: ProgramInput) -> Result<Description> {
@@ -119,12 +123,6 @@ struct LogsInput {
     after: u64,
     /// Most lines to return, up to 1,000. Default: 100.
     limit: Option<u64>,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct Lines {
-    /// The lines, oldest first.
-    lines: Vec<LoggedLine>,
 }
 
 async fn logs(realm: Arc<Realm>, context: Context, input: LogsInput) -> Result<Lines> {

@@ -39,22 +39,24 @@ struct StateInput {
     step: Option<u64>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct StateOutput {
+/// An actor's state at one step.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct StateOutput {
     /// The actor as it is now.
-    info: ShownActor,
+    pub info: ShownActor,
     /// The step after which the actor had this state.
-    step: u64,
+    pub step: u64,
     /// The state. Absent if the realm no longer keeps it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    state: Option<Value>,
+    #[serde(default, deserialize_with = "althing_operations::present")]
+    pub state: Option<Value>,
     /// If the state is absent, a replay from this step computes it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    replay_from: Option<u64>,
+    pub replay_from: Option<u64>,
     /// BLAKE3 of the state as canonical JSON.
-    hash: String,
+    pub hash: String,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
 fn state(machine: &Machine, view: &View, input: &StateInput) -> Result<StateOutput> {
@@ -104,14 +106,15 @@ struct ListInput {
     limit: Option<u64>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct ActorPage {
+/// A page of actors.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ActorPage {
     /// The actors, sorted by id.
-    actors: Vec<ShownActor>,
+    pub actors: Vec<ShownActor>,
     /// Whether there are more actors after this page.
-    more: bool,
+    pub more: bool,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
 fn list(machine: &Machine, view: &View, input: &ListInput) -> Result<ActorPage> {

@@ -45,16 +45,17 @@ struct LettersInput {
     limit: Option<u64>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Letters {
+/// A page of dead letters.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Letters {
     /// The letters, oldest first.
-    letters: Vec<ShownLetter>,
+    pub letters: Vec<ShownLetter>,
     /// For the next page, give this number as `after`. Absent on the last page. A page can be empty
     /// without being the last one, because letters for other actors count too.
     #[serde(skip_serializing_if = "Option::is_none")]
-    next: Option<u64>,
+    pub next: Option<u64>,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
 fn letters(machine: &Machine, view: &View, input: &LettersInput) -> Result<Letters> {
@@ -91,13 +92,15 @@ struct TimersInput {
     limit: Option<u64>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Timers {
-    timers: Vec<ShownTimer>,
+/// A page of timers.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Timers {
+    /// The timers of this page.
+    pub timers: Vec<ShownTimer>,
     /// Whether there are more items after this page.
-    more: bool,
+    pub more: bool,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
 fn timers(machine: &Machine, view: &View, input: &TimersInput) -> Result<Timers> {
@@ -151,13 +154,15 @@ struct AfterTopic {
     prefix_base64: Option<String>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct Subscriptions {
-    subscriptions: Vec<ShownSubscription>,
+/// A page of subscriptions.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Subscriptions {
+    /// The subscriptions of this page.
+    pub subscriptions: Vec<ShownSubscription>,
     /// Whether there are more items after this page.
-    more: bool,
+    pub more: bool,
     /// Index of the last entry that this read saw.
-    index: u64,
+    pub index: u64,
 }
 
 fn subscriptions(

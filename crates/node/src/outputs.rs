@@ -1,0 +1,38 @@
+//! The output types of the operations of node and realm, for clients in Rust.
+//!
+//! Each type is declared beside its operation. A client may be newer than its node, so a new field
+//! is an `Option` or has `#[serde(default)]`. A client may be older too, so no type denies unknown
+//! fields.
+
+pub use althing_realm::outputs::*;
+
+/// Outputs of `name.list`, `node.leave`, the ping and `GET /v1/identity`.
+pub mod node {
+    pub use crate::{
+        membership::Left,
+        names::{Named, Names},
+        ping::Pong,
+        server::identity::Identity,
+    };
+}
+
+/// Outputs of `token.*`.
+pub mod tokens {
+    pub use crate::tokens::{List, Listed, Revoked, Shown};
+}
+
+/// The output of `house.show`.
+pub mod house {
+    pub use crate::house::{House, Machine, Need, Reads, State};
+}
+
+/// Outputs of `device.list`, `board.fault` and `plugin.page`.
+pub mod devices {
+    pub use crate::server::board::PageOutput;
+    pub use althing_drivers::{Device, Devices, FaultOutput, LineShown, PluginShown};
+}
+
+/// Outputs of `readings.*`.
+pub mod readings {
+    pub use althing_readings::{HistoryOutput, Keep, Kept, QualityShown, Reading, Readings};
+}

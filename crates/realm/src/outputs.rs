@@ -1,0 +1,63 @@
+//! The output types of the realm's queries and local actions, for clients in Rust.
+//!
+//! Each type is declared beside its operation. `althing_operations` has the output types of
+//! replicated actions.
+
+/// Outputs of `actor.*`.
+pub mod actors {
+    pub use crate::operations::actors::{
+        history::{Difference, HistoryPage, Replayed},
+        programs::{Description, UpgradeOutput},
+        states::{ActorPage, StateOutput},
+        waiting::{Letters, Subscriptions, Timers},
+    };
+}
+
+/// Outputs of `realm.*`, `grant.list`, `role.list` and `snapshot.save`.
+pub mod admin {
+    pub use crate::{
+        Actors, Guests, RestoredSnapshot, Status,
+        operations::admin::{GenesisShown, Grant, Grants, Member, Roles, Saved},
+    };
+}
+
+/// Outputs of `kv.*`.
+pub mod kv {
+    pub use crate::operations::kv::{Item, Page};
+}
+
+/// Outputs of `log.*`.
+pub mod log {
+    pub use crate::{
+        BytesShown, CallShown, ChangeShown, DeliveryShown, GrantShown, InstructionShown, LogShown,
+        ShownCheckpoint, ShownEntry, ShownEvent, ShownExplanation, ShownInstruction, ShownOutcome,
+        Verified, VerifyRange, operations::log::Page,
+    };
+}
+
+/// Outputs of `member.list` and `leader.transfer`.
+pub mod members {
+    pub use crate::operations::members::{
+        InviteShown, MemberList, MemberNow, MemberShown, Transferred,
+    };
+}
+
+/// Outputs of `program.*`, `image.*` and `actor.logs`.
+pub mod programs {
+    pub use crate::{
+        LoggedLine,
+        images::{ImageState, ImageStatus},
+        operations::{
+            catalog::{Disabled, Image, Program, Programs, Shown},
+            programs::{Answer, Description, Lines},
+        },
+    };
+}
+
+/// Outputs of `semantics.show` and `semantics.check`.
+pub mod semantics {
+    pub use crate::{
+        cluster::MemberSemantics,
+        operations::semantics::{SemanticsShown, SwitchChecked},
+    };
+}

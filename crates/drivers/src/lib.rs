@@ -22,7 +22,7 @@ mod world;
 
 pub use drivers::{Drivers, Options};
 pub use machine::Machine;
-pub use operations::operations;
+pub use operations::{Device, Devices, FaultOutput, LineShown, PluginShown, operations};
 
 /// Limits of plugins.
 pub mod limits {

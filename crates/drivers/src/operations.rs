@@ -28,72 +28,75 @@ const RENDER_MAX: Duration = Duration::from_secs(5);
 struct Nothing {}
 
 /// The board of a machine, and its plugins.
-#[derive(Serialize, JsonSchema)]
-struct Devices {
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Devices {
     /// The machine's name, with which its series begin.
-    node: String,
+    pub node: String,
     /// `simulated`, or null for a machine without a board.
-    board: Option<&'static str>,
+    pub board: Option<String>,
     /// Time from one poll to the next, in microseconds.
-    interval_us: u64,
+    pub interval_us: u64,
     /// All plugins, in the order in which they are polled.
-    plugins: Vec<PluginShown>,
+    pub plugins: Vec<PluginShown>,
     /// Devices of a simulated board.
-    devices: Vec<Device>,
+    pub devices: Vec<Device>,
     /// Colours of the row of LEDs, as #rrggbb.
-    leds: Vec<String>,
+    pub leds: Vec<String>,
     /// Whether the board has a picture to show: GET /v1/board/screen.png.
-    screen: bool,
+    pub screen: bool,
 }
 
 /// A device of a simulated board.
-#[derive(Serialize, JsonSchema)]
-struct Device {
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Device {
     /// Its name.
-    name: String,
+    pub name: String,
     /// The bus and the address.
-    bus: String,
+    pub bus: String,
     /// The fault that it shows on command.
-    fault: Option<String>,
+    pub fault: Option<String>,
 }
 
 /// A plugin.
-#[derive(Clone, Serialize, JsonSchema)]
-pub(crate) struct PluginShown {
-    name: String,
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PluginShown {
+    /// Its name.
+    pub name: String,
     /// What it does: driver, display, page.
-    kinds: Vec<&'static str>,
+    pub kinds: Vec<String>,
     /// The world that it is in. A component imports what it needs, and names none.
-    world: Option<String>,
+    pub world: Option<String>,
     /// `starting`, `running`, `failed` or `off`.
-    state: &'static str,
+    pub state: String,
     /// Why it failed.
-    error: Option<String>,
+    pub error: Option<String>,
     /// Since when it is in this state, in microseconds since the Unix epoch.
-    since_us: u64,
+    pub since_us: u64,
     /// Calls that it answered.
-    polls: u64,
+    pub polls: u64,
     /// Calls that it did not answer in time.
-    late: u64,
+    pub late: u64,
     /// Duration of the last call, in microseconds.
-    poll_us: u64,
+    pub poll_us: u64,
     /// Duration of its last start, in microseconds. The first start on a machine compiles the plugin.
-    start_us: u64,
+    pub start_us: u64,
     /// Its memory.
-    memory_bytes: usize,
+    pub memory_bytes: usize,
     /// The last lines of its log.
-    log: Vec<LineShown>,
+    pub log: Vec<LineShown>,
     #[serde(skip)]
     lines: Arc<Lines>,
 }
 
-#[derive(Clone, Serialize, JsonSchema)]
-struct LineShown {
+/// A line of a plugin's log.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct LineShown {
     /// In microseconds since the Unix epoch.
-    time_us: u64,
+    pub time_us: u64,
     /// `debug`, `info`, `warn` or `error`.
-    level: String,
-    message: String,
+    pub level: String,
+    /// The text.
+    pub message: String,
 }
 
 impl PluginShown {
@@ -108,9 +111,9 @@ impl PluginShown {
         let instance = plugin.running();
         Self {
             name: plugin.file.name.clone(),
-            kinds: plugin.kinds.clone(),
+            kinds: plugin.kinds.iter().map(|&kind| kind.into()).collect(),
             world: instance.and_then(|instance| instance.world.clone()),
-            state,
+            state: state.into(),
             error,
             since_us: plugin.since_us,
             polls: plugin.polls,
@@ -167,7 +170,7 @@ fn devices(shared: Option<&Shared>) -> Devices {
     });
     Devices {
         node: shared.map(|shared| shared.latest.node().to_owned()).unwrap_or_default(),
-        board: simulated.map(|_| "simulated"),
+        board: simulated.map(|_| "simulated".into()),
         interval_us: shared.map_or(0, |shared| micros(shared.interval)),
         plugins: plugins.into_iter().map(PluginShown::with_log).collect(),
         devices: simulated.into_iter().flat_map(|board| board.devices()).map(device).collect(),
@@ -186,12 +189,13 @@ struct FaultInput {
     fault: Option<String>,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct FaultOutput {
+/// A device after a change of its fault.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct FaultOutput {
     /// Name of the device.
-    device: String,
+    pub device: String,
     /// The fault that it shows now.
-    fault: Option<String>,
+    pub fault: Option<String>,
 }
 
 fn fault(shared: Option<Arc<Shared>>) -> Operation {

@@ -76,6 +76,7 @@ pub struct VersionShown {
     /// The paths of which it hears.
     pub events: Vec<String>,
     /// Its limits.
+    #[serde(deserialize_with = "althing_operations::known_fields")]
     pub limits: Limits,
     /// The grants that it asks for.
     pub requests: Vec<RequestShown>,

@@ -37,19 +37,24 @@ struct HistoryInput {
 }
 
 /// Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap.
-#[derive(Debug, Serialize, JsonSchema)]
-struct HistoryOutput {
-    series: String,
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct HistoryOutput {
+    /// `NODE/PLUGIN/NAME`.
+    pub series: String,
     /// The unit of all values.
-    unit: String,
+    pub unit: String,
     /// Whether some of the values come from a simulated device.
-    simulated: bool,
+    pub simulated: bool,
     /// The time that one value stands for, at most.
-    step_us: u64,
-    times_us: Vec<u64>,
-    mean: Vec<Option<f64>>,
-    min: Vec<Option<f64>>,
-    max: Vec<Option<f64>>,
+    pub step_us: u64,
+    /// The time of each row, in microseconds since the Unix epoch.
+    pub times_us: Vec<u64>,
+    /// The mean of each row.
+    pub mean: Vec<Option<f64>>,
+    /// The least value of each row.
+    pub min: Vec<Option<f64>>,
+    /// The greatest value of each row.
+    pub max: Vec<Option<f64>>,
 }
 
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {

@@ -22,13 +22,13 @@ const DAYS_MAX: u32 = 36_500;
 /// and null.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
-pub(crate) struct Keep {
+pub struct Keep {
     /// Measured values.
-    raw_days: Option<u32>,
+    pub raw_days: Option<u32>,
     /// Mean, least and greatest value of each minute.
-    minute_days: Option<u32>,
+    pub minute_days: Option<u32>,
     /// Mean, least and greatest value of each hour.
-    hour_days: Option<u32>,
+    pub hour_days: Option<u32>,
 }
 
 impl Default for Keep {
@@ -38,10 +38,10 @@ impl Default for Keep {
 }
 
 /// The answer to a change.
-#[derive(Serialize, JsonSchema)]
-struct Kept {
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Kept {
     /// Index of the log entry.
-    index: u64,
+    pub index: u64,
 }
 
 #[derive(Deserialize, JsonSchema)]

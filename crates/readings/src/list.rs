@@ -25,7 +25,7 @@ struct ListInput {
 }
 
 /// Readings at one time.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Readings {
     /// Time of the machine that answers, in microseconds since the Unix epoch.
     pub now_us: u64,

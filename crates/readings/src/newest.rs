@@ -27,7 +27,7 @@ pub(crate) struct Newest {
 /// Whether a value can be trusted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-enum QualityShown {
+pub enum QualityShown {
     /// It can.
     Good,
     /// It may be off.
@@ -72,7 +72,7 @@ impl Newest {
 }
 
 /// The newest reading of a series.
-#[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Reading {
     /// `NODE/PLUGIN/NAME`.
     pub series: String,
@@ -86,7 +86,8 @@ pub struct Reading {
     pub value: Option<f64>,
     /// The unit.
     pub unit: String,
-    quality: QualityShown,
+    /// Whether the value can be trusted.
+    pub quality: QualityShown,
     /// Why the value cannot be trusted, or why there is none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,

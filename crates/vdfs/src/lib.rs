@@ -20,7 +20,7 @@ mod walk;
 
 pub use entry::{Entry, Metadata};
 pub use events::{Event, EventType, events, owner};
-pub use operations::{EntryPage, Sidecar, Sidecars, operations};
+pub use operations::{Changed, EntryPage, Sidecar, Sidecars, operations};
 
 /// Limits of entries. Units come last.
 pub mod limits {

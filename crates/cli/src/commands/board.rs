@@ -1,8 +1,8 @@
 //! `althing board`: the board of this machine, and faults of a simulated one.
 
-use super::{rows, text};
-use crate::{context::Context, exit::Outcome, output::table};
-use serde_json::{Value, json};
+use crate::{answer::Answer, context::Context, exit::Outcome, output::table};
+use althing_node::outputs::devices::{Device, Devices};
+use serde_json::json;
 
 /// Show the board of a machine, and let devices of a simulated board fail
 #[derive(Debug, clap::Args)]
@@ -41,7 +41,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
     let (device, fault) = match args.command {
         None | Some(Command::Show) => {
-            let devices = remote.call("query:device.list.v1", json!({})).await?;
+            let devices: Answer<Devices> = remote.ask("query:device.list.v1", json!({})).await?;
             return context.out.show(&devices, || shown(&devices));
         }
         Some(Command::Fault { device, fault }) => (device, Some(fault)),
@@ -55,10 +55,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     })
 }
 
-fn shown(devices: &Value) -> String {
-    let row =
-        |device: &Value| vec![text(device, "name"), text(device, "bus"), text(device, "fault")];
-    let rows = rows(devices, "devices").iter().map(row);
+fn shown(devices: &Devices) -> String {
+    let row = |device: &Device| {
+        vec![device.name.clone(), device.bus.clone(), device.fault.clone().unwrap_or_default()]
+    };
+    let rows = devices.devices.iter().map(row);
     let none =
         "no devices are known here; board.kind = \"simulated\" in the configuration makes some up";
     table(&["DEVICE", "BUS", "FAULT"], rows, none)

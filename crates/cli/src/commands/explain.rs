@@ -1,11 +1,17 @@
 //! `althing explain`: an entry, run again and told step by step.
 
-use super::{number, rows, text};
+use super::inline;
 use crate::{
+    answer::Answer,
     context::Context,
     exit::{Outcome, Stop},
     output::{self, preview, printable},
 };
+use althing_node::outputs::log::{
+    BytesShown, CallShown, ChangeShown, DeliveryShown, InstructionShown, ShownExplanation,
+    ShownInstruction, ShownOutcome,
+};
+use althing_operations::actor::{ShownFailure, ShownStepKind};
 use serde_json::{Value, json};
 
 /// Characters of an argument, a result or a value on a line.
@@ -33,115 +39,112 @@ pub(crate) struct Args {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.patient_remote().await?;
     let input = json!({ "index": args.index, "snapshot": args.snapshot });
-    let told = remote.call("query:log.explain.v1", input).await?;
+    let told: Answer<ShownExplanation> = remote.ask("query:log.explain.v1", input).await?;
     context.out.show(&told, || page(&told))?;
-    match told.get("agrees") {
-        Some(Value::Bool(false)) => Err(Stop::Refuted),
+    match told.agrees {
+        Some(false) => Err(Stop::Refuted),
         _ => Ok(()),
     }
 }
 
-fn page(told: &Value) -> String {
-    let from = match number(told, "replayed_from") {
+fn page(told: &ShownExplanation) -> String {
+    let from = match told.replayed_from {
         0 => "genesis".to_owned(),
         index => format!("the snapshot of entry {index}"),
     };
-    let mut lines = vec![format!("entry {}, run again from {from}", text(told, "index"))];
-    if told.get("refused").is_some() {
-        lines.extend(["".to_owned(), format!("refused  {}", text(told, "refused"))]);
+    let mut lines = vec![format!("entry {}, run again from {from}", told.index)];
+    if let Some(reason) = &told.refused {
+        lines.extend(["".to_owned(), format!("refused  {reason}")]);
     }
-    for instruction in rows(told, "instructions") {
+    for instruction in &told.instructions {
         lines.push(String::new());
         self::instruction(&mut lines, instruction);
     }
-    let deliveries = rows(told, "deliveries");
+    let deliveries = &told.deliveries;
     if !deliveries.is_empty() {
         lines.extend(["".to_owned(), "delivered to actors".to_owned()]);
         lines.extend(deliveries.iter().map(delivery));
     }
-    let logs = rows(told, "logs");
+    let logs = &told.logs;
     if !logs.is_empty() {
         lines.extend(["".to_owned(), "logged".to_owned()]);
-        let who = |line: &Value| match text(line, "actor") {
-            none if none.is_empty() => text(line, "program"),
-            actor => actor,
-        };
-        let of = |line: &Value| (who(line), text(line, "level"), text(line, "text"));
-        lines.extend(
-            logs.iter().map(of).map(|(program, level, line)| {
-                format!("  {program}  {level:5}  {}", printable(&line))
-            }),
-        );
+        lines.extend(logs.iter().map(|line| {
+            let writer = line.actor.as_ref().unwrap_or(&line.program);
+            format!("  {writer}  {:5}  {}", line.level, printable(&line.text))
+        }));
     }
     lines.push(String::new());
     verdict(&mut lines, told);
     lines.join("\n")
 }
 
-fn instruction(lines: &mut Vec<String>, told: &Value) {
-    let args = format!("{}{}", text(told, "args"), text(told, "args_base64"));
-    let name = format!("{}/{}", text(told, "program"), text(told, "method"));
-    lines.push(format!("{name}  {}", preview(args.as_bytes(), WIDTH)));
+fn instruction(lines: &mut Vec<String>, told: &InstructionShown) {
+    let ShownInstruction { program, method, args, args_base64, .. } = &told.instruction;
+    lines.push(format!("{program}/{method}  {}", payload(args.as_ref(), args_base64.as_ref())));
     lines.push(format!(
         "  author   {}  session {}, number {}",
-        text(told, "author"),
-        text(told, "session"),
-        text(told, "sequence")
+        told.author, told.session, told.sequence
     ));
-    for grant in rows(told, "grants") {
-        let given = format!("{}/{}", text(grant, "program"), text(grant, "method"));
-        let prefix = match text(grant, "prefix") {
-            empty if empty.is_empty() => empty,
+    for grant in &told.grants {
+        let given = format!("{}/{}", grant.program, grant.method);
+        let prefix = match grant.prefix.as_str() {
+            "" => String::new(),
             prefix => format!(" under {prefix}"),
         };
         lines.push(format!(
             "  granted  {}  by {given}{prefix} for {}",
-            printable(&text(grant, "need")),
-            text(grant, "subject")
+            printable(&grant.need),
+            grant.subject
         ));
     }
-    if told.get("ran") == Some(&Value::Bool(false)) {
+    if !told.ran {
         lines.push("  did not run: it was refused, or an earlier entry has decided it".to_owned());
     }
-    section(
-        lines,
-        "calls to the host",
-        rows(told, "calls"),
-        number(told, "calls_dropped"),
-        |l, c| {
-            call(l, c, 2);
-        },
-    );
-    let dropped = number(told, "writes_dropped");
-    section(lines, "changed", rows(told, "writes"), dropped, change);
-    outcome(lines, &told["outcome"]);
+    section(lines, "calls to the host", &told.calls, told.calls_dropped, |l, c| {
+        call(l, c, 2);
+    });
+    let dropped = told.writes_dropped;
+    section(lines, "changed", &told.writes, dropped, change);
+    if let Some(told) = &told.instruction.outcome {
+        outcome(lines, told);
+    }
 }
 
 /// What became of a message, on a line.
-fn delivery(told: &Value) -> String {
-    let actor = text(told, "actor");
-    let Some(step) = told.get("step") else {
-        return format!("  {actor}  not delivered: {}", failed(&told["failure"]));
+fn delivery(told: &DeliveryShown) -> String {
+    let actor = &told.actor;
+    let Some(step) = &told.step else {
+        let reason = told.failure.as_ref().map(failed).unwrap_or_default();
+        return format!("  {actor}  not delivered: {reason}");
     };
-    let message = preview(text(step, "message").as_bytes(), WIDTH);
-    let became = match step.get("failure").or_else(|| told.get("failure")) {
+    let message = match &step.kind {
+        ShownStepKind::Message(mail) => payload(Some(&mail.message), None),
+        _ => String::new(),
+    };
+    let became = match step.failure.as_ref().or(told.failure.as_ref()) {
         Some(failure) => failed(failure),
-        None => format!("ok, sent {}", rows(step, "sends").len()),
+        None => format!("ok, sent {}", step.sends.len()),
     };
-    let fuel = output::number(number(step, "fuel"));
-    format!("  {actor}  step {}  {message}  fuel {fuel}  {became}", number(step, "step"))
+    let fuel = output::number(step.fuel);
+    format!("  {actor}  step {}  {message}  fuel {fuel}  {became}", step.step)
 }
 
-fn failed(failure: &Value) -> String {
-    format!("{}: {}", text(failure, "kind"), printable(&text(failure, "message")))
+fn failed(failure: &ShownFailure) -> String {
+    format!("{}: {}", failure.kind, printable(&failure.message))
 }
 
-fn section(
+/// A guest's bytes on a line: as JSON, or else in their `other` form.
+fn payload(json: Option<&Value>, other: Option<&String>) -> String {
+    let text = json.map(inline).or_else(|| other.cloned()).unwrap_or_default();
+    preview(text.as_bytes(), WIDTH)
+}
+
+fn section<T>(
     lines: &mut Vec<String>,
     title: &str,
-    items: &[Value],
+    items: &[T],
     dropped: u64,
-    show: fn(&mut Vec<String>, &Value),
+    show: fn(&mut Vec<String>, &T),
 ) {
     if items.is_empty() {
         return;
@@ -153,97 +156,103 @@ fn section(
     }
 }
 
-fn call(lines: &mut Vec<String>, told: &Value, depth: usize) {
-    let args = rows(told, "args").iter().map(|arg| {
-        let of = |at: usize| arg.get(at).and_then(Value::as_str).unwrap_or_default();
-        format!("{}={}", of(0), of(1))
-    });
+fn call(lines: &mut Vec<String>, told: &CallShown, depth: usize) {
+    let args = told.args.iter().map(|(name, value)| format!("{name}={value}"));
     let args = args.collect::<Vec<_>>().join(", ");
-    let result = match text(told, "result") {
-        empty if empty.is_empty() => empty,
+    let result = match told.result.as_str() {
+        "" => String::new(),
         result => format!(" = {}", preview(result.as_bytes(), WIDTH)),
     };
-    let granted = match text(told, "granted_to") {
-        empty if empty.is_empty() => empty,
-        grant => format!("  granted by {grant}"),
-    };
+    let granted =
+        told.granted_to.as_ref().map_or_else(String::new, |grant| format!("  granted by {grant}"));
     lines.push(format!(
         "{:indent$}{}({}){result}  fuel {}{granted}",
         "",
-        text(told, "function"),
+        told.function,
         printable(&args),
-        output::number(number(told, "fuel")),
+        output::number(told.fuel),
         indent = depth * 2
     ));
-    rows(told, "calls").iter().for_each(|inner| call(lines, inner, depth + 1));
+    told.calls.iter().for_each(|inner| call(lines, inner, depth + 1));
 }
 
-fn change(lines: &mut Vec<String>, told: &Value) {
-    let side = |name| told.get(name).map_or_else(|| "nothing".to_owned(), bytes);
+fn change(lines: &mut Vec<String>, told: &ChangeShown) {
+    let side =
+        |side: &Option<BytesShown>| side.as_ref().map_or_else(|| "nothing".to_owned(), bytes);
     lines.push(format!(
         "    {} {}: {} -> {}",
-        text(told, "keyspace"),
-        bytes(&told["key"]),
-        side("old"),
-        side("new")
+        told.keyspace,
+        bytes(&told.key),
+        side(&told.old),
+        side(&told.new)
     ));
 }
 
 /// Bytes on a line: text in quotes, or base64, and how many there are.
-fn bytes(told: &Value) -> String {
-    let count = output::number(number(told, "bytes"));
-    match told.get("text").and_then(Value::as_str) {
+fn bytes(told: &BytesShown) -> String {
+    let count = output::number(told.bytes);
+    match &told.text {
         Some(text) => format!("\"{}\"", preview(text.as_bytes(), WIDTH)),
-        None => format!("base64 {} ({count})", preview(text(told, "base64").as_bytes(), WIDTH)),
+        None => format!(
+            "base64 {} ({count})",
+            preview(told.base64.as_deref().unwrap_or_default().as_bytes(), WIDTH)
+        ),
     }
 }
 
-fn outcome(lines: &mut Vec<String>, told: &Value) {
-    let done = match told.get("ok") {
-        Some(Value::Bool(true)) => {
-            let gave = format!("{}{}", text(told, "output"), text(told, "output_base64"));
-            format!("ok  {}", preview(gave.as_bytes(), WIDTH))
-        }
-        _ => format!("{}: {}", text(told, "kind"), printable(&text(told, "message"))),
+fn outcome(lines: &mut Vec<String>, told: &ShownOutcome) {
+    let done = if told.ok {
+        format!("ok  {}", payload(told.output.as_ref(), told.output_base64.as_ref()))
+    } else {
+        let message = printable(told.message.as_deref().unwrap_or_default());
+        format!("{}: {message}", told.kind.as_deref().unwrap_or_default())
     };
     lines.push(format!("  outcome  {done}"));
-    lines.push(format!("  fuel     {}", output::number(number(told, "fuel"))));
-    for event in rows(told, "events") {
-        let data = ["data", "data_text", "data_base64"].map(|field| text(event, field)).concat();
+    lines.push(format!("  fuel     {}", output::number(told.fuel)));
+    for event in &told.events {
+        let other = event.data_text.as_ref().or(event.data_base64.as_ref());
         lines.push(format!(
             "  event    {}  {}  {}",
-            text(event, "program"),
-            printable(&text(event, "topic")),
-            preview(data.as_bytes(), WIDTH)
+            event.program,
+            printable(&event.topic),
+            payload(event.data.as_ref(), other)
         ));
     }
 }
 
-fn verdict(lines: &mut Vec<String>, told: &Value) {
-    let digest = text(told, "writes_digest");
-    if !digest.is_empty() {
+fn verdict(lines: &mut Vec<String>, told: &ShownExplanation) {
+    if let Some(digest) = &told.writes_digest {
         lines.push(format!("digest of the writes  {digest}"));
     }
-    lines.push(match told.get("agrees") {
-        Some(Value::Bool(true)) => "the result is the one that the node recorded".to_owned(),
-        Some(_) => "the result is NOT the one that the node recorded; that is:".to_owned(),
+    lines.push(match told.agrees {
+        Some(true) => "the result is the one that the node recorded".to_owned(),
+        Some(false) => "the result is NOT the one that the node recorded; that is:".to_owned(),
         None => "the node keeps no result of this entry to compare with".to_owned(),
     });
-    if told.get("agrees") == Some(&Value::Bool(false)) {
-        lines.push(format!("digest of the writes  {}", text(told, "recorded_writes_digest")));
-        rows(told, "recorded").iter().for_each(|recorded| outcome(lines, recorded));
+    if told.agrees == Some(false) {
+        lines.push(format!(
+            "digest of the writes  {}",
+            told.recorded_writes_digest.as_deref().unwrap_or_default()
+        ));
+        told.recorded.iter().for_each(|recorded| outcome(lines, recorded));
     }
 }
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
     use super::*;
 
-    fn told(agrees: bool) -> Value {
-        json!({
+    fn told(agrees: bool) -> ShownExplanation {
+        let step = json!({
+            "step": 4, "kind": "message", "from": {"kind": "key", "key": "cd"}, "message": {"n": 1},
+            "sent": 6, "hops": 0, "index": 7, "timestamp_us": 1, "image": "ef", "after": "01",
+            "fuel": 12, "previous": "02",
+        });
+        let told = json!({
             "index": 7, "replayed_from": 3, "agrees": agrees, "writes_digest": "ab".repeat(32),
             "deliveries": [
-                {"actor": "bank/bob", "step": {"step": 4, "message": {"n": 1}, "fuel": 12}},
+                {"actor": "bank/bob", "step": step},
                 {"actor": "nobody", "failure": {"kind": "not-found", "message": "does not exist"}},
             ],
             "instructions": [{
@@ -260,10 +269,11 @@ mod tests {
                     "keyspace": "bank", "key": {"text": "k", "bytes": 1},
                     "new": {"base64": "/w==", "bytes": 1},
                 }],
-                "outcome": {"ok": true, "output": 5, "fuel": 120_000,
+                "outcome": {"index": 7, "ok": true, "output": 5, "fuel": 120_000,
                     "events": [{"program": "bank", "topic": "paid", "data": 5}]},
             }],
-        })
+        });
+        serde_json::from_value(told).unwrap()
     }
 
     #[test]

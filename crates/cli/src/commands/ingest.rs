@@ -1,12 +1,13 @@
 //! `althing ingest`.
 
-use super::{rows, text, up::Signals};
+use super::up::Signals;
 use crate::{
     context::{Context, Remote},
     exit::{Outcome, Stop},
     ingest::{Contents, Ingest, Options, Prefix, Summary, TAGGER, Touched, Watch},
     values::file_error,
 };
+use althing_node::outputs::programs::Programs;
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::{path::PathBuf, sync::Arc, time::Duration};
@@ -114,10 +115,9 @@ async fn tags(context: &Context, args: &Args, remote: &Remote) -> Result<bool> {
     if args.no_tag || args.contents {
         return Ok(false);
     }
-    let output = remote.call("query:program.list.v1", json!({})).await?;
-    let runs = rows(&output, "programs")
-        .iter()
-        .any(|program| text(program, "program") == TAGGER && program.get("active").is_some());
+    let output: Programs = remote.ask("query:program.list.v1", json!({})).await?;
+    let runs =
+        output.programs.iter().any(|program| program.program == TAGGER && program.active.is_some());
     if !runs && args.retag {
         return Err(Error::not_found(
             "program tagger: is not active; deploy it first, or leave --retag out",

@@ -1,10 +1,10 @@
 //! `althing page`.
 
-use super::text;
 use crate::{context::Context, exit::Outcome};
 use althing_client::Endpoint;
+use althing_node::outputs::node::Identity;
 use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// The answer of `/v1/identity`, in bytes.
 const IDENTITY_BYTES_MAX: usize = 64 << 10;
@@ -53,8 +53,8 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
 /// Where other machines reach the node, if they do.
 async fn elsewhere(endpoint: &Endpoint) -> Result<Option<String>> {
     let told = endpoint.get("/v1/identity").await?.all(IDENTITY_BYTES_MAX).await?;
-    let told: Value = serde_json::from_slice(&told).unwrap_or_default();
-    Ok(Some(text(&told, "url")).filter(|url| !url.is_empty()))
+    let told: Identity = serde_json::from_slice(&told).unwrap_or_default();
+    Ok(told.url)
 }
 
 /// `text` as a QR code for a dark or a light terminal.

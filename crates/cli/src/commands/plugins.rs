@@ -1,9 +1,6 @@
 //! `althing plugins`: what measures and shows on this machine.
 
-use super::{
-    build::{build_into, tools},
-    number, rows, text,
-};
+use super::build::{build_into, tools};
 use crate::{
     context::{Context, Remote},
     exit::Outcome,
@@ -11,8 +8,12 @@ use crate::{
     plugins::{self, Folder, INTERPRETER, Shipped},
     values::file_error,
 };
+use althing_node::outputs::{
+    devices::{Devices, PluginShown},
+    readings::Readings,
+};
 use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::{
     fs,
     path::Path,
@@ -82,23 +83,22 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 }
 
 async fn list(context: &Context) -> Outcome {
-    let devices = context.remote().await?.call("query:device.list.v1", json!({})).await?;
-    let running = rows(&devices, "plugins");
-    let is_here = |name: &str| running.iter().any(|plugin| text(plugin, "name") == name);
+    let devices: Devices = context.remote().await?.ask("query:device.list.v1", json!({})).await?;
+    let running = &devices.plugins;
+    let is_here = |name: &str| running.iter().any(|plugin| plugin.name == name);
     let others: Vec<_> =
         plugins::all().iter().map(Shipped::name).filter(|name| !is_here(name)).collect();
     let document = json!({
-        "board": devices["board"], "plugins": running, "available": others,
+        "board": devices.board, "plugins": running, "available": others,
     });
     context.out.show(&document, || {
-        let row = |plugin: &Value| {
-            let kinds: Vec<_> = rows(plugin, "kinds").iter().filter_map(Value::as_str).collect();
+        let row = |plugin: &PluginShown| {
             vec![
-                text(plugin, "name"),
-                kinds.join(", "),
-                text(plugin, "state"),
-                number(plugin, "polls").to_string(),
-                text(plugin, "error"),
+                plugin.name.clone(),
+                plugin.kinds.join(", "),
+                plugin.state.clone(),
+                plugin.polls.to_string(),
+                plugin.error.clone().unwrap_or_default(),
             ]
         };
         let rows = running.iter().map(row);
@@ -141,16 +141,15 @@ async fn install(context: &Context, args: Install) -> Outcome {
 }
 
 async fn log(context: &Context, name: &str) -> Outcome {
-    let devices = context.remote().await?.call("query:device.list.v1", json!({})).await?;
-    let plugin = rows(&devices, "plugins").iter().find(|plugin| text(plugin, "name") == name);
+    let devices: Devices = context.remote().await?.ask("query:device.list.v1", json!({})).await?;
+    let plugin = devices.plugins.iter().find(|plugin| plugin.name == name);
     let plugin = plugin.ok_or_else(|| {
         Error::not_found(format!("plugin {name}: is not on this machine; see `althing plugins`"))
     })?;
-    for line in rows(plugin, "log") {
-        let time = time(number(line, "time_us"));
-        context.out.item(line, || {
-            let message = text(line, "message");
-            format!("{time}  {:5}  {}", text(line, "level"), printable(&message))
+    for line in &plugin.log {
+        let time = time(line.time_us);
+        context.out.item(&json!(line), || {
+            format!("{time}  {:5}  {}", line.level, printable(&line.message))
         })?;
     }
     Ok(())
@@ -177,11 +176,11 @@ async fn remove(context: &Context, names: &[String]) -> Outcome {
 async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
     let begun = Instant::now();
     loop {
-        let devices = remote.call("query:device.list.v1", json!({})).await?;
-        let is_gone = |plugin: &Value| !names.contains(&text(plugin, "name"));
-        if !rows(&devices, "plugins").iter().all(is_gone) {
+        let devices: Devices = remote.ask("query:device.list.v1", json!({})).await?;
+        let is_gone = |plugin: &PluginShown| !names.contains(&plugin.name);
+        if !devices.plugins.iter().all(is_gone) {
             // The node notices it at its next cycle, and writes their readings until then.
-            let cycle = Duration::from_micros(number(&devices, "interval_us"));
+            let cycle = Duration::from_micros(devices.interval_us);
             if begun.elapsed() > cycle * 2 + PATIENCE {
                 return Err(Error::unavailable(
                     "the files are removed, but the node still runs the plugins; see its log",
@@ -190,11 +189,12 @@ async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
             tokio::time::sleep(PAUSE).await;
             continue;
         }
-        let node = text(&devices, "node");
-        let readings = remote.call("query:readings.list.v1", json!({ "prefix": node })).await?;
-        for reading in rows(&readings, "readings") {
-            if text(reading, "node") == node && names.contains(&text(reading, "plugin")) {
-                let key = format!("/readings/{}", text(reading, "series"));
+        let node = devices.node;
+        let readings: Readings =
+            remote.ask("query:readings.list.v1", json!({ "prefix": node })).await?;
+        for reading in &readings.readings {
+            if reading.node == node && names.contains(&reading.plugin) {
+                let key = format!("/readings/{}", reading.series);
                 remote.call("action:kv.delete.v1", json!({ "key": key })).await?;
             }
         }

@@ -1,14 +1,17 @@
 //! `althing readings`: what sensors measure, now and before.
 
-use super::{number, rows, text};
 use crate::{
+    answer::Answer,
     context::{Context, Remote},
     exit::{Outcome, Stop},
     output::{self, table},
     values,
 };
+use althing_node::outputs::readings::{self, HistoryOutput, QualityShown, Reading, Readings};
+use althing_operations::known_fields;
 use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
+use serde::Deserialize;
+use serde_json::json;
 use std::{
     collections::BTreeMap,
     time::{Duration, SystemTime, UNIX_EPOCH},
@@ -132,43 +135,43 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Value> {
-    remote.call("query:readings.list.v1", json!({ "prefix": prefix })).await
+async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Answer<Readings>> {
+    remote.ask("query:readings.list.v1", json!({ "prefix": prefix })).await
 }
 
 async fn list(context: &Context, remote: &Remote, args: List) -> Outcome {
     let output = read(remote, args.prefix.as_deref()).await?;
     context.out.show(&output, || {
-        let row = |reading: &Value| {
-            let time = output::time(number(reading, "time_us"));
-            vec![text(reading, "series"), value(reading), time, notes(reading)]
+        let row = |reading: &Reading| {
+            let time = output::time(reading.time_us);
+            vec![reading.series.clone(), value(reading), time, notes(reading)]
         };
-        let readings = rows(&output, "readings").iter().map(row);
+        let readings = output.readings.iter().map(row);
         table(&["SERIES", "VALUE", "TIME", ""], readings, "no readings")
     })
 }
 
 async fn get(context: &Context, remote: &Remote, args: Get) -> Outcome {
     let output = read(remote, Some(&args.series)).await?;
-    let found = rows(&output, "readings").iter().find(|reading| reading["series"] == args.series);
+    let found = output.readings.iter().find(|reading| reading.series == args.series);
     let reading = found.ok_or_else(|| {
         Error::not_found(format!(
             "series {}: has no reading; `althing readings list` shows all series",
             output::printable(&args.series)
         ))
     })?;
-    context.out.show(reading, || line(reading))
+    context.out.show(&json!(reading), || line(reading))
 }
 
 async fn watch(context: &Context, remote: &Remote, args: Watch) -> Outcome {
     let mut seen: BTreeMap<String, (u64, bool)> = BTreeMap::new();
     loop {
         let output = read(remote, args.prefix.as_deref()).await?;
-        for reading in rows(&output, "readings") {
-            let state = (number(reading, "time_us"), reading["stale"] == true);
-            let series = text(reading, "series");
+        for reading in &output.readings {
+            let state = (reading.time_us, reading.stale);
+            let series = &reading.series;
             if seen.insert(series.clone(), state) != Some(state) {
-                context.out.item(reading, || format!("{series}  {}", line(reading)))?;
+                context.out.item(&json!(reading), || format!("{series}  {}", line(reading)))?;
             }
         }
         tokio::time::sleep(WATCH_PAUSE).await;
@@ -176,31 +179,31 @@ async fn watch(context: &Context, remote: &Remote, args: Watch) -> Outcome {
 }
 
 /// Value, time and notes of a reading on one line.
-fn line(reading: &Value) -> String {
-    let time = output::time(number(reading, "time_us"));
+fn line(reading: &Reading) -> String {
+    let time = output::time(reading.time_us);
     format!("{}  {time}  {}", value(reading), output::printable(&notes(reading))).trim_end().into()
 }
 
-fn value(reading: &Value) -> String {
-    match reading["value"].as_f64() {
-        Some(value) => {
-            format!("{value} {}", output::printable(&text(reading, "unit"))).trim().into()
-        }
+fn value(reading: &Reading) -> String {
+    match reading.value {
+        Some(value) => format!("{value} {}", output::printable(&reading.unit)).trim().into(),
         None => "-".into(),
     }
 }
 
 /// What a person has to know beside the value.
-fn notes(reading: &Value) -> String {
-    let is = |field: &str| reading[field] == true;
-    let quality = text(reading, "quality");
-    let quality = match text(reading, "reason") {
-        _ if quality == "good" => None,
-        reason if reason.is_empty() => Some(quality),
-        reason => Some(format!("{quality}: {reason}")),
+fn notes(reading: &Reading) -> String {
+    let quality = match reading.quality {
+        QualityShown::Good => None,
+        QualityShown::Uncertain => Some("uncertain"),
+        QualityShown::Bad => Some("bad"),
     };
-    let stale = is("stale").then(|| "stale".to_owned());
-    let simulated = is("simulated").then(|| "simulated".to_owned());
+    let quality = quality.map(|quality| match reading.reason.as_deref() {
+        None | Some("") => quality.to_owned(),
+        Some(reason) => format!("{quality}: {reason}"),
+    });
+    let stale = reading.stale.then(|| "stale".to_owned());
+    let simulated = reading.simulated.then(|| "simulated".to_owned());
     [stale, quality, simulated].into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
@@ -220,8 +223,8 @@ async fn export(context: &Context, remote: &Remote, args: Export) -> Outcome {
             let page = json!({
                 "series": series, "from_us": from_us, "to_us": to_us, "points": PAGE_VALUES,
             });
-            let page = remote.call("query:readings.history.v1", page).await?;
-            is_empty &= rows(&page, "times_us").is_empty();
+            let page: HistoryOutput = remote.ask("query:readings.history.v1", page).await?;
+            is_empty &= page.times_us.is_empty();
             print(context, &page, args.to, is_csv)?;
             from_us = to_us;
         }
@@ -235,7 +238,7 @@ async fn export(context: &Context, remote: &Remote, args: Export) -> Outcome {
 /// Tells a series without values in this time from one that there never was.
 async fn check_series(remote: &Remote, series: &str) -> Outcome {
     let known = read(remote, None).await?;
-    if rows(&known, "readings").iter().any(|reading| text(reading, "series") == series) {
+    if known.readings.iter().any(|reading| reading.series == series) {
         return Ok(());
     }
     let text =
@@ -244,21 +247,21 @@ async fn check_series(remote: &Remote, series: &str) -> Outcome {
 }
 
 /// Prints the values of a page before `until_us`.
-fn print(context: &Context, page: &Value, until_us: u64, is_csv: bool) -> Result<(), Stop> {
-    let (series, unit) = (text(page, "series"), text(page, "unit"));
+fn print(context: &Context, page: &HistoryOutput, until_us: u64, is_csv: bool) -> Result<(), Stop> {
+    let (series, unit) = (&page.series, &page.unit);
     let mut lines = String::new();
-    for (at, time) in rows(page, "times_us").iter().enumerate() {
-        let of = |field: &str| rows(page, field).get(at).and_then(Value::as_f64);
-        let time_us = time.as_u64().unwrap_or_default();
+    for (at, &time_us) in page.times_us.iter().enumerate() {
+        let of = |column: &[Option<f64>]| column.get(at).copied().flatten();
         // A gap has no value to print.
-        let (Some(mean), Some(min), Some(max)) = (of("mean"), of("min"), of("max")) else {
+        let (Some(mean), Some(min), Some(max)) = (of(&page.mean), of(&page.min), of(&page.max))
+        else {
             continue;
         };
         if time_us >= until_us {
             break;
         }
         if is_csv {
-            lines.push_str(&csv::line(time_us, &series, [mean, min, max], &unit));
+            lines.push_str(&csv::line(time_us, series, [mean, min, max], unit));
             continue;
         }
         let item = json!({
@@ -266,34 +269,41 @@ fn print(context: &Context, page: &Value, until_us: u64, is_csv: bool) -> Result
         });
         context.out.item(&item, || {
             let range = if min == max { String::new() } else { format!("  ({min} to {max})") };
-            let unit = output::printable(&unit);
+            let unit = output::printable(unit);
             format!("{}  {series}  {mean} {unit}{range}", output::time(time_us))
         })?;
     }
     if lines.is_empty() { Ok(()) } else { context.out.bytes(lines.as_bytes()) }
 }
 
+/// The answer of `query:readings.keep.v1`.
+#[derive(Deserialize)]
+struct Chosen(#[serde(deserialize_with = "known_fields")] readings::Keep);
+
 async fn keep(context: &Context, remote: &Remote, args: Keep) -> Outcome {
-    let mut keep = remote.call("query:readings.keep.v1", json!({})).await?;
-    let wanted = [("raw_days", args.raw), ("minute_days", args.minutes), ("hour_days", args.hours)];
-    let changes = wanted.iter().filter_map(|(name, days)| Some((name, (*days)?.0)));
-    let mut is_changed = false;
-    for (name, days) in changes {
-        keep[name] = json!(days);
-        is_changed = true;
+    let Answer { output: Chosen(before), mut json } =
+        remote.ask("query:readings.keep.v1", json!({})).await?;
+    let keep = readings::Keep {
+        raw_days: args.raw.map_or(before.raw_days, |Days(days)| days),
+        minute_days: args.minutes.map_or(before.minute_days, |Days(days)| days),
+        hour_days: args.hours.map_or(before.hour_days, |Days(days)| days),
+    };
+    if args.raw.or(args.minutes).or(args.hours).is_some() {
+        // The fields of a newer node go back unchanged, or the node would reset them.
+        for (name, days) in json!(keep).as_object().into_iter().flatten() {
+            json[name] = days.clone();
+        }
+        remote.call("action:readings.keep.v1", json.clone()).await?;
     }
-    if is_changed {
-        remote.call("action:readings.keep.v1", keep.clone()).await?;
-    }
-    context.out.show(&keep, || {
-        let days = |field: &str| match keep[field].as_u64() {
-            Some(days) => output::counted(days, "day"),
+    context.out.show(&json, || {
+        let days = |days: Option<u32>| match days {
+            Some(days) => output::counted(days.into(), "day"),
             None => "for ever".to_owned(),
         };
         output::fields(&[
-            ("measured values", days("raw_days")),
-            ("values of minutes", days("minute_days")),
-            ("values of hours", days("hour_days")),
+            ("measured values", days(keep.raw_days)),
+            ("values of minutes", days(keep.minute_days)),
+            ("values of hours", days(keep.hour_days)),
         ])
     })
 }

@@ -1,13 +1,19 @@
 //! `althing status`.
 
-use super::{number, rows, text};
 use crate::{
+    answer::{self, Answer},
     context::Context,
     exit::Outcome,
-    output::{self, fields},
+    output::{self, fields, number},
 };
-use serde_json::{Value, json};
+use althing_node::outputs::{
+    admin::Status,
+    house::{House, Reads},
+};
+use serde_json::json;
 use std::time::Duration;
+
+const HOUSE: &str = "query:house.show.v1";
 
 /// Say whether anything needs you, and how the realm and its node are
 #[derive(Debug, clap::Args)]
@@ -15,93 +21,96 @@ pub(crate) struct Args {}
 
 pub(crate) async fn run(context: &Context, _: Args) -> Outcome {
     let remote = context.remote().await?;
-    let mut status = remote.call("query:realm.status.v1", json!({})).await?;
+    let mut status: Answer<Status> = remote.ask("query:realm.status.v1", json!({})).await?;
     // A node of an older version does not know the operation.
-    if let Ok(house) = remote.call("query:house.show.v1", json!({})).await {
-        status["house"] = house;
-    }
-    context.out.show(&status, || {
-        let parts = [house(&status["house"]), shown(&status)];
-        parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n")
+    let told: Option<House> = match remote.call(HOUSE, json!({})).await {
+        Ok(json) => {
+            status.json["house"] = json.clone();
+            answer::read(HOUSE, json).inspect_err(|error| context.out.note(&error.message)).ok()
+        }
+        Err(_) => None,
+    };
+    context.out.show(&status, || match &told {
+        Some(told) => format!("{}\n\n{}", house(told), shown(&status, told.reads.as_ref())),
+        None => shown(&status, None),
     })
 }
 
 /// Whether anything needs a person, and what to do about it.
-fn house(house: &Value) -> String {
-    let said = format!("{} {}", text(house, "sentence"), text(house, "rest"));
+fn house(house: &House) -> String {
+    let said = format!("{} {}", house.sentence, house.rest);
     let mut lines = vec![output::printable(said.trim()).into_owned()];
-    for need in rows(house, "needs") {
-        let command = match text(need, "command") {
-            command if command.is_empty() => String::new(),
-            command => format!(" Try: {command}"),
-        };
-        let (title, reason) = (text(need, "title"), text(need, "reason"));
-        let told = format!("{title}. {reason} {}{command}", text(need, "remedy"));
+    for need in &house.needs {
+        let command =
+            need.command.as_ref().map_or_else(String::new, |command| format!(" Try: {command}"));
+        let (title, reason) = (&need.title, &need.reason);
+        let told = format!("{title}. {reason} {}{command}", need.remedy);
         lines.push(format!("- {}", output::printable(&told)));
     }
     lines.join("\n")
 }
 
-fn shown(status: &Value) -> String {
-    let is = |name: &str| status.get(name) == Some(&Value::Bool(true));
-    let count = |name| output::number(number(status, name));
-    let disk = match status.get("disk_free_bytes").and_then(Value::as_u64) {
+fn shown(status: &Status, reads: Option<&Reads>) -> String {
+    let disk = match status.disk_free_bytes {
         Some(bytes) => format!("{} free", output::size(bytes)),
         None => "unknown".to_owned(),
     };
     let mut pairs = vec![
-        ("realm", text(status, "name")),
-        ("id", text(status, "realm")),
-        ("founder", text(status, "founder")),
-        ("member", member(status)),
-        ("applied", format!("entry {}", text(status, "index"))),
-        ("on disk", format!("state of entry {}, all of the log", text(status, "durable_index"))),
-        ("log", format!("kept from entry {}", text(status, "first_kept"))),
+        ("realm", status.name.clone()),
+        ("id", status.realm.clone()),
+        ("founder", status.founder.clone()),
+        ("member", member(status, reads)),
+        ("applied", format!("entry {}", status.index)),
+        ("on disk", format!("state of entry {}, all of the log", status.durable_index)),
+        ("log", format!("kept from entry {}", status.first_kept)),
         ("clock", clock(status)),
-        ("entry chain", text(status, "entry_chain")),
-        ("result chain", text(status, "result_chain")),
-        (
-            "state hash",
-            format!("{} at entry {}", text(status, "state_hash"), text(status, "durable_index")),
-        ),
-        ("waiting", count("queued")),
+        ("entry chain", status.entry_chain.clone()),
+        ("result chain", status.result_chain.clone()),
+        ("state hash", format!("{} at entry {}", status.state_hash, status.durable_index)),
+        ("waiting", number(status.queued)),
         (
             "instructions",
-            format!("{} since the start, {} failed", count("instructions"), count("failures")),
+            format!(
+                "{} since the start, {} failed",
+                number(status.instructions),
+                number(status.failures)
+            ),
         ),
         (
             "disk",
-            if is("is_disk_low") {
+            if status.is_disk_low {
                 format!("{disk}: too little, writes are refused")
             } else {
                 disk
             },
         ),
     ];
-    if let Some(actors) = status.get("actors").filter(|actors| number(actors, "total") > 0) {
-        let count = |name| output::number(number(actors, name));
+    if status.semantics > 1 {
+        pairs.push(("semantics", status.semantics.to_string()));
+    }
+    if let Some(actors) = status.actors.as_ref().filter(|actors| actors.total > 0) {
         let told = format!(
             "{}; {} messages wait, {} dead letters, {} timers",
-            count("total"),
-            count("waiting"),
-            count("letters"),
-            count("timers")
+            number(actors.total),
+            number(actors.waiting),
+            number(actors.letters),
+            number(actors.timers)
         );
         pairs.push(("actors", told));
     }
-    for (title, name) in [("WAITS FOR", "waits_for"), ("STOPPED", "stopped")] {
-        if status.get(name).is_some_and(Value::is_string) {
-            pairs.insert(0, (title, text(status, name)));
+    for (title, reason) in [("WAITS FOR", &status.waits_for), ("STOPPED", &status.stopped)] {
+        if let Some(reason) = reason {
+            pairs.insert(0, (title, reason.clone()));
         }
     }
     fields(&pairs)
 }
 
 /// The log's clock. Timers, grants and invitations follow it.
-fn clock(status: &Value) -> String {
+fn clock(status: &Status) -> String {
     // A node of an older version says only what time its last entry has.
-    let now_us = number(status, "clock_us").max(number(status, "timestamp_us"));
-    let ahead = Duration::from_micros(number(status, "clock_ahead_us"));
+    let now_us = status.clock_us.max(status.timestamp_us);
+    let ahead = Duration::from_micros(status.clock_ahead_us);
     match ahead.is_zero() {
         true => output::time(now_us),
         false => format!(
@@ -114,29 +123,28 @@ fn clock(status: &Value) -> String {
 }
 
 /// Who this node is among the others, and who leads.
-fn member(status: &Value) -> String {
-    if text(status, "role") == "observer" {
-        let reads = &status["house"]["reads"];
+fn member(status: &Status, reads: Option<&Reads>) -> String {
+    if status.role == "observer" {
         return format!(
             "none: it observes, has read up to entry {}, and voters vouch up to entry {}",
-            number(reads, "read_to").max(number(status, "index")),
-            number(reads, "vouched_to")
+            reads.map_or(0, |reads| reads.read_to).max(status.index),
+            reads.map_or(0, |reads| reads.vouched_to)
         );
     }
-    let role = match text(status, "role").as_str() {
+    let role = match status.role.as_str() {
         "none" => "not yet in the log".to_owned(),
         role => format!("a {role}"),
     };
-    let leader = match status.get("leader").and_then(Value::as_u64) {
-        Some(id) if id == number(status, "member") => "leads".to_owned(),
+    let leader = match status.leader {
+        Some(id) if id == status.member => "leads".to_owned(),
         Some(id) => format!("member {id} leads"),
         None => "nobody leads".to_owned(),
     };
-    let (voters, learners) = (number(status, "voters"), number(status, "learners"));
+    let (voters, learners) = (status.voters, status.learners);
     format!(
         "{}, {role}; {leader}, term {}; of {voters} voter{} and {learners} learner{}",
-        text(status, "member"),
-        text(status, "term"),
+        status.member,
+        status.term,
         if voters == 1 { "" } else { "s" },
         if learners == 1 { "" } else { "s" },
     )
@@ -144,23 +152,25 @@ fn member(status: &Value) -> String {
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
     use super::*;
 
     #[test]
     fn what_needs_a_person_comes_with_its_command() {
         let need = json!({
             "title": "at\u{202e}tic is away", "reason": "It has not answered since 16:58 UTC.",
-            "remedy": "Start the machine.", "command": "althing remove 3",
+            "remedy": "Start the machine.", "command": "althing remove 3", "id": "away-3",
         });
         let told = json!({
             "sentence": "One thing needs you.", "rest": "2 of 3 machines agree.", "needs": [need],
+            "name": "home", "realm": "ab", "member": 1, "index": 9, "voters": 3, "answering": 2,
+            "spare": 0, "machines": [], "field_of_a_newer_node": 1,
         });
         assert_eq!(
-            house(&told),
+            house(&serde_json::from_value(told).unwrap()),
             "One thing needs you. 2 of 3 machines agree.\n\
              - at\\u{202e}tic is away. It has not answered since 16:58 UTC. Start the machine. \
              Try: althing remove 3"
         );
-        assert_eq!(house(&Value::Null), "");
     }
 }

@@ -1,10 +1,11 @@
 //! What the realm holds of a tree, in key order, read page by page.
 
 use super::diff::Kept;
-use crate::{context::Remote, pages::Pages, values};
-use althing_protocol::{Error, Kind, Result};
+use crate::{context::Remote, pages::Pages};
+use althing_node::outputs::kv::Item;
+use althing_protocol::{Kind, Result};
 use futures::{Stream, StreamExt as _, stream};
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// The pairs whose keys begin with `prefix`.
 pub(crate) fn below(remote: &Remote, prefix: &str) -> impl Stream<Item = Result<Kept>> {
@@ -19,7 +20,7 @@ pub(crate) fn below(remote: &Remote, prefix: &str) -> impl Stream<Item = Result<
     })
 }
 
-async fn page(mut pages: Pages<'_>) -> Option<(Result<Vec<Value>>, Pages<'_>)> {
+async fn page(mut pages: Pages<'_>) -> Option<(Result<Vec<Item>>, Pages<'_>)> {
     let items = pages.next().await.transpose()?;
     Some((items, pages))
 }
@@ -27,7 +28,7 @@ async fn page(mut pages: Pages<'_>) -> Option<(Result<Vec<Value>>, Pages<'_>)> {
 /// The pair of `key`, if there is one.
 pub(crate) fn at(remote: &Remote, key: String) -> impl Stream<Item = Result<Kept>> {
     stream::once(async move {
-        match remote.call("query:kv.get.v1", json!({ "key": key })).await {
+        match remote.ask("query:kv.get.v1", json!({ "key": key })).await {
             Ok(item) => Some(pair(&item)),
             Err(e) if e.kind == Kind::NotFound => None,
             Err(e) => Some(Err(e)),
@@ -36,10 +37,6 @@ pub(crate) fn at(remote: &Remote, key: String) -> impl Stream<Item = Result<Kept
     .filter_map(|found| async { found })
 }
 
-fn pair(item: &Value) -> Result<Kept> {
-    let field = |name| {
-        let bytes = values::extract(item, name);
-        bytes.ok_or_else(|| Error::internal(format!("a pair of the realm: has no {name}: {item}")))
-    };
-    Ok(Kept { key: field("key")?, value: field("value")? })
+fn pair(item: &Item) -> Result<Kept> {
+    Ok(Kept { key: item.key_bytes()?, value: item.value_bytes()? })
 }

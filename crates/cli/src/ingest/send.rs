@@ -4,8 +4,9 @@
 //! is found again by the next run. Batches are independent, so many are under way at once.
 
 use super::walk::{File, FileKind, Record};
-use crate::{context::Remote, values};
+use crate::context::Remote;
 use althing_client::SubmitStream;
+use althing_operations::{sys::SubmitOutput, text::decode_base64};
 use althing_protocol::{Error, Result, sys, v1};
 use data_encoding::BASE64;
 use serde::{Deserialize, Serialize};
@@ -215,11 +216,10 @@ impl Shared {
             // The node signs for the caller.
             let list: Vec<Value> = instructions.iter().map(instruction).collect();
             let input = json!({ "instructions": list });
-            let output = self.remote.call("action:instruction.submit.v1", input).await?;
-            let outcomes = output["outcomes"].as_array().into_iter().flatten();
-            return Ok(outcomes
-                .map(|outcome| values::extract(outcome, "output").unwrap_or_default())
-                .collect());
+            let output: SubmitOutput =
+                self.remote.ask("action:instruction.submit.v1", input).await?;
+            let outcomes = output.outcomes.iter();
+            return outcomes.map(|given| decode_base64("output", &given.output_base64)).collect();
         }
         let stream = self.stream.get_or_try_init(|| self.remote.client.submit_stream()).await?;
         let outcomes = stream.send(instructions).await?.await?;
@@ -245,8 +245,11 @@ fn skipped(output: &[u8]) -> Vec<String> {
 
 /// The files that tagger says it has to look at again.
 fn remaining(output: &[u8]) -> u64 {
-    let reply: Value = serde_json::from_slice(output).unwrap_or_default();
-    reply["remaining"].as_u64().unwrap_or(0)
+    #[derive(Deserialize)]
+    struct Reply {
+        remaining: u64,
+    }
+    serde_json::from_slice(output).map_or(0, |reply: Reply| reply.remaining)
 }
 
 fn instruction(instruction: &v1::Instruction) -> Value {

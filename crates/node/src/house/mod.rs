@@ -23,102 +23,103 @@ use serde::{Deserialize, Serialize};
 
 /// The house at one moment. Times are absolute: a house in which nothing happens stays the same.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct House {
+pub struct House {
     /// Name of the realm.
-    name: String,
+    pub name: String,
     /// The realm's id.
-    realm: String,
+    pub realm: String,
     /// This node's number among the members.
-    member: u64,
+    pub member: u64,
     /// Index of the last entry applied here.
-    index: u64,
+    pub index: u64,
     /// Whether anything needs a person, in one sentence.
-    sentence: String,
+    pub sentence: String,
     /// How it is apart from that.
-    rest: String,
+    pub rest: String,
     /// Things that need a person, the most urgent first.
-    needs: Vec<Need>,
+    pub needs: Vec<Need>,
     /// Machines that vote.
-    voters: u64,
+    pub voters: u64,
     /// Those of them that answer.
-    answering: u64,
+    pub answering: u64,
     /// Voters that may still fail before nothing can be written.
-    spare: u64,
+    pub spare: u64,
     /// All members, by number.
-    machines: Vec<Machine>,
+    pub machines: Vec<Machine>,
     /// If this node is no member and only reads along: how far it is.
     #[serde(skip_serializing_if = "Option::is_none")]
-    reads: Option<Reads>,
+    pub reads: Option<Reads>,
 }
 
 /// How far an observer is.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Reads {
+pub struct Reads {
     /// The node that it reads from. Null if none answers.
-    from: Option<String>,
+    pub from: Option<String>,
     /// The last entry that it has read.
-    read_to: u64,
+    pub read_to: u64,
     /// More than half of the voters have signed its chains up to this entry.
-    vouched_to: u64,
+    pub vouched_to: u64,
 }
 
 /// Something that a person has to do.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Need {
+pub struct Need {
     /// Stays the same for as long as the same thing is needed.
-    id: String,
+    pub id: String,
     /// The fault, in a few words.
-    title: String,
+    pub title: String,
     /// The beginning of the fault, and its consequence.
-    reason: String,
+    pub reason: String,
     /// Since when, in microseconds since the Unix epoch, where that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
-    since_us: Option<u64>,
+    pub since_us: Option<u64>,
     /// The remedy.
-    remedy: String,
+    pub remedy: String,
     /// The command that does it or shows more, where there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
-    command: Option<String>,
+    pub command: Option<String>,
 }
 
 /// A machine of the realm.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Machine {
+pub struct Machine {
     /// Its number among the members.
-    id: u64,
+    pub id: u64,
     /// Its name for people.
-    name: String,
+    pub name: String,
     /// Its public key, in hexadecimal.
-    key: String,
+    pub key: String,
     /// `voter` or `learner`.
-    role: String,
+    pub role: String,
     /// Whether it leads.
-    leads: bool,
+    pub leads: bool,
     /// Whether it is the one that says all this.
-    here: bool,
+    pub here: bool,
     /// `well`, `catching-up`, `away` or `unfit`.
-    state: State,
+    pub state: State,
     /// Its present part in the realm, in a few words.
-    says: String,
+    pub says: String,
     /// When it was heard last, in microseconds since the Unix epoch. If the leader has not heard it since
     /// it began to lead, that time.
     #[serde(skip_serializing_if = "Option::is_none")]
-    heard_us: Option<u64>,
+    pub heard_us: Option<u64>,
     /// Entries that the leader has and it has not.
     #[serde(skip_serializing_if = "Option::is_none")]
-    behind: Option<u64>,
+    pub behind: Option<u64>,
     /// Where other members reach it.
     #[serde(skip_serializing_if = "Option::is_none")]
-    address: Option<String>,
+    pub address: Option<String>,
     /// Version of its binary.
     #[serde(skip_serializing_if = "Option::is_none")]
-    version: Option<String>,
+    pub version: Option<String>,
 }
 
 /// How a machine is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
-pub(crate) enum State {
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum State {
     Well,
     CatchingUp,
     Away,

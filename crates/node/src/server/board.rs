@@ -71,10 +71,11 @@ struct PageInput {
     plugin: String,
 }
 
-#[derive(Serialize, JsonSchema)]
-struct PageOutput {
+/// The address of a plugin's page.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct PageOutput {
     /// Path at this node that shows the page once, within a minute, without a token.
-    path: String,
+    pub path: String,
 }
 
 pub(crate) fn operations(tickets: &Arc<Tickets>, drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {

@@ -9,6 +9,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router};
 use data_encoding::{BASE64, HEXLOWER};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use std::sync::Arc;
@@ -18,6 +19,27 @@ pub(super) const IDENTITY: &str = "/v1/identity";
 /// The certificate that ends the warning of a browser.
 pub(super) const CERTIFICATE: &str = "/v1/certificate";
 
+/// The answer of `GET /v1/identity`. A node without TLS leaves out the facts of its certificate.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Identity {
+    /// The realm's id.
+    pub realm: String,
+    /// The node's public key.
+    pub node: String,
+    /// The address at which other machines reach the node.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub url: Option<String>,
+    /// The hash of the certificate, in hexadecimal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub certificate_sha256: Option<String>,
+    /// The node's signature for the certificate, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub signature: Option<String>,
+    /// Whether the node made the certificate.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub is_self_made: Option<bool>,
+}
+
 pub(super) fn routes(host: Arc<Host>) -> Router {
     Router::new()
         .route(IDENTITY, get(identity))
@@ -26,18 +48,20 @@ pub(super) fn routes(host: Arc<Host>) -> Router {
 }
 
 async fn identity(State(host): State<Arc<Host>>) -> Json<Value> {
-    let mut told = json!({ "realm": host.realm.id().to_string(), "node": host.node.to_string() });
-    if let Some(address) = host.reach.address() {
-        told["url"] = format!("https://{address}").into();
-    }
+    let mut told = Identity {
+        realm: host.realm.id().to_string(),
+        node: host.node.to_string(),
+        url: host.reach.address().map(|address| format!("https://{address}")),
+        ..Identity::default()
+    };
     if let Some(tls) = host.reach.tls() {
         let current = tls.current();
         let digest = Sha256::digest(&current.certificate);
-        told["certificate_sha256"] = HEXLOWER.encode(&digest).into();
-        told["signature"] = BASE64.encode(&current.signature).into();
-        told["is_self_made"] = current.authority.is_some().into();
+        told.certificate_sha256 = Some(HEXLOWER.encode(&digest));
+        told.signature = Some(BASE64.encode(&current.signature));
+        told.is_self_made = Some(current.authority.is_some());
     }
-    Json(told)
+    Json(json!(told))
 }
 
 async fn certificate(State(host): State<Arc<Host>>) -> Result<Response, Refusal> {

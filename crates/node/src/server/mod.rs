@@ -7,7 +7,7 @@ mod events;
 mod grpc;
 mod guard;
 mod http;
-mod identity;
+pub(crate) mod identity;
 mod lingering;
 mod live;
 mod log;

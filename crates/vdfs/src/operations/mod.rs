@@ -33,14 +33,14 @@ struct EntryInput {
 }
 
 /// An entry after a change.
-#[derive(Serialize, JsonSchema)]
-struct Changed {
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Changed {
     /// The UUID.
-    id: String,
+    pub id: String,
     /// The path. With `on_conflict`, it may have a number.
-    path: String,
+    pub path: String,
     /// Index of the log entry that made the change.
-    index: u64,
+    pub index: u64,
 }
 
 impl From<(u64, (uuid::Uuid, String))> for Changed {

@@ -3,9 +3,10 @@
 use super::{
     history::{differs, run},
     list::find,
-    number, shown,
+    shown,
 };
-use crate::{context::Context, exit::Outcome, output};
+use crate::{answer::Answer, context::Context, exit::Outcome, output};
+use althing_operations::actor::InfoOutput;
 use althing_protocol::{Error, Kind};
 use serde_json::{Value, json};
 
@@ -34,33 +35,31 @@ pub(crate) struct Rollback {
 pub(super) async fn rollback(context: &Context, args: Rollback) -> Outcome {
     let remote = context.remote().await?;
     let then = find(&remote, &args.actor, Some(args.to)).await?;
-    let kept = then.get("state").cloned();
+    let kept = then.state.as_ref();
     let given = match kept {
         Some(_) => None,
-        None => Some(computed(context, &remote, &args, then["replay_from"].as_u64()).await?),
+        None => Some(computed(context, &remote, &args, then.replay_from).await?),
     };
     if args.dry_run {
         let now = find(&remote, &args.actor, None).await?;
-        let (step, state) = (number(&now, "step"), now.get("state"));
+        let (step, state) = (now.step, now.state.as_ref());
+        let restored = kept.or(given.as_ref());
         let document = json!({
             "actor": args.actor, "dry_run": true, "step": step, "to": args.to,
             "undone": step.saturating_sub(args.to), "now": state,
-            "then": kept.as_ref().or(given.as_ref()),
+            "then": restored,
         });
-        return context.out.show(&document, || planned(&args, &document));
+        return context.out.show(&document, || planned(&args, step, [state, restored]));
     }
     let mut input = json!({ "actor": args.actor, "to": args.to });
     if let Some(state) = given {
         input["state"] = state;
     }
-    let output = remote.call("action:actor.rollback.v1", input).await?;
+    let output: Answer<InfoOutput> = remote.ask("action:actor.rollback.v1", input).await?;
     context.out.show(&output, || {
         format!(
             "{}: the state of step {} is back, as step {}, entry {}",
-            args.actor,
-            args.to,
-            number(&output, "step"),
-            number(&output, "index")
+            args.actor, args.to, output.actor.step, output.index
         )
     })
 }
@@ -77,18 +76,15 @@ async fn computed(
     if let Some(difference) = &replayed.difference {
         return Err(Error::new(Kind::Conflict, differs(&args.actor, difference)));
     }
-    replayed.state.ok_or_else(|| {
-        Error::internal(format!("replay of {}: gave no state of step {}", args.actor, args.to))
-    })
+    Ok(replayed.state)
 }
 
-fn planned(args: &Rollback, document: &Value) -> String {
-    let undone = output::counted(number(document, "undone"), "step");
-    let (actor, to, step) = (&args.actor, args.to, number(document, "step"));
+fn planned(args: &Rollback, step: u64, states: [Option<&Value>; 2]) -> String {
+    let Rollback { actor, to, .. } = args;
+    let undone = output::counted(step.saturating_sub(*to), "step");
+    let [now, then] = states.map(|state| shown(state.unwrap_or(&Value::Null)));
     format!(
-        "{actor}: would go back from step {step} to step {to}, over {undone}\n\nnow\n{}\n\n\
-         then\n{}",
-        shown(&document["now"]),
-        shown(&document["then"])
+        "{actor}: would go back from step {step} to step {to}, over {undone}\n\nnow\n{now}\n\n\
+         then\n{then}"
     )
 }

@@ -1,7 +1,8 @@
 //! `althing actor describe`.
 
 use super::shown;
-use crate::{context::Context, exit::Outcome};
+use crate::{answer::Answer, context::Context, exit::Outcome};
+use althing_node::outputs::actors::Description;
 use serde_json::json;
 
 /// Show what messages and states of a program's actors look like
@@ -18,8 +19,9 @@ pub(crate) struct Describe {
 
 pub(super) async fn describe(context: &Context, args: Describe) -> Outcome {
     let input = json!({ "program": args.program });
-    let output = context.remote().await?.call("query:actor.describe.v1", input).await?;
-    context.out.show(&output, || match output.get("description") {
+    let output: Answer<Description> =
+        context.remote().await?.ask("query:actor.describe.v1", input).await?;
+    context.out.show(&output, || match &output.description {
         Some(description) => shown(description),
         None => format!("{}: does not describe its messages and states", args.program),
     })

@@ -4,13 +4,15 @@ use super::{
     letters::{sender, why},
     line,
     list::find,
-    number, rows, shown, text,
+    shown, with_more,
 };
 use crate::{
     context::{Context, Remote},
     exit::{Outcome, Stop},
     output::{self, short, table},
 };
+use althing_node::outputs::actors::{self, Difference, HistoryPage};
+use althing_operations::actor::{ShownStep, ShownStepKind};
 use althing_protocol::{Kind, Result};
 use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
@@ -68,38 +70,40 @@ pub(super) async fn history(context: &Context, args: History) -> Outcome {
         "actor": args.actor, "after": args.after, "limit": args.limit,
         "descending": args.after.is_none(),
     });
-    let mut output = context.remote().await?.call("query:actor.history.v1", input).await?;
-    if let (None, Some(steps)) = (args.after, output["steps"].as_array_mut()) {
-        steps.reverse();
+    let mut output: HistoryPage =
+        context.remote().await?.ask("query:actor.history.v1", input).await?;
+    if args.after.is_none() {
+        output.steps.reverse();
     }
-    context.out.show(&output, || {
+    context.out.show(&json!(output), || {
         let titles = ["STEP", "ENTRY", "TIME", "WHAT", "STATE", "RESULT"];
-        let mut page = table(&titles, rows(&output, "steps").iter().map(row), "no steps");
-        if output.get("more") == Some(&Value::Bool(true)) {
-            page.push_str("\n(there are more: --limit, --after)");
-        }
-        page
+        with_more(table(&titles, output.steps.iter().map(row), "no steps"), output.more)
     })
 }
 
-fn row(step: &Value) -> Vec<String> {
-    let what = match text(step, "kind").as_str() {
-        "message" => format!("{}  {}", sender(&step["from"]), line(&step["message"], WIDTH)),
-        "rollback" => format!("back to step {}", number(step, "to")),
-        "migrated" => format!("migrated from version {}", text(step, "from_version")),
-        other => other.to_owned(),
+fn row(step: &ShownStep) -> Vec<String> {
+    let what = match &step.kind {
+        ShownStepKind::Begun => "begun".to_owned(),
+        ShownStepKind::Message(mail) => {
+            format!("{}  {}", sender(&mail.from), line(&mail.message, WIDTH))
+        }
+        ShownStepKind::Rollback { to, .. } => format!("back to step {to}"),
+        ShownStepKind::Migrated { from_version, .. } => {
+            format!("migrated from version {from_version}")
+        }
+        ShownStepKind::Unknown => "unknown".to_owned(),
     };
-    let result = match (step.get("failure"), rows(step, "sends").len()) {
+    let result = match (&step.failure, step.sends.len()) {
         (Some(failure), _) => why(failure),
         (None, 0) => "ok".to_owned(),
         (None, sent) => format!("ok, sent {sent}"),
     };
     vec![
-        output::number(number(step, "step")),
-        number(step, "index").to_string(),
-        output::time(number(step, "timestamp_us")),
+        output::number(step.step),
+        step.index.to_string(),
+        output::time(step.timestamp_us),
         what,
-        short(&text(step, "after")).to_owned(),
+        short(&step.after).to_owned(),
         result,
     ]
 }
@@ -109,13 +113,13 @@ pub(super) struct Replayed {
     /// Steps that ran, and agreed.
     pub(super) steps: u64,
     /// The first step that did not.
-    pub(super) difference: Option<Value>,
+    pub(super) difference: Option<Difference>,
     /// The state after the last step.
-    pub(super) state: Option<Value>,
+    pub(super) state: Value,
     /// The last step.
     pub(super) last: u64,
     /// The chain behind it, when it ends the history.
-    pub(super) chain: Option<Value>,
+    pub(super) chain: Option<String>,
 }
 
 /// Replays the steps from one to another, page by page: each page begins with the state that the one
@@ -141,21 +145,18 @@ pub(super) async fn run(
     }
     let mut steps = 0;
     loop {
-        let page = remote.call("query:actor.replay.v1", input.clone()).await?;
-        steps += number(&page, "steps");
-        let last = number(&page, "last");
-        bar.set_length(number(&page, "to").saturating_sub(from.unwrap_or(1)) + 1);
+        let page: actors::Replayed = remote.ask("query:actor.replay.v1", input.clone()).await?;
+        steps += page.steps;
+        bar.set_length(page.to.saturating_sub(from.unwrap_or(1)) + 1);
         bar.set_position(steps);
-        let difference = page.get("first_difference").cloned();
-        let state = page.get("state").cloned();
-        match (page.get("next"), &state) {
-            (Some(next), Some(state)) if difference.is_none() => {
-                input["from"] = next.clone();
-                input["state"] = state.clone();
+        let actors::Replayed { first_difference: difference, next, state, last, chain, .. } = page;
+        match next {
+            Some(next) if difference.is_none() => {
+                input["from"] = next.into();
+                input["state"] = state;
             }
             _ => {
                 bar.finish_and_clear();
-                let chain = page.get("chain").cloned();
                 return Ok(Replayed { steps, difference, state, last, chain });
             }
         }
@@ -171,7 +172,7 @@ pub(super) async fn replay(context: &Context, args: Replay) -> Outcome {
             let before = (Some(from), args.from.map(|from| from - 1));
             let first = run(context, &remote, &args.actor, before, None).await?;
             match first.difference {
-                None => run(context, &remote, &args.actor, steps, first.state).await?,
+                None => run(context, &remote, &args.actor, steps, Some(first.state)).await?,
                 Some(_) => first,
             }
         }
@@ -183,19 +184,19 @@ pub(super) async fn replay(context: &Context, args: Replay) -> Outcome {
         "first_difference": replayed.difference, "state": replayed.state,
     });
     if let Some(chain) = &replayed.chain {
-        document["chain"] = chain.clone();
+        document["chain"] = chain.as_str().into();
     }
     context.out.show(&document, || match &replayed.difference {
         Some(difference) => differs(&args.actor, difference),
         None => {
             let steps = output::counted(replayed.steps, "step");
             let mut verdict = format!("{}: {steps} replayed, every hash agrees", args.actor);
-            if replayed.chain.is_some() {
-                verdict += &format!("; the chain is {}", text(&document, "chain"));
+            if let Some(chain) = &replayed.chain {
+                verdict += &format!("; the chain is {chain}");
             }
-            match (args.to, &replayed.state) {
-                (Some(_), Some(state)) => format!("{verdict}\n{}", shown(state)),
-                _ => verdict,
+            match args.to {
+                Some(_) => format!("{verdict}\n{}", shown(&replayed.state)),
+                None => verdict,
             }
         }
     })?;
@@ -206,16 +207,13 @@ pub(super) async fn replay(context: &Context, args: Replay) -> Outcome {
 /// state which is missing.
 async fn computed_from(remote: &Remote, args: &Replay) -> Option<u64> {
     let before = args.from?.checked_sub(1)?;
-    find(remote, &args.actor, Some(before)).await.ok()?.get("replay_from")?.as_u64()
+    find(remote, &args.actor, Some(before)).await.ok()?.replay_from
 }
 
 /// The first step that is not as the history says.
-pub(super) fn differs(actor: &str, difference: &Value) -> String {
+pub(super) fn differs(actor: &str, difference: &Difference) -> String {
     format!(
         "{actor}: step {} differs: {} is {} in the history, and {} when it runs again",
-        number(difference, "step"),
-        text(difference, "what"),
-        text(difference, "recorded"),
-        text(difference, "replayed"),
+        difference.step, difference.what, difference.recorded, difference.replayed,
     )
 }

@@ -1,12 +1,15 @@
 //! `althing actor letters` and `retry`: messages that could not be delivered.
 
-use super::{line, number, rows, text, with_more};
+use super::{line, with_more};
 use crate::{
+    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{preview, table},
 };
-use serde_json::{Value, json};
+use althing_node::outputs::actors;
+use althing_operations::actor::{ShownFailure, ShownLetter, ShownSender, WaitingOutput};
+use serde_json::json;
 
 /// Characters of a message, and of a reason, on a line.
 const WIDTH: usize = 48;
@@ -44,52 +47,52 @@ pub(super) async fn letters(context: &Context, args: Letters) -> Outcome {
     // A page may hold letters for others only, and not be the last.
     let more = loop {
         input["limit"] = (args.limit - letters.len() as u64).into();
-        let page = remote.call("query:actor.letters.v1", input.clone()).await?;
-        letters.extend_from_slice(rows(&page, "letters"));
-        match page.get("next") {
+        let page: actors::Letters = remote.ask("query:actor.letters.v1", input.clone()).await?;
+        letters.extend(page.letters);
+        match page.next {
             Some(_) if letters.len() as u64 >= args.limit => break true,
-            Some(next) => input["after"] = next.clone(),
+            Some(next) => input["after"] = next.into(),
             None => break false,
         }
     };
     let output = json!({ "letters": letters, "more": more });
     context.out.show(&output, || {
-        let row = |letter: &Value| {
+        let row = |letter: &ShownLetter| {
             vec![
-                text(letter, "letter"),
-                text(letter, "actor"),
-                sender(&letter["from"]),
-                line(&letter["message"], WIDTH),
-                text(letter, "index"),
-                why(&letter["failure"]),
+                letter.letter.to_string(),
+                letter.actor.clone(),
+                sender(&letter.mail.from),
+                line(&letter.mail.message, WIDTH),
+                letter.index.to_string(),
+                why(&letter.failure),
             ]
         };
         let titles = ["LETTER", "FOR", "FROM", "MESSAGE", "ENTRY", "WHY"];
-        with_more(table(&titles, rows(&output, "letters").iter().map(row), "no letters"), &output)
+        with_more(table(&titles, letters.iter().map(row), "no letters"), more)
     })
 }
 
 /// Who sent a message, in a word.
-pub(super) fn sender(from: &Value) -> String {
-    match text(from, "kind").as_str() {
-        "key" => format!("key:{}", crate::output::short(&text(from, "key"))),
-        "actor" => text(from, "actor"),
-        "timer" => format!("timer {}", text(from, "timer")),
-        "topic" => format!("{} {}", text(from, "program"), text(from, "topic")),
-        _ => String::new(),
+pub(super) fn sender(from: &ShownSender) -> String {
+    match from {
+        ShownSender::Key { key } => format!("key:{}", crate::output::short(key)),
+        ShownSender::Actor { actor, .. } => actor.clone(),
+        ShownSender::Timer { timer, .. } => format!("timer {timer}"),
+        ShownSender::Topic { program, topic, .. } => format!("{program} {topic}"),
+        ShownSender::Unknown => String::new(),
     }
 }
 
 /// A failure, on a line.
-pub(super) fn why(failure: &Value) -> String {
-    let message = text(failure, "message");
-    format!("{}: {}", text(failure, "kind"), preview(message.as_bytes(), 2 * WIDTH))
+pub(super) fn why(failure: &ShownFailure) -> String {
+    format!("{}: {}", failure.kind, preview(failure.message.as_bytes(), 2 * WIDTH))
 }
 
 pub(super) async fn retry(context: &Context, args: Retry) -> Outcome {
     let input = json!({ "actor": args.actor, "letter": args.letter });
-    let output = context.remote().await?.call("action:actor.retry.v1", input).await?;
+    let output: Answer<WaitingOutput> =
+        context.remote().await?.ask("action:actor.retry.v1", input).await?;
     context.out.show(&output, || {
-        format!("{}: letter {} sent, entry {}", args.actor, args.letter, number(&output, "index"))
+        format!("{}: letter {} sent, entry {}", args.actor, args.letter, output.index)
     })
 }

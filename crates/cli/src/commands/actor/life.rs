@@ -1,8 +1,9 @@
 //! `althing actor spawn`, `stop`, `remove`.
 
-use super::{super::confirm, list, number, text};
-use crate::{context::Context, exit::Outcome, output};
-use serde_json::{Value, json};
+use super::{super::confirm, list};
+use crate::{answer::Answer, context::Context, exit::Outcome, output};
+use althing_operations::actor::{InfoOutput, RemoveOutput};
+use serde_json::json;
 
 /// Make an actor of a program
 #[derive(Debug, clap::Args)]
@@ -50,31 +51,33 @@ pub(crate) struct Remove {
 
 pub(super) async fn spawn(context: &Context, args: Spawn) -> Outcome {
     let input = json!({ "actor": args.actor, "program": args.program });
-    let output = context.remote().await?.call("action:actor.spawn.v1", input).await?;
+    let output: Answer<InfoOutput> =
+        context.remote().await?.ask("action:actor.spawn.v1", input).await?;
     context.out.show(&output, || {
-        let entry = number(&output, "index");
+        let entry = output.index;
         format!("{}: an actor of {}, from entry {entry}", args.actor, args.program)
     })
 }
 
 pub(super) async fn stop(context: &Context, args: Stop) -> Outcome {
     let input = json!({ "actor": args.actor });
-    let output = context.remote().await?.call("action:actor.stop.v1", input).await?;
+    let output: Answer<InfoOutput> =
+        context.remote().await?.ask("action:actor.stop.v1", input).await?;
     context.out.show(&output, || {
-        format!("{}: takes no more messages, from entry {}", args.actor, number(&output, "index"))
+        format!("{}: takes no more messages, from entry {}", args.actor, output.index)
     })
 }
 
 pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {
     let remote = context.remote().await?;
     let info = &list::info(&remote, &args.actor).await?;
-    let may = text(info, "status") != "running";
+    let may = info.status != "running";
     let what = format!(
         "actor {} of {} with its state of {} and {} of history",
         args.actor,
-        text(info, "program"),
-        output::size(number(info, "state_bytes")),
-        output::counted(number(info, "step"), "step"),
+        info.program,
+        output::size(info.state_bytes),
+        output::counted(info.step, "step"),
     );
     if args.dry_run {
         let document = json!({ "dry_run": true, "info": info });
@@ -96,9 +99,9 @@ pub(super) async fn remove(context: &Context, args: Remove) -> Outcome {
     // An instruction deletes some of the keys. When this ends early, removing again goes on.
     loop {
         let input = json!({ "actor": args.actor });
-        let removed = remote.call("action:actor.remove.v1", input).await?;
-        keys += number(&removed, "keys");
-        if removed.get("more") != Some(&Value::Bool(true)) {
+        let removed: RemoveOutput = remote.ask("action:actor.remove.v1", input).await?;
+        keys += removed.keys;
+        if !removed.more {
             break;
         }
     }

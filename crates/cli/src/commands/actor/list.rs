@@ -1,13 +1,16 @@
 //! `althing actor list` and `state`.
 
-use super::{number, rows, shown, text, with_more};
+use super::{shown, with_more};
 use crate::{
+    answer::Answer,
     context::{Context, Remote},
     exit::Outcome,
     output::{self, fields, table},
 };
+use althing_node::outputs::actors::{ActorPage, StateOutput};
+use althing_operations::actor::ShownActor;
 use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// List actors, by id
 #[derive(Debug, clap::Args)]
@@ -49,47 +52,50 @@ pub(crate) struct State {
 }
 
 /// The actor and its state after `step`, where that is kept.
-pub(super) async fn find(remote: &Remote, actor: &str, step: Option<u64>) -> Result<Value> {
+pub(super) async fn find(
+    remote: &Remote,
+    actor: &str,
+    step: Option<u64>,
+) -> Result<Answer<StateOutput>> {
     let mut input = json!({ "actor": actor });
     if let Some(step) = step {
         input["step"] = step.into();
     }
-    remote.call("query:actor.state.v1", input).await
+    remote.ask("query:actor.state.v1", input).await
 }
 
 /// An actor, whatever is left of it.
-pub(super) async fn info(remote: &Remote, actor: &str) -> Result<Value> {
+pub(super) async fn info(remote: &Remote, actor: &str) -> Result<ShownActor> {
     let input = json!({ "under": actor, "limit": 1 });
-    let mut page = remote.call("query:actor.list.v1", input).await?;
-    let first = page["actors"].as_array_mut().and_then(|actors| actors.pop());
-    first.filter(|info| text(info, "actor") == actor).ok_or_else(|| {
+    let mut page: ActorPage = remote.ask("query:actor.list.v1", input).await?;
+    page.actors.pop().filter(|info| info.actor == actor).ok_or_else(|| {
         Error::not_found(format!("actor {actor}: does not exist; `althing actor list` shows them"))
     })
 }
 
 pub(super) async fn state(context: &Context, args: State) -> Outcome {
     let found = find(&context.remote().await?, &args.actor, args.step).await?;
-    let Some(state) = found.get("state") else {
+    let Some(state) = &found.state else {
         return Err(not_kept(&args.actor, &found).into());
     };
     context.out.show(&found, || shown(state))?;
     if context.verbose() {
-        let info = &found["info"];
+        let info = &found.info;
         let pairs = [
-            ("program", text(info, "program")),
-            ("status", text(info, "status")),
-            ("step", format!("{} of {}", number(&found, "step"), number(info, "step"))),
-            ("hash", text(&found, "hash")),
-            ("chain", text(info, "chain")),
-            ("waiting", text(info, "waiting")),
+            ("program", info.program.clone()),
+            ("status", info.status.clone()),
+            ("step", format!("{} of {}", found.step, info.step)),
+            ("hash", found.hash.clone()),
+            ("chain", info.chain.clone()),
+            ("waiting", info.waiting.to_string()),
         ];
         context.out.say(fields(&pairs))?;
     }
     Ok(())
 }
 
-fn not_kept(actor: &str, found: &Value) -> Error {
-    let (step, from) = (number(found, "step"), number(found, "replay_from"));
+fn not_kept(actor: &str, found: &StateOutput) -> Error {
+    let (step, from) = (found.step, found.replay_from.unwrap_or_default());
     Error::not_found(format!(
         "state of actor {actor} after step {step}: is no longer kept; `althing actor replay {actor} \
          --from {from} --to {step}` computes it from the history"
@@ -100,20 +106,21 @@ pub(super) async fn list(context: &Context, args: List) -> Outcome {
     let input = json!({
         "program": args.program, "under": args.under, "after": args.after, "limit": args.limit,
     });
-    let output = context.remote().await?.call("query:actor.list.v1", input).await?;
+    let output: Answer<ActorPage> =
+        context.remote().await?.ask("query:actor.list.v1", input).await?;
     context.out.show(&output, || {
-        let row = |actor: &Value| {
+        let row = |actor: &ShownActor| {
             vec![
-                text(actor, "actor"),
-                text(actor, "program"),
-                text(actor, "status"),
-                output::number(number(actor, "step")),
-                output::number(number(actor, "waiting")),
-                output::size(number(actor, "state_bytes")),
+                actor.actor.clone(),
+                actor.program.clone(),
+                actor.status.clone(),
+                output::number(actor.step),
+                output::number(actor.waiting),
+                output::size(actor.state_bytes),
             ]
         };
         let titles = ["ACTOR", "PROGRAM", "STATUS", "STEP", "WAITING", "STATE"];
         let none = "no actors; `althing actor spawn ID PROGRAM` makes one";
-        with_more(table(&titles, rows(&output, "actors").iter().map(row), none), &output)
+        with_more(table(&titles, output.actors.iter().map(row), none), output.more)
     })
 }

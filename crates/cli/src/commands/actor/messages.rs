@@ -1,12 +1,14 @@
 //! `althing actor send` and `request`.
 
-use super::{line, message, message_help, number, rows, shown, text};
+use super::{line, message, message_help, shown};
 use crate::{
+    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{self, fields},
     values::Source,
 };
+use althing_operations::actor::{ReplyOutput, WaitingOutput};
 use serde_json::{Value, json};
 
 /// Characters of a message on a line.
@@ -57,16 +59,16 @@ impl Message {
 
 pub(super) async fn send(context: &Context, args: Send) -> Outcome {
     let input = args.message.input()?;
-    let output = context.remote().await?.call("action:actor.send.v1", input).await?;
-    context.out.show(&output, || {
-        format!("{}: sent, entry {}", args.message.actor, number(&output, "index"))
-    })
+    let output: Answer<WaitingOutput> =
+        context.remote().await?.ask("action:actor.send.v1", input).await?;
+    context.out.show(&output, || format!("{}: sent, entry {}", args.message.actor, output.index))
 }
 
 pub(super) async fn request(context: &Context, args: Request) -> Outcome {
     let input = args.message.input()?;
-    let output = context.remote().await?.call("action:actor.request.v1", input).await?;
-    context.out.show(&output, || match output.get("state") {
+    let output: Answer<ReplyOutput> =
+        context.remote().await?.ask("action:actor.request.v1", input).await?;
+    context.out.show(&output, || match &output.state {
         Some(state) => shown(state),
         None => format!(
             "done; the new state is too long to show here: althing actor state {}",
@@ -75,16 +77,16 @@ pub(super) async fn request(context: &Context, args: Request) -> Outcome {
     })?;
     if context.verbose() {
         let pairs = [
-            ("step", text(&output, "step")),
-            ("index", text(&output, "index")),
-            ("fuel", output::number(number(&output, "fuel"))),
-            ("hash", text(&output, "state_hash")),
-            ("chain", text(&output, "chain")),
+            ("step", output.step.to_string()),
+            ("index", output.index.to_string()),
+            ("fuel", output::number(output.fuel)),
+            ("hash", output.state_hash.clone()),
+            ("chain", output.chain.clone()),
         ];
         context.out.say(fields(&pairs))?;
-        for sent in rows(&output, "sends") {
-            let message = line(sent.get("message").unwrap_or(&sent["hash"]), WIDTH);
-            context.out.say(format!("sent  {}  {message}", text(sent, "to")))?;
+        for sent in &output.sends {
+            let message = line(sent.message.as_ref().unwrap_or(&json!(sent.hash)), WIDTH);
+            context.out.say(format!("sent  {}  {message}", sent.to))?;
         }
     }
     Ok(())

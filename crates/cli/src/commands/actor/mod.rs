@@ -11,7 +11,7 @@ mod test;
 mod timers;
 mod topics;
 
-use super::{deploy, new, number, rows, shown, text};
+use super::{deploy, new, shown};
 use crate::{
     context::Context,
     exit::Outcome,
@@ -106,8 +106,8 @@ fn message(source: &Source) -> Result<Value> {
 /// Said under a page that has another one behind it.
 const MORE: &str = "\n(there are more: --limit, --after)";
 
-fn with_more(mut page: String, output: &Value) -> String {
-    if output.get("more") == Some(&Value::Bool(true)) {
+fn with_more(mut page: String, more: bool) -> String {
+    if more {
         page.push_str(MORE);
     }
     page

@@ -1,14 +1,17 @@
 //! `althing actor send-at`, `send-every`, `cancel`, `timers`.
 
-use super::{line, message, message_help, number, rows, text, with_more};
+use super::{line, message, message_help, with_more};
 use crate::{
+    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{self, table},
     values::{self, Source},
 };
+use althing_node::outputs::actors;
+use althing_operations::{actor::ShownTimer, sys::Done};
 use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Characters of a message on a line.
@@ -127,27 +130,28 @@ pub(super) async fn send_every(context: &Context, args: SendEvery) -> Outcome {
 
 pub(super) async fn cancel(context: &Context, args: Cancel) -> Outcome {
     let input = json!({ "actor": args.actor, "timer": args.timer });
-    let output = context.remote().await?.call("action:actor.cancel.v1", input).await?;
+    let output: Answer<Done> = context.remote().await?.ask("action:actor.cancel.v1", input).await?;
     context.out.show(&output, || {
-        let entry = number(&output, "index");
+        let entry = output.index;
         format!("{}: timer {} ended, entry {entry}", args.actor, args.timer)
     })
 }
 
 pub(super) async fn timers(context: &Context, args: Timers) -> Outcome {
     let input = json!({ "actor": args.actor, "after": args.after, "limit": args.limit });
-    let output = context.remote().await?.call("query:actor.timers.v1", input).await?;
+    let output: Answer<actors::Timers> =
+        context.remote().await?.ask("query:actor.timers.v1", input).await?;
     context.out.show(&output, || {
-        let row = |timer: &Value| {
-            let every = match number(timer, "period_us") {
-                0 => "once".to_owned(),
-                us => humantime::format_duration(Duration::from_micros(us)).to_string(),
+        let row = |timer: &ShownTimer| {
+            let every = match timer.period_us {
+                None => "once".to_owned(),
+                Some(us) => humantime::format_duration(Duration::from_micros(us)).to_string(),
             };
-            let due = output::time(number(timer, "due_us"));
-            vec![text(timer, "timer"), due, every, line(&timer["message"], WIDTH)]
+            let due = output::time(timer.due_us);
+            vec![timer.timer.clone(), due, every, line(&timer.message, WIDTH)]
         };
         let titles = ["TIMER", "NEXT", "EVERY", "MESSAGE"];
-        with_more(table(&titles, rows(&output, "timers").iter().map(row), "no timers"), &output)
+        with_more(table(&titles, output.timers.iter().map(row), "no timers"), output.more)
     })
 }
 

@@ -1,8 +1,10 @@
 //! `althing actor subscribe`, `unsubscribe`, `subscriptions`.
 
-use super::{number, rows, text, with_more};
-use crate::{context::Context, exit::Outcome, output::table, values::extract};
-use althing_protocol::SYS;
+use super::with_more;
+use crate::{answer::Answer, context::Context, exit::Outcome, output::table};
+use althing_node::outputs::actors;
+use althing_operations::{actor::ShownSubscription, sys::Done, text::optional_bytes};
+use althing_protocol::{Result, SYS};
 use serde_json::{Map, Value, json};
 
 /// The topic of `sys` that stands for changed keys.
@@ -86,37 +88,35 @@ impl Topic {
 
 pub(super) async fn subscribe(context: &Context, args: Subscribe) -> Outcome {
     let topic = args.topic;
-    let output = context.remote().await?.call("action:actor.subscribe.v1", topic.input()).await?;
+    let output: Answer<Done> =
+        context.remote().await?.ask("action:actor.subscribe.v1", topic.input()).await?;
     context.out.show(&output, || {
-        let entry = number(&output, "index");
+        let entry = output.index;
         format!("{}: subscribed to {}, from entry {entry}", topic.actor, topic.named())
     })
 }
 
 pub(super) async fn unsubscribe(context: &Context, args: Unsubscribe) -> Outcome {
     let topic = args.topic;
-    let output = context.remote().await?.call("action:actor.unsubscribe.v1", topic.input()).await?;
+    let output: Answer<Done> =
+        context.remote().await?.ask("action:actor.unsubscribe.v1", topic.input()).await?;
     context.out.show(&output, || {
-        let entry = number(&output, "index");
+        let entry = output.index;
         format!("{}: no longer subscribed to {}, from entry {entry}", topic.actor, topic.named())
     })
 }
 
 pub(super) async fn subscriptions(context: &Context, args: Subscriptions) -> Outcome {
     let input = json!({ "actor": args.actor });
-    let output = context.remote().await?.call("query:actor.subscriptions.v1", input).await?;
-    context.out.show(&output, || {
-        let row = |subscription: &Value| {
-            let prefix = extract(subscription, "prefix").unwrap_or_default();
-            vec![
-                text(subscription, "program"),
-                text(subscription, "topic"),
-                crate::output::preview(&prefix, usize::MAX),
-                text(subscription, "index"),
-            ]
-        };
-        let titles = ["PROGRAM", "TOPIC", "KEYS", "SINCE"];
-        let rows = rows(&output, "subscriptions").iter().map(row);
-        with_more(table(&titles, rows, "no subscriptions"), &output)
-    })
+    let output: Answer<actors::Subscriptions> =
+        context.remote().await?.ask("query:actor.subscriptions.v1", input).await?;
+    let rows = output.subscriptions.iter().cloned().map(row).collect::<Result<Vec<_>>>()?;
+    let titles = ["PROGRAM", "TOPIC", "KEYS", "SINCE"];
+    context.out.show(&output, || with_more(table(&titles, rows, "no subscriptions"), output.more))
+}
+
+fn row(subscription: ShownSubscription) -> Result<Vec<String>> {
+    let ShownSubscription { program, topic, prefix, prefix_base64, index, .. } = subscription;
+    let prefix = optional_bytes("prefix", prefix, prefix_base64)?.unwrap_or_default();
+    Ok(vec![program, topic, crate::output::preview(&prefix, usize::MAX), index.to_string()])
 }

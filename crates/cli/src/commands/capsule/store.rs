@@ -1,7 +1,7 @@
 //! `althing capsule status`, `verify` and `gc`: a row for each machine.
 
 use crate::{
-    commands::{self, members, names::Names},
+    commands::{members, names::Names},
     context::{Context, Remote},
     exit::{Outcome, Stop},
     output::{counted, number, printable, size, table},
@@ -112,12 +112,12 @@ impl<T: Serialize + DeserializeOwned> Survey<T> {
         }
         let answers: Answers<T> = remote.ask(operation, input).await?;
         // A caller without the grant for members sees numbers.
-        let members = members::list(remote, false).await.unwrap_or_default();
-        let (members, names) =
-            (commands::rows(&members, "members"), Names::of(context, remote).await);
+        let list = members::list(remote, false).await;
+        let members = list.map(|list| list.output.members).unwrap_or_default();
+        let names = Names::of(context, remote).await;
         let machine = |id: u64| {
-            let member = members.iter().find(|member| member["id"] == id);
-            let name = member.and_then(|member| names.find(&commands::text(member, "key")));
+            let member = members.iter().find(|member| member.id == id);
+            let name = member.and_then(|member| names.find(&member.key));
             name.unwrap_or_else(|| format!("member {id}"))
         };
         let machines = answers.members.iter().map(|answer| machine(answer.member)).collect();

@@ -1,11 +1,7 @@
 //! Writes a person's correction, and waits until the extension has taken it in.
 
-use super::{SUMMARY, currency, day, entry, list};
-use crate::{
-    commands::{rows, text},
-    context::Context,
-    exit::Outcome,
-};
+use super::{currency, day, entry, list, stored::Summary};
+use crate::{context::Context, exit::Outcome};
 use althing_protocol::Error;
 use serde_json::{Map, Value, json};
 use std::time::{Duration, Instant};
@@ -75,22 +71,21 @@ fn amount(text: &str) -> Result<String, String> {
 
 impl Args {
     /// The fields to set, for a receipt with this `summary`.
-    fn fields(&self, summary: &Value) -> Map<String, Value> {
+    fn fields(&self, summary: &Summary) -> Map<String, Value> {
         let is_confirmed = |name: &str| {
-            self.confirm && rows(summary, "needs_review").iter().any(|doubt| doubt["field"] == name)
+            self.confirm && summary.needs_review.iter().any(|doubt| doubt.field == name)
         };
         let typed = [
-            ("merchant", &self.merchant),
-            ("date", &self.date),
-            ("total", &self.total),
-            ("tax", &self.tax),
-            ("currency", &self.currency),
-            ("category", &self.category),
+            ("merchant", &self.merchant, &summary.merchant),
+            ("date", &self.date, &summary.date),
+            ("total", &self.total, &summary.total),
+            ("tax", &self.tax, &summary.tax),
+            ("currency", &self.currency, &summary.currency),
+            ("category", &self.category, &summary.category),
         ];
         let mut fields = Map::new();
-        for (name, typed) in typed {
-            let read =
-                summary[name].as_str().filter(|_| is_confirmed(name) || is_confirmed("file"));
+        for (name, typed, read) in typed {
+            let read = read.as_deref().filter(|_| is_confirmed(name) || is_confirmed("file"));
             fields.extend(typed.as_deref().or(read).map(|value| (name.into(), value.into())));
         }
         if self.no_duplicate || is_confirmed("duplicate") {
@@ -106,25 +101,26 @@ impl Args {
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let remote = context.remote().await?;
     let before = entry(&remote, &args.file).await?;
-    let path = text(&before, "path");
-    let mut fields = args.fields(&before["metadata"][SUMMARY]);
-    if !fields.is_empty() || (args.confirm && before["metadata"][CORRECTION].is_object()) {
-        fields.insert("content".into(), before["hash"].clone());
+    let path = &before.path;
+    let summary = Summary::of(&before).map(|summary| summary.output).unwrap_or_default();
+    let mut fields = args.fields(&summary);
+    if !fields.is_empty() || (args.confirm && before.metadata.contains_key(CORRECTION)) {
+        fields.insert("content".into(), before.hash.as_str().into());
     } else if !args.undo {
         let remedy = "give a value, like --total 12.50";
         return Err(Error::invalid(format!("receipt {path:?}: nothing to change; {remedy}")).into());
     }
     let input = json!({
         "entry": path, "namespace": CORRECTION, "fields": fields, "replace": args.undo,
-        "if_revision": before["revision"],
+        "if_revision": before.revision,
     });
     remote.call("action:vdfs.update_metadata.v1", input).await?;
     let begun = Instant::now();
     while begun.elapsed() < PATIENCE {
-        let mut metadata = entry(&remote, &path).await?["metadata"].take();
-        let mut summary = metadata[SUMMARY].take();
-        if summary["correction"] == *metadata.get(CORRECTION).unwrap_or(&json!({})) {
-            summary["path"] = path.into();
+        let mut now = entry(&remote, path).await?;
+        let correction = Some(now.metadata.remove(CORRECTION).unwrap_or_default());
+        if let Some(summary) = Summary::of(&now).filter(|summary| summary.correction == correction)
+        {
             return context
                 .out
                 .show(&summary, || list::with_reasons(std::slice::from_ref(&summary)));

@@ -1,8 +1,11 @@
 //! The query: receipts as a table and as CSV.
 
-use super::{SUMMARY, cell, check_range, currency, day, is_within, search, show, unread};
+use super::{
+    SUMMARY, cell, check_range, currency, day, is_within, search, show, stored::Summary, unread,
+};
 use crate::{
-    commands::{readings::csv, rows, text},
+    answer::Answer,
+    commands::readings::csv,
     context::{Context, Remote},
     exit::Outcome,
     output::{counted, printable, table},
@@ -59,57 +62,54 @@ impl Filter {
     }
 
     /// The other conditions.
-    fn takes(&self, receipt: &Value) -> bool {
-        let (date, merchant) = (receipt["date"].as_str(), text(receipt, "merchant").to_lowercase());
-        is_within(date, self.from.as_deref(), self.to.as_deref())
+    fn takes(&self, receipt: &Summary) -> bool {
+        let merchant = receipt.merchant.as_deref().unwrap_or_default().to_lowercase();
+        is_within(receipt.date.as_deref(), self.from.as_deref(), self.to.as_deref())
             && self.merchant.as_ref().is_none_or(|part| merchant.contains(&part.to_lowercase()))
     }
 }
 
 /// The summaries that meet the filter, each with its `path`, by date.
-async fn find(remote: &Remote, filter: &Filter) -> Result<Vec<Value>> {
+async fn find(remote: &Remote, filter: &Filter) -> Result<Vec<Answer<Summary>>> {
     check_range(filter.from.as_deref(), filter.to.as_deref())?;
-    let summary = |mut entry: Entry| {
-        let mut summary = entry.metadata.remove(SUMMARY)?;
-        summary.insert("path".into(), entry.path.into());
-        Some(Value::Object(summary)).filter(|receipt| filter.takes(receipt))
-    };
+    let summary = |entry: Entry| Summary::of(&entry).filter(|receipt| filter.takes(receipt));
     let mut receipts = search(remote, json!({SUMMARY: filter.equal_fields()}), summary).await?;
-    receipts.sort_by_cached_key(|receipt| text(receipt, "date"));
+    receipts.sort_by(|a, b| a.date.cmp(&b.date));
     Ok(receipts)
 }
 
 pub(super) async fn list(context: &Context, filter: &Filter) -> Outcome {
     let remote = context.remote().await?;
-    let output = json!({"receipts": find(&remote, filter).await?});
+    let receipts = find(&remote, filter).await?;
     let layout = if filter.review { with_reasons } else { as_table };
-    context.out.show(&output, || layout(rows(&output, "receipts")))?;
+    context.out.show(&json!({"receipts": receipts}), || layout(&receipts))?;
     Ok(unread::note(context, &remote).await?)
 }
 
 /// The table, and below it the reason of each doubt.
-pub(super) fn with_reasons(receipts: &[Value]) -> String {
+pub(super) fn with_reasons(receipts: &[Answer<Summary>]) -> String {
     let reasons = receipts.iter().flat_map(|receipt| {
-        let doubts = rows(receipt, "needs_review").iter();
-        doubts.map(move |doubt| vec![text(receipt, "path"), show::question(doubt)])
+        let doubts = receipt.needs_review.iter();
+        doubts.map(move |doubt| vec![receipt.path.clone(), show::question(doubt)])
     });
     format!("{}\n\n{}", as_table(receipts), table(&["FILE", "REASON"], reasons, ""))
 }
 
-fn as_table(receipts: &[Value]) -> String {
-    let row = |receipt: &Value| {
-        let fields = ["date", "merchant", "total", "tax", "currency", "category", "status"];
-        let rest = [doubted(receipt), text(receipt, "path")];
-        fields.iter().map(|field| cell(receipt, field)).chain(rest).collect()
+fn as_table(receipts: &[Answer<Summary>]) -> String {
+    let row = |receipt: &Answer<Summary>| {
+        let Summary { date, merchant, total, tax, currency, category, status, .. } =
+            &receipt.output;
+        let cells = [date, merchant, total, tax, currency, category, status].map(cell);
+        cells.into_iter().chain([doubted(receipt), receipt.path.clone()]).collect()
     };
     let titles = ["DATE", "MERCHANT", "TOTAL", "TAX", "", "CATEGORY", "STATUS", "REVIEW", "FILE"];
     table(&titles, receipts.iter().map(row), "no results")
 }
 
 /// The names of the fields that need review.
-fn doubted(receipt: &Value) -> String {
+fn doubted(receipt: &Summary) -> String {
     let mut fields: Vec<_> =
-        rows(receipt, "needs_review").iter().map(|d| text(d, "field")).collect();
+        receipt.needs_review.iter().map(|doubt| doubt.field.as_str()).collect();
     fields.dedup();
     fields.join(" ")
 }
@@ -119,12 +119,12 @@ pub(super) async fn csv(context: &Context, filter: &Filter) -> Outcome {
     let (receipts, others): (Vec<_>, Vec<_>) = find(&remote, filter)
         .await?
         .into_iter()
-        .partition(|receipt| receipt["status"] == "counted");
+        .partition(|receipt| receipt.status.as_deref() == Some("counted"));
     if context.out.json() {
         return context.out.show(&json!({"receipts": receipts}), String::new);
     }
     for (group, fate) in [(&others, "left out"), (&receipts, "exported with values to review")] {
-        let open = group.iter().filter(|receipt| receipt["review"] == true).count() as u64;
+        let open = group.iter().filter(|receipt| receipt.review).count() as u64;
         if open > 0 {
             let files = counted(open, "file");
             context.out.note(&format!("{files} {fate}; see `althing receipts list --review`"));
@@ -133,16 +133,28 @@ pub(super) async fn csv(context: &Context, filter: &Filter) -> Outcome {
     unread::note(context, &remote).await?;
     // The mark at the beginning tells a spreadsheet that the text is UTF-8.
     let mut lines = format!("\u{feff}{}\r\n", COLUMNS.join(","));
-    lines.extend(receipts.iter().map(line));
+    lines.extend(receipts.iter().map(|receipt| line(receipt)));
     context.out.bytes(lines.as_bytes())
 }
 
-fn line(receipt: &Value) -> String {
-    let cells = COLUMNS.map(|column| match (column, text(receipt, column)) {
-        // A refund begins with a minus, and must stay a number.
-        ("total" | "tax", amount) if amount.parse::<f64>().is_ok() => amount,
-        ("needs_review", _) => csv::cell(&printable(&doubted(receipt))),
-        (_, text) => csv::cell(&printable(&text)),
-    });
+fn line(receipt: &Summary) -> String {
+    let quoted = |text: &str| csv::cell(&printable(text));
+    let text = |value: &Option<String>| quoted(value.as_deref().unwrap_or_default());
+    // A refund begins with a minus, and must stay a number.
+    let amount = |value: &Option<String>| match value {
+        Some(amount) if amount.parse::<f64>().is_ok() => amount.clone(),
+        other => text(other),
+    };
+    let cells: [String; COLUMNS.len()] = [
+        text(&receipt.date),
+        text(&receipt.merchant),
+        text(&receipt.category),
+        amount(&receipt.total),
+        amount(&receipt.tax),
+        text(&receipt.currency),
+        text(&receipt.status),
+        quoted(&doubted(receipt)),
+        quoted(&receipt.path),
+    ];
     cells.join(",") + "\r\n"
 }

@@ -7,11 +7,11 @@ mod correct;
 mod list;
 mod samples;
 mod show;
+mod stored;
 mod sums;
 mod totals;
 mod unread;
 
-use super::text;
 use crate::{
     context::{Context, Remote},
     exit::Outcome,
@@ -63,14 +63,14 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 /// The entry of `file`, which is a path or a name in the folder.
-async fn entry(remote: &Remote, file: &str) -> Result<Value> {
+async fn entry(remote: &Remote, file: &str) -> Result<Entry> {
     let name = file.strip_prefix(FOLDER).or(file.strip_prefix(&FOLDER[1..])).unwrap_or(file);
     if name.starts_with('/') {
         return Err(Error::invalid(format!(
             "receipt {file:?}: is not below {FOLDER}; move it there"
         )));
     }
-    remote.call("query:vdfs.get_entry.v1", json!({"entry": format!("{FOLDER}{name}")})).await
+    remote.ask("query:vdfs.get_entry.v1", json!({"entry": format!("{FOLDER}{name}")})).await
 }
 
 /// The results of `pick` for the entries of the folder that have this `metadata`.
@@ -104,8 +104,8 @@ async fn read(remote: &Remote, operation: &str, mut input: Value) -> Result<Vec<
 }
 
 /// A field for a table, with a dash for a missing value.
-fn cell(object: &Value, field: &str) -> String {
-    if object[field].is_null() { "-".into() } else { text(object, field) }
+fn cell(value: &Option<String>) -> String {
+    value.as_deref().unwrap_or("-").into()
 }
 
 fn day(text: &str) -> Result<String, String> {

@@ -1,14 +1,18 @@
 //! One receipt, from its sidecars.
 
-use super::{SUMMARY, cell, entry, read, unread};
+use super::{
+    cell, entry, read,
+    stored::{self, Doubt, Receipt, Source},
+    unread,
+};
 use crate::{
-    commands::{rows, shown, text},
+    answer::Answer,
     context::Context,
     exit::Outcome,
     output::{fields, printable, table},
 };
 use althing_protocol::Error;
-use serde_json::{Value, json};
+use serde_json::json;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -22,48 +26,59 @@ pub(crate) struct Args {
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let remote = context.remote().await?;
     let entry = entry(&remote, &args.file).await?;
-    if entry["metadata"][SUMMARY]["content"] != entry["hash"] {
+    if !stored::is_read(&entry) {
         let remedy = unread::reason(&remote).await;
-        let message = format!("receipt {}: is not read yet; {remedy}", entry["path"]);
+        let message = format!("receipt {}: is not read yet; {remedy}", json!(entry.path));
         return Err(Error::not_found(message).into());
     }
     let name = if args.text { "ocr.txt" } else { "receipt.json" };
-    let input = json!({"entry": entry["path"], "name": name, "writer": "extension:receipts"});
+    let input = json!({"entry": entry.path, "name": name, "writer": "extension:receipts"});
     let bytes = read(&remote, "query:vdfs.read_sidecar.v1", input).await?;
     if args.text {
         let text = String::from_utf8_lossy(&bytes);
         let lines = || text.lines().map(printable).collect::<Vec<_>>().join("\n");
         return context.out.show(&json!({"text": text}), lines);
     }
-    let receipt = althing_protocol::json::read(name, &bytes)?;
+    let receipt: Answer<Receipt> = stored::parse(name, &bytes)?;
     context.out.show(&receipt, || format!("{}\n\n{}", values(&receipt), verdict(&receipt)))
 }
 
-fn values(receipt: &Value) -> String {
-    let row = |name: &str, value: String, of: &Value| {
-        vec![name.into(), value, text(&of["source"], "line"), text(&of["source"], "text")]
+fn values(receipt: &Receipt) -> String {
+    let row = |name: &str, value: String, source: &Source| {
+        let line = source.line.map(|line| line.to_string()).unwrap_or_default();
+        vec![name.into(), value, line, source.text.clone()]
     };
-    let names = ["merchant", "date", "total", "tax", "currency", "category"];
-    let values = names.map(|name| row(name, cell(&receipt[name], "value"), &receipt[name]));
-    let items = rows(receipt, "items")
+    let named = [
+        ("merchant", &receipt.merchant),
+        ("date", &receipt.date),
+        ("total", &receipt.total),
+        ("tax", &receipt.tax),
+        ("currency", &receipt.currency),
+        ("category", &receipt.category),
+    ];
+    let values = named.map(|(name, field)| match field {
+        Some(field) => row(name, field.value.clone(), &field.source),
+        None => row(name, cell(&None), &Source::default()),
+    });
+    let items = receipt
+        .items
         .iter()
-        .map(|item| row("item", format!("{} {}", text(item, "amount"), text(item, "name")), item));
+        .map(|item| row("item", format!("{} {}", item.amount, item.name), &item.source));
     table(&["FIELD", "VALUE", "LINE", "SOURCE"], values.into_iter().chain(items), "")
 }
 
-fn verdict(receipt: &Value) -> String {
-    let mut lines = vec![("status", text(receipt, "status"))];
-    lines.extend(receipt["same_as"].as_str().map(|path| ("same as", path.to_owned())));
-    lines.extend(rows(receipt, "needs_review").iter().map(|doubt| ("review", question(doubt))));
+fn verdict(receipt: &Receipt) -> String {
+    let mut lines = vec![("status", receipt.status.clone())];
+    lines.extend(receipt.same_as.as_deref().map(|path| ("same as", path.to_owned())));
+    lines.extend(receipt.needs_review.iter().map(|doubt| ("review", question(doubt))));
     fields(&lines)
 }
 
 /// A doubt in one line: field, reason and candidates.
-pub(super) fn question(doubt: &Value) -> String {
-    let mut line = format!("{}: {}", text(doubt, "field"), text(doubt, "reason"));
-    let candidates: Vec<_> = rows(doubt, "candidates").iter().map(shown).collect();
-    if !candidates.is_empty() {
-        line += &format!(" ({})", candidates.join(" or "));
+pub(super) fn question(doubt: &Doubt) -> String {
+    let mut line = format!("{}: {}", doubt.field, doubt.reason);
+    if !doubt.candidates.is_empty() {
+        line += &format!(" ({})", doubt.candidates.join(" or "));
     }
     line
 }

@@ -1,46 +1,44 @@
 //! Adds the months of the report by currency, without rounding.
 
-use crate::commands::{number, text};
+use super::stored::Month;
 use althing_protocol::{Error, Result};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::BTreeMap;
 
 /// One sum for each currency, in the form of a month.
-pub(super) fn by_currency(months: &[Value]) -> Result<Vec<Value>> {
+pub(super) fn by_currency(months: &[&Month]) -> Result<Vec<Month>> {
     let mut sums = BTreeMap::new();
     for month in months {
-        let empty = || json!({"month": "all", "currency": month["currency"], "categories": {}});
-        let sum = sums.entry(text(month, "currency")).or_insert_with(empty);
-        for field in ["total", "tax"] {
-            add(&mut sum[field], &month[field])?;
-        }
-        for field in ["receipts", "needs_review"] {
-            sum[field] = json!(number(sum, field).saturating_add(number(month, field)));
-        }
-        for (name, total) in month["categories"].as_object().into_iter().flatten() {
-            add(&mut sum["categories"][name], total)?;
+        let sum = sums.entry(&month.currency).or_insert_with(|| Month {
+            month: Some("all".into()),
+            currency: month.currency.clone(),
+            ..Month::default()
+        });
+        sum.total = Some(add(sum.total.as_ref(), month.total.as_ref())?);
+        sum.tax = Some(add(sum.tax.as_ref(), month.tax.as_ref())?);
+        sum.receipts = sum.receipts.saturating_add(month.receipts);
+        sum.needs_review = sum.needs_review.saturating_add(month.needs_review);
+        for (name, total) in &month.categories {
+            sum.categories.insert(name.clone(), add(sum.categories.get(name), Some(total))?);
         }
     }
     Ok(sums.into_values().collect())
 }
 
-fn add(sum: &mut Value, amount: &Value) -> Result<()> {
+fn add(sum: Option<&String>, amount: Option<&String>) -> Result<String> {
     let both = thousandths(sum).zip(thousandths(amount)).and_then(|(a, b)| a.checked_add(b));
     let both = both.ok_or_else(|| {
         let remedy = "`althing extension reload receipts` writes the totals again";
-        Error::invalid(format!("totals: {amount} is no amount; {remedy}"))
+        Error::invalid(format!("totals: {} is no amount; {remedy}", json!(amount)))
     })?;
     let (sign, size) = (if both < 0 { "-" } else { "" }, both.unsigned_abs());
     let digits = format!("{sign}{}.{:03}", size / 1000, size % 1000);
-    *sum = digits.strip_suffix('0').unwrap_or(&digits).into();
-    Ok(())
+    Ok(digits.strip_suffix('0').unwrap_or(&digits).into())
 }
 
 /// Some currencies have three decimals.
-fn thousandths(amount: &Value) -> Option<i128> {
-    if amount.is_null() {
-        return Some(0);
-    }
-    let (whole, part) = amount.as_str()?.split_once('.').filter(|(_, part)| part.len() <= 3)?;
+fn thousandths(amount: Option<&String>) -> Option<i128> {
+    let Some(amount) = amount else { return Some(0) };
+    let (whole, part) = amount.split_once('.').filter(|(_, part)| part.len() <= 3)?;
     format!("{whole}{part:0<3}").parse().ok()
 }

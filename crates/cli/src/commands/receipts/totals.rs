@@ -1,14 +1,17 @@
 //! The totals by month and currency, from the extension's report.
 
-use super::{cell, check_range, day, is_within, read, sums, unread};
+use super::{
+    cell, check_range, day, is_within, read,
+    stored::{self, Month, Report},
+    sums, unread,
+};
 use crate::{
-    commands::{number, rows, text},
     context::Context,
     exit::Outcome,
     output::{counted, table},
 };
 use althing_protocol::{Error, Kind};
-use serde_json::{Value, json};
+use serde_json::json;
 
 const REPORT: &str = "/reports/receipts/totals.json";
 
@@ -41,40 +44,42 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         }
         report => report?,
     };
-    let report: Value = althing_protocol::json::read(REPORT, &report)?;
-    let mut months = rows(&report, "months").to_vec();
-    months.retain(|month| is_within(month["month"].as_str(), from, to));
+    let mut report: Report = stored::parse(REPORT, &report)?;
+    report.months.retain(|month| is_within(month.month.as_deref(), from, to));
+    let mut months: Vec<_> = report.months.iter().map(|month| &month.output).collect();
     let sums = sums::by_currency(&months)?;
-    let receipts = sums.iter().map(|sum| number(sum, "receipts")).fold(0, u64::saturating_add);
+    let receipts = sums.iter().map(|sum| sum.receipts).fold(0, u64::saturating_add);
     let output = json!({
-        "receipts": receipts, "needs_review": report["needs_review"], "waiting": report["waiting"],
-        "months": months, "sums": sums,
+        "receipts": receipts, "needs_review": report.needs_review, "waiting": report.waiting,
+        "months": report.months, "sums": sums,
     });
-    months.extend(sums);
+    months.extend(&sums);
     let layout = if args.categories { by_category } else { by_month };
     context.out.show(&output, || layout(&months))?;
     unread::note(context, &remote).await?;
-    if let Some(reason) = report["waiting"].as_str() {
+    if let Some(reason) = &report.waiting {
         context.out.note(&format!("some files are not read yet: {reason}"));
     }
-    if let open @ 1.. = number(&report, "needs_review") {
+    if let open @ 1.. = report.needs_review {
         let files = counted(open, "file");
         context.out.note(&format!("{files} to review; see `althing receipts list --review`"));
     }
     Ok(())
 }
 
-fn by_month(months: &[Value]) -> String {
-    let fields = ["month", "currency", "total", "tax", "receipts", "needs_review"];
-    let rows = months.iter().map(|month| fields.map(|field| cell(month, field)).into());
+fn by_month(months: &[&Month]) -> String {
+    let rows = months.iter().map(|month| {
+        let texts = [&month.month, &month.currency, &month.total, &month.tax].map(cell);
+        let counts = [month.receipts, month.needs_review].map(|count| count.to_string());
+        texts.into_iter().chain(counts).collect()
+    });
     table(&["MONTH", "CURRENCY", "TOTAL", "TAX", "RECEIPTS", "TO REVIEW"], rows, "no receipts")
 }
 
-fn by_category(months: &[Value]) -> String {
+fn by_category(months: &[&Month]) -> String {
     let rows = months.iter().flat_map(|month| {
-        let totals = &month["categories"];
-        totals.as_object().into_iter().flatten().map(|(name, _)| {
-            vec![cell(month, "month"), cell(month, "currency"), name.clone(), text(totals, name)]
+        month.categories.iter().map(|(name, total)| {
+            vec![cell(&month.month), cell(&month.currency), name.clone(), total.clone()]
         })
     });
     table(&["MONTH", "CURRENCY", "CATEGORY", "TOTAL"], rows, "no receipts")

@@ -1,6 +1,6 @@
 //! Files that the extension has not read yet, and the reason.
 
-use super::{SUMMARY, search};
+use super::{search, stored::is_read};
 use crate::{
     context::{Context, Remote},
     output::counted,
@@ -32,12 +32,12 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     Ok(())
 }
 
-fn is_unread(Entry { path, metadata, hash, .. }: &Entry) -> bool {
+fn is_unread(entry: &Entry) -> bool {
+    let path = &entry.path;
     let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
     let is_other =
         path.ends_with('/') || path.contains("/.") || OTHER_ENDINGS.contains(&ending.as_str());
-    let read = metadata.get(SUMMARY).and_then(|summary| summary.get("content")?.as_str());
-    !is_other && read != Some(hash.as_str())
+    !is_other && !is_read(entry)
 }
 
 /// The reason why results are missing, with the remedy.

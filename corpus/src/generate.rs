@@ -9,12 +9,12 @@ const PROGRAMS: [&str; 3] = ["alpha", "beta", "gamma"];
 const AUTHORS: [&str; 4] = ["founder", "founder", "alice", "bob"];
 
 /// A log of `instructions` or a few more, of `sys` and of contracts, in batches of up to 32. Equal
-/// seeds give equal logs.
+/// seeds give equal logs. The realm is founded at the semantics `number`.
 ///
 /// # Errors
 /// When the guest is missing.
-pub fn generate(corpus: &Corpus, seed: u64, instructions: usize) -> Result<Log> {
-    let mut log = LogBuilder::new(&format!("generated {seed}"));
+pub fn generate(corpus: &Corpus, number: u32, seed: u64, instructions: usize) -> Result<Log> {
+    let mut log = LogBuilder::new(&format!("generated {seed}"), number);
     let (image, component) = Guest::Text("ops.wat".into()).load(corpus)?;
     log.image(image, component);
     let image = image.0.to_vec();

@@ -104,6 +104,10 @@ const ACTOR: Shape = Shape {
 /// memory below 1,024 is the prelude's, and 128 KiB and more are for what is passed in.
 const PRELUDE: &str = include_str!("../guests/prelude.wat");
 
+/// The files of `corpus/guests` that are parts of other guests.
+pub(crate) const PRELUDE_FILES: [&str; 3] =
+    ["prelude.wat", "prelude-contract.wat", "prelude-actor.wat"];
+
 /// The component of a guest in text form: the fields of a core module that has a function
 /// `$run (param $method i32 i32) (param $args i32 i32) (result i32)`, or else those of an actor.
 fn component(text: &str, corpus: &Corpus) -> Result<Vec<u8>> {

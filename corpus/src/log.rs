@@ -1,7 +1,7 @@
 //! Logs: entries with all that a realm would have put into them.
 
 use althing_protocol::{
-    Batch, FORMAT, Hash, PublicKey, RealmId, SEMANTICS, SecretKey, realm_id, sign, sys, v1,
+    Batch, FORMAT, Hash, PublicKey, RealmId, SecretKey, realm_id, sign, sys, v1,
 };
 use prost::Message;
 use std::collections::BTreeMap;
@@ -59,15 +59,15 @@ pub struct LogBuilder {
 
 impl LogBuilder {
     /// A log that begins with the genesis of a realm named `name`, founded by the key `founder` on
-    /// the node with the key `node`.
-    pub fn new(name: &str) -> Self {
+    /// the node with the key `node`, at the number `semantics`.
+    pub fn new(name: &str, semantics: u32) -> Self {
         let genesis = v1::Genesis {
             format: FORMAT,
             name: name.into(),
             founder: key("founder").public().0.to_vec(),
             created_us: START_US,
             nonce: vec![0; 16],
-            semantics: SEMANTICS,
+            semantics,
             node: key("node").public().0.to_vec(),
             grants: Vec::new(),
         }
@@ -142,7 +142,12 @@ impl LogBuilder {
 
     /// The next entry holds `envelope`.
     pub fn submit(&mut self, envelope: v1::Envelope) {
-        self.entry(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) }));
+        self.submit_with_field(envelope, 0);
+    }
+
+    /// The next entry holds `envelope`, and has the field `semantics` unless that is 0.
+    pub fn submit_with_field(&mut self, envelope: v1::Envelope, semantics: u32) {
+        self.entry(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope), semantics }));
     }
 
     /// The next entry is a tick.

@@ -1,13 +1,13 @@
 //! Runs logs of the corpus and prints what each entry gave: the same lines on every machine.
 
-use althing_corpus::{Corpus, Log, Scenario, first_difference, generate, run};
-use althing_protocol::SEMANTICS;
+use althing_corpus::{Corpus, Log, NUMBERS, Runner, first_difference, generate};
 use althing_sandbox::{Backend, EngineOptions};
 use anyhow::{Context, Result, bail};
 use clap::{Parser, Subcommand, ValueEnum};
 use std::{
     fs,
     io::{self, Write},
+    ops::RangeInclusive,
     path::PathBuf,
     process::ExitCode,
     time::Instant,
@@ -25,9 +25,9 @@ struct Args {
     /// A checkout, or a copy of its corpus, wit and target/guests
     #[arg(long, default_value = ".")]
     root: PathBuf,
-    /// The semantics number
-    #[arg(long, default_value_t = SEMANTICS)]
-    number: u32,
+    /// Only this semantics number [default: every number]
+    #[arg(long)]
+    number: Option<u32>,
     #[command(subcommand)]
     command: Command,
 }
@@ -78,37 +78,36 @@ fn main() -> ExitCode {
 
 fn command(args: &Args) -> Result<()> {
     let corpus = Corpus::at(&args.root);
-    let scenarios = corpus.scenarios(args.number)?;
+    let numbers = match args.number {
+        None => NUMBERS,
+        Some(number) if NUMBERS.contains(&number) => number..=number,
+        Some(number) => bail!("--number {number}: this binary runs the numbers {NUMBERS:?}"),
+    };
     match &args.command {
         Command::List => {
-            for (name, scenario) in scenarios {
+            for (name, scenario) in corpus.scenarios(*numbers.end())? {
                 writeln!(io::stdout(), "{name}: {}", scenario.about)?;
             }
             Ok(())
         }
-        Command::Run(run) => run.all(&corpus, scenarios),
+        Command::Run(run) => run.all(&corpus, numbers),
     }
 }
 
 impl Run {
-    fn all(&self, corpus: &Corpus, scenarios: Vec<(String, Scenario)>) -> Result<()> {
+    fn all(&self, corpus: &Corpus, numbers: RangeInclusive<u32>) -> Result<()> {
         let others = match &self.against {
             Some(path) => Some(
                 fs::read_to_string(path).with_context(|| format!("reading {}", path.display()))?,
             ),
             None => None,
         };
+        let runner = self.runner()?;
         let mut lines = 0;
-        for (name, scenario) in scenarios {
-            let left_out =
-                scenario.built_guests().any(|guest| self.without.iter().any(|w| w == guest));
-            if self.wants(&name) && !left_out {
-                lines += self.one(&name, &scenario.log(corpus, &name)?, others.as_deref())?;
+        for number in numbers {
+            for (name, log) in self.logs(corpus, number)? {
+                lines += Self::one(&runner, &format!("{number}/{name}"), &log, others.as_deref())?;
             }
-        }
-        if self.wants(GENERATED) {
-            let log = generate(corpus, GENERATED_SEED, GENERATED_INSTRUCTIONS)?;
-            lines += self.one(GENERATED, &log, others.as_deref())?;
         }
         let Some(others) = others else { return Ok(()) };
         let all = others.lines().count();
@@ -118,6 +117,32 @@ impl Run {
         Ok(writeln!(io::stdout(), "{lines} lines in all")?)
     }
 
+    fn runner(&self) -> Result<Runner> {
+        let backend = match self.backend {
+            Engine::Native => Backend::Native,
+            Engine::Portable => Backend::Portable,
+        };
+        Runner::new(&EngineOptions { backend, pooling: self.pool, ..EngineOptions::default() })
+    }
+
+    /// The chosen logs of the semantics `number`, with their names.
+    fn logs(&self, corpus: &Corpus, number: u32) -> Result<Vec<(String, Log)>> {
+        let mut logs = Vec::new();
+        for (name, scenario) in corpus.scenarios(number)? {
+            let left_out =
+                scenario.built_guests().any(|guest| self.without.iter().any(|w| w == guest));
+            if self.wants(&name) && !left_out {
+                let log = scenario.log(corpus, number, &name)?;
+                logs.push((name, log));
+            }
+        }
+        if self.wants(GENERATED) {
+            let log = generate(corpus, number, GENERATED_SEED, GENERATED_INSTRUCTIONS)?;
+            logs.push((GENERATED.to_owned(), log));
+        }
+        Ok(logs)
+    }
+
     fn wants(&self, name: &str) -> bool {
         let mut names = self.names.iter();
         names.len() == 0 || names.any(|wanted| name.starts_with(wanted.as_str()))
@@ -125,14 +150,9 @@ impl Run {
 
     /// Runs `log` and prints its lines, or compares them with those of the same name among `others`.
     /// Says how many they are.
-    fn one(&self, name: &str, log: &Log, others: Option<&str>) -> Result<usize> {
-        let backend = match self.backend {
-            Engine::Native => Backend::Native,
-            Engine::Portable => Backend::Portable,
-        };
-        let options = EngineOptions { backend, pooling: self.pool, ..EngineOptions::default() };
+    fn one(runner: &Runner, name: &str, log: &Log, others: Option<&str>) -> Result<usize> {
         let begun = Instant::now();
-        let ran = run(log, &options).with_context(|| format!("running {name}"))?;
+        let ran = runner.run(log).with_context(|| format!("running {name}"))?;
         let prefix = format!("{name}: ");
         let Some(others) = others else {
             // In one piece: whoever reads half of it sees that the end is missing.
@@ -140,7 +160,7 @@ impl Run {
             io::stdout().write_all(lines.as_bytes())?;
             return Ok(ran.lines.len());
         };
-        let ours: Vec<String> = ran.lines.iter().map(ToString::to_string).collect();
+        let ours = ran.texts();
         let theirs = others.lines().filter_map(|line| line.strip_prefix(&prefix));
         if let Some(difference) = first_difference(theirs, &ours) {
             bail!("{name}: the other machine, and this one, differ in {difference}");

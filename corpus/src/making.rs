@@ -14,8 +14,9 @@ use data_encoding::HEXLOWER_PERMISSIVE;
 use std::collections::BTreeMap;
 
 /// The log that `scenario` stands for.
-pub(crate) fn log(scenario: &Scenario, corpus: &Corpus, name: &str) -> Result<Log> {
-    let mut making = Making { log: LogBuilder::new(name), ..Making::default() };
+pub(crate) fn log(scenario: &Scenario, corpus: &Corpus, number: u32, name: &str) -> Result<Log> {
+    let log = LogBuilder::new(name, scenario.genesis.unwrap_or(number));
+    let mut making = Making { log, ..Making::default() };
     for (name, guest) in &scenario.guests {
         let (hash, component) = guest.load(corpus).with_context(|| format!("guest {name}"))?;
         making.log.image(hash, component);
@@ -53,7 +54,7 @@ impl Making {
                 Text { replay: Some(name), .. } => {
                     let named = self.named.get(name);
                     let envelope = named.with_context(|| format!("no step is named {name}"))?;
-                    self.log.submit(envelope.clone());
+                    self.log.submit_with_field(envelope.clone(), step.field);
                 }
                 _ => self.sign(step)?,
             }
@@ -81,7 +82,7 @@ impl Making {
         if let Some(name) = &step.name {
             self.named.insert(name.clone(), envelope.clone());
         }
-        self.log.submit(envelope);
+        self.log.submit_with_field(envelope, step.field);
         Ok(())
     }
 
@@ -143,6 +144,7 @@ impl Making {
             }
             I::Expel { id } => sys::member_remove(*id),
             I::Leave {} => sys::member_leave(),
+            I::Semantics { to } => sys::semantics(*to, false),
             of_actor => of_actor.of_actor()?,
         };
         into.push(made);

@@ -52,26 +52,51 @@ pub struct Ran {
     pub state: View,
 }
 
-/// Runs `log` on an engine of its own.
-///
-/// # Errors
-/// When a node would halt.
-pub fn run(log: &Log, options: &EngineOptions) -> Result<Ran> {
-    run_flushing(log, options, u64::MAX)
+impl Ran {
+    /// The lines, as they are put on record.
+    pub fn texts(&self) -> Vec<String> {
+        self.lines.iter().map(ToString::to_string).collect()
+    }
 }
 
-/// [`run`], and the state is written to its store after each `entries` entries: nodes flush when
-/// they like, so what is read may come from the store, or be newer, or both.
-///
-/// # Errors
-/// As [`run`].
-pub fn run_flushing(log: &Log, options: &EngineOptions, entries: u64) -> Result<Ran> {
-    // Programs nest: the thread needs the stack that a realm's apply thread has.
-    thread::scope(|scope| {
-        let thread = thread::Builder::new().stack_size(THREAD_STACK_BYTES);
-        let running = thread.spawn_scoped(scope, || Node::new(log, options)?.run(log, entries))?;
-        running.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
-    })
+/// Runs logs on one engine. All semantics numbers share the engine, so a runner compiles each image
+/// once.
+#[derive(Clone)]
+pub struct Runner {
+    engine: Arc<Engine>,
+    images: Arc<Mutex<BTreeMap<Hash, Arc<Image>>>>,
+}
+
+impl Runner {
+    /// A runner with an engine of its own.
+    ///
+    /// # Errors
+    /// When this machine cannot run such an engine.
+    pub fn new(options: &EngineOptions) -> Result<Self> {
+        Ok(Self { engine: Arc::new(Engine::new(options)?), images: Arc::default() })
+    }
+
+    /// Runs `log` from its genesis.
+    ///
+    /// # Errors
+    /// When a node would halt.
+    pub fn run(&self, log: &Log) -> Result<Ran> {
+        self.run_flushing(log, u64::MAX)
+    }
+
+    /// [`Self::run`], and the state is written to its store after each `entries` entries: nodes
+    /// flush when they like, so what is read may come from the store, or be newer, or both.
+    ///
+    /// # Errors
+    /// As [`Self::run`].
+    pub fn run_flushing(&self, log: &Log, entries: u64) -> Result<Ran> {
+        // Programs nest: the thread needs the stack that a realm's apply thread has.
+        thread::scope(|scope| {
+            let thread = thread::Builder::new().stack_size(THREAD_STACK_BYTES);
+            let running = thread.spawn_scoped(scope, || Node::new(log, self)?.run(log, entries))?;
+            running.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        })
+    }
 }
 
 /// What a log runs on: as much of a node as decides results.
@@ -82,13 +107,11 @@ struct Node {
 }
 
 impl Node {
-    fn new(log: &Log, options: &EngineOptions) -> Result<Self> {
+    fn new(log: &Log, runner: &Runner) -> Result<Self> {
         let writes = genesis_writes(&log.genesis)?;
         let (memory, defaults) = (InMemoryBackend::new(), Options::default());
         let store = Store::create_with_backend(memory, &log.genesis, writes, &defaults)?;
-        let engine = Engine::new(options)?;
-        let components = log.images.clone();
-        let images = Compiled { engine, components, images: Mutex::default() };
+        let images = Compiled { runner: runner.clone(), components: log.images.clone() };
         let machine = Machine::new(realm_id(&log.genesis), Arc::new(images), Vec::new());
         Ok(Self { machine, tip: store.tip(), flusher: store.flusher() })
     }
@@ -177,14 +200,13 @@ impl Node {
 
 /// Compiles an image when it is first asked for.
 struct Compiled {
-    engine: Engine,
+    runner: Runner,
     components: BTreeMap<Hash, Vec<u8>>,
-    images: Mutex<BTreeMap<Hash, Arc<Image>>>,
 }
 
 impl Images for Compiled {
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>, Error>, Halt> {
-        let mut images = self.images.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut images = self.runner.images.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(image) = images.get(hash) {
             return Ok(Ok(Arc::clone(image)));
         }
@@ -192,7 +214,7 @@ impl Images for Compiled {
         let component = component.ok_or_else(|| Halt::new(format!("image {hash}: is missing")))?;
         // An image of a text goes by the hash of the text, in what is said of it as well.
         let own = Hash::of(component);
-        match self.engine.load(&own, component) {
+        match self.runner.engine.load(&own, component) {
             Ok(image) => {
                 let image = Arc::new(image);
                 images.insert(*hash, Arc::clone(&image));

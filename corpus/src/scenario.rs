@@ -11,6 +11,8 @@ use std::collections::BTreeMap;
 pub struct Scenario {
     /// What it is for.
     pub about: String,
+    /// The semantics number of the genesis, if the scenario switches from a lower number.
+    pub(crate) genesis: Option<u32>,
     /// The guests, by the name that the steps use.
     #[serde(default)]
     pub(crate) guests: BTreeMap<String, Guest>,
@@ -41,6 +43,9 @@ pub(crate) struct Text {
     pub(crate) sequence: Option<u64>,
     /// What is wrong with the envelope.
     pub(crate) flaw: Option<Flaw>,
+    /// The field `semantics` of the entry, which the door sets for a switch.
+    #[serde(default)]
+    pub(crate) field: u32,
     /// Sends the envelope of that step again.
     pub(crate) replay: Option<String>,
     /// Asks a program.
@@ -196,6 +201,9 @@ pub(crate) enum Instruction {
         id: u64,
     },
     Leave {},
+    Semantics {
+        to: u32,
+    },
     Spawn {
         actor: String,
         program: String,
@@ -372,22 +380,30 @@ impl Scenario {
         })
     }
 
+    /// The files of `corpus/guests` that it runs.
+    pub(crate) fn text_guests(&self) -> impl Iterator<Item = &str> {
+        self.guests.values().filter_map(|guest| match guest {
+            Guest::Text(name) => Some(name.as_str()),
+            Guest::Built(_) => None,
+        })
+    }
+
     /// The same for the other guests that it is for.
     pub(crate) fn variants(&self) -> impl Iterator<Item = (String, Self)> {
-        let Self { about, guests, steps, .. } = self.clone();
+        let Self { about, genesis, guests, steps, .. } = self.clone();
         self.also.clone().into_iter().map(move |guest| {
             let about = format!("{about}: {guest}");
             let names = guests.keys().cloned();
             let guests = names.map(|name| (name, Guest::Built(guest.clone()))).collect();
-            (guest, Self { about, guests, also: Vec::new(), steps: steps.clone() })
+            (guest, Self { about, genesis, guests, also: Vec::new(), steps: steps.clone() })
         })
     }
 
-    /// The log it stands for.
+    /// The log it stands for at the semantics `number`.
     ///
     /// # Errors
     /// When a guest is missing, or a step is none.
-    pub fn log(&self, corpus: &Corpus, name: &str) -> Result<Log> {
-        making::log(self, corpus, name)
+    pub fn log(&self, corpus: &Corpus, number: u32, name: &str) -> Result<Log> {
+        making::log(self, corpus, number, name)
     }
 }

@@ -4,7 +4,7 @@
 
 mod common;
 
-use althing_corpus::{Log, Scenario, first_difference, generate, run, run_flushing};
+use althing_corpus::{Log, NUMBERS, Runner, first_difference, generate};
 use althing_protocol::SEMANTICS;
 use althing_sandbox::{Backend, EngineOptions, Reservation};
 use common::{cached, corpus};
@@ -33,59 +33,61 @@ fn interpreter() -> Vec<(&'static str, EngineOptions, u64)> {
     others.map(|(how, options, flush_entries)| (how, cached(options), flush_entries)).collect()
 }
 
-fn check(name: &str, log: &Log, ours: &EngineOptions, others: Vec<(&str, EngineOptions, u64)>) {
-    let lines = |options: &EngineOptions, flush_entries: u64| -> Vec<String> {
-        let ran = run_flushing(log, options, flush_entries).unwrap();
-        ran.lines.iter().map(ToString::to_string).collect()
+fn check(logs: &[(String, Log)], ours: &EngineOptions, others: Vec<(&str, EngineOptions, u64)>) {
+    let lines = |options: &EngineOptions, flush_entries: u64| -> Vec<Vec<String>> {
+        let runner = Runner::new(options).unwrap();
+        logs.iter()
+            .map(|(_, log)| runner.run_flushing(log, flush_entries).unwrap().texts())
+            .collect()
     };
     let ours = lines(ours, NEVER);
     for (how, options, flush_entries) in others {
-        if let Some(difference) = first_difference(&ours, lines(&options, flush_entries)) {
-            panic!("{name}, native from a pool and {how}, differ in {difference}");
+        let both = ours.iter().zip(lines(&options, flush_entries));
+        for ((name, _), (ours, theirs)) in logs.iter().zip(both) {
+            if let Some(difference) = first_difference(ours, theirs) {
+                panic!("{name}, native from a pool and {how}, differ in {difference}");
+            }
         }
     }
 }
 
-/// The scenarios whose lines are on record, or the others, as logs.
+/// The scenarios whose lines are on record, or the others, as logs of every number.
 fn logs(are_golden: bool) -> Vec<(String, Log)> {
-    let corpus = corpus();
-    let scenarios = corpus.scenarios(SEMANTICS).unwrap();
-    let wanted = scenarios.into_iter().filter(|(_, scenario)| scenario.is_golden() == are_golden);
-    let log = |(name, scenario): (String, Scenario)| {
-        let log = scenario.log(&corpus, &name).unwrap();
-        (name, log)
-    };
-    wanted.map(log).collect()
+    let (corpus, mut logs) = (corpus(), Vec::new());
+    for number in NUMBERS {
+        for (name, scenario) in corpus.scenarios(number).unwrap() {
+            if scenario.is_golden() == are_golden {
+                let log = scenario.log(&corpus, number, &name).unwrap();
+                logs.push((format!("{number}/{name}"), log));
+            }
+        }
+    }
+    logs
 }
 
 #[test]
 fn every_scenario_of_texts() {
-    for (name, log) in logs(true) {
-        check(&name, &log, &EngineOptions::default(), others());
-    }
+    check(&logs(true), &EngineOptions::default(), others());
 }
 
 #[test]
 fn every_scenario_of_built_guests() {
-    for (name, log) in logs(false) {
-        check(&name, &log, &cached(EngineOptions::default()), interpreter());
-    }
+    check(&logs(false), &cached(EngineOptions::default()), interpreter());
 }
 
 #[test]
 fn a_generated_log() {
-    let log = generate(&corpus(), 7, 2_500).unwrap();
-    check("generated", &log, &EngineOptions::default(), others());
+    let log = |number| generate(&corpus(), number, 7, 2_500).unwrap();
+    let logs: Vec<_> = NUMBERS.map(|number| (format!("{number}/generated"), log(number))).collect();
+    check(&logs, &EngineOptions::default(), others());
 }
 
 /// Another seed is another log, so that the test above compares something.
 #[test]
 fn logs_are_generated_from_their_seeds() {
-    let lines = |seed| {
-        let log = generate(&corpus(), seed, 50).unwrap();
-        let ran = run(&log, &EngineOptions::default()).unwrap();
-        ran.lines.iter().map(ToString::to_string).collect::<Vec<_>>()
-    };
+    let runner = Runner::new(&EngineOptions::default()).unwrap();
+    let lines =
+        |seed| runner.run(&generate(&corpus(), SEMANTICS, seed, 50).unwrap()).unwrap().texts();
     assert_eq!(first_difference(lines(1), lines(1)), None);
     assert_ne!(first_difference(lines(1), lines(2)), None);
 }

@@ -3,33 +3,54 @@
 
 mod common;
 
-use althing_corpus::{first_difference, run};
+use althing_corpus::{NUMBERS, Runner, first_difference};
 use althing_protocol::SEMANTICS;
 use althing_sandbox::EngineOptions;
 use common::corpus;
 use std::{env, fs};
 
-/// With `ALTHING_BLESS=1` the lines of this run become those on record. Once a release has this
-/// semantics number, a line that changes wants a new number.
+/// The numbers that are in a release, each with the hash of its files. Never change a line: the
+/// hash shows if a scenario and its outcomes were changed together.
+const FROZEN: &[(u32, &str)] =
+    &[(1, "a82886a695af93885efa33bc3d1241b0b876b11107eebc4ebf0d3164199c6914")];
+
+fn is_frozen(number: u32) -> bool {
+    FROZEN.iter().any(|(frozen, _)| *frozen == number)
+}
+
+#[test]
+fn the_files_of_released_numbers_are_unchanged() {
+    for number in NUMBERS {
+        let found = corpus().hash(number).unwrap().to_string();
+        match FROZEN.iter().find(|(frozen, _)| *frozen == number) {
+            Some((_, hash)) => assert_eq!(
+                found, *hash,
+                "corpus/logs/{number} or one of its guests has changed; undo the change, and put \
+                 new scenarios into corpus/logs/{SEMANTICS}"
+            ),
+            None => assert_eq!(number, SEMANTICS, "add ({number}, {found:?}) to FROZEN"),
+        }
+    }
+}
+
+/// With `ALTHING_BLESS=1`, the lines of the newest number go on record, unless it is frozen.
 #[test]
 fn the_lines_on_record_come_out() {
     let bless = env::var_os("ALTHING_BLESS").is_some_and(|value| value == "1");
-    let corpus = corpus();
+    let (corpus, runner) = (corpus(), Runner::new(&EngineOptions::default()).unwrap());
     let mut differences = Vec::new();
-    for (name, scenario) in corpus.scenarios(SEMANTICS).unwrap() {
-        if !scenario.is_golden() {
-            continue;
-        }
-        let log = scenario.log(&corpus, &name).unwrap();
-        let ran = run(&log, &EngineOptions::default()).unwrap();
-        let found: Vec<String> = ran.lines.iter().map(ToString::to_string).collect();
-        let path = corpus.expected(SEMANTICS, &name);
-        if bless {
-            fs::write(&path, found.join("\n") + "\n").unwrap();
-        }
-        let recorded = fs::read_to_string(&path).unwrap_or_default();
-        if let Some(difference) = first_difference(recorded.lines(), &found) {
-            differences.push(format!("{name}, {difference}"));
+    for number in NUMBERS {
+        let scenarios = corpus.scenarios(number).unwrap();
+        for (name, scenario) in scenarios.iter().filter(|(_, scenario)| scenario.is_golden()) {
+            let found = runner.run(&scenario.log(&corpus, number, name).unwrap()).unwrap().texts();
+            let path = corpus.expected(number, name);
+            if bless && number == SEMANTICS && !is_frozen(number) {
+                fs::write(&path, found.join("\n") + "\n").unwrap();
+            }
+            let recorded = fs::read_to_string(&path).unwrap_or_default();
+            if let Some(difference) = first_difference(recorded.lines(), &found) {
+                differences.push(format!("{number}/{name}, {difference}"));
+            }
         }
     }
     assert!(

@@ -3,8 +3,7 @@
 
 mod common;
 
-use althing_corpus::{Ran, run};
-use althing_protocol::SEMANTICS;
+use althing_corpus::{NUMBERS, Ran, Runner};
 use althing_sandbox::EngineOptions;
 use common::{cached, corpus};
 use std::ops::Bound;
@@ -34,12 +33,19 @@ fn seen(ran: &Ran) -> Seen {
 
 #[test]
 fn every_language_gives_the_state_that_rust_gives() {
+    let runner = Runner::new(&cached(EngineOptions::default())).unwrap();
+    for number in NUMBERS {
+        compare_counters(&runner, number);
+    }
+}
+
+fn compare_counters(runner: &Runner, number: u32) {
     let corpus = corpus();
     let mut all: Vec<(String, Seen)> = Vec::new();
-    for (name, scenario) in corpus.scenarios(SEMANTICS).unwrap() {
+    for (name, scenario) in corpus.scenarios(number).unwrap() {
         if name.split('/').next() == Some("counter") {
-            let log = scenario.log(&corpus, &name).unwrap();
-            all.push((name, seen(&run(&log, &cached(EngineOptions::default())).unwrap())));
+            let log = scenario.log(&corpus, number, &name).unwrap();
+            all.push((name, seen(&runner.run(&log).unwrap())));
         }
     }
     let names: Vec<&str> = all.iter().map(|(name, _)| name.as_str()).collect();
@@ -47,6 +53,6 @@ fn every_language_gives_the_state_that_rust_gives() {
     let (_, rust) = &all[0];
     assert_eq!(rust.pairs.len(), 3, "{rust:?}");
     for (name, other) in &all {
-        assert_eq!(rust, other, "{name}");
+        assert_eq!(rust, other, "{number}/{name}");
     }
 }

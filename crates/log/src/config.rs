@@ -19,14 +19,12 @@ pub struct LogConfig {
     /// Raft id of this node: given out by the realm, never reused, at most [`NODE_MAX`]. Written
     /// into the directory.
     pub node: u64,
-    /// How long a flush waits for more records to join it, in microseconds. Waited in full when
-    /// fewer than 2,048 appends come, so it is a floor under the latency of one write; 0 gives
-    /// every append a flush of its own and costs group commit.
+    /// If several appends shared the last flush, the next flush waits this long for more, in microseconds. A
+    /// lone writer never waits.
     pub flush_wait_us: u64,
-    /// A segment is closed when it has grown past this many bytes. The segment in use is held in
-    /// memory whole, and is read whole when the log opens.
+    /// A segment is closed when it has grown past this many bytes.
     pub segment_bytes_max: usize,
-    /// Entries of closed segments kept in memory, in bytes; older ones are read from disk.
+    /// The newest entries that are kept in memory, in bytes; older ones are read from disk.
     pub cache_bytes_max: usize,
     /// Between two heartbeats of a leader, in milliseconds. A heartbeat counts when it is answered
     /// within this time: more than the round trip to most of the nodes.

@@ -4,6 +4,7 @@ use althing_protocol::Error;
 use openraft::alias::WatchReceiverOf;
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::Fatal;
+use openraft::metrics::RaftServerMetrics;
 use openraft::{RaftMetrics, RaftTypeConfig};
 use std::fmt::Display;
 use std::sync::{Arc, OnceLock};
@@ -44,18 +45,13 @@ impl Fault {
 /// Follows the engine until it ends. One that fails leaves the last of what it said to be seen, as if
 /// it went on: a leader would lead for ever.
 pub(crate) async fn follow<C: RaftTypeConfig>(
-    mut metrics: WatchReceiverOf<C, RaftMetrics<C>>,
+    mut seldom: WatchReceiverOf<C, RaftServerMetrics<C>>,
+    metrics: WatchReceiverOf<C, RaftMetrics<C>>,
     fault: Fault,
 ) {
-    let ended = loop {
-        let ended = metrics.borrow_watched().running_state.clone().err();
-        if ended.is_some() {
-            break ended;
-        }
-        if metrics.changed().await.is_err() {
-            break metrics.borrow_watched().running_state.clone().err();
-        }
-    };
+    // Both channels close with the engine, but `metrics` would wake this task several times for each entry.
+    while seldom.changed().await.is_ok() {}
+    let ended = metrics.borrow_watched().running_state.clone().err();
     match ended {
         Some(Fatal::Stopped) => {}
         Some(fatal) => fault.set(format_args!("the consensus engine failed: {fatal}")),

@@ -1,4 +1,4 @@
-//! The replicated log of a realm: openraft decides, raft-log keeps, a [`Transport`] carries to the
+//! The replicated log of a realm: openraft decides, segments keep, a [`Transport`] carries to the
 //! other nodes, a [`Replica`] applies.
 //!
 //! One voter is a cluster of one: there is one code path. What is proposed is opaque bytes here.

@@ -161,7 +161,11 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let engine = Raft::new(config.node, engine_config, remotes, store.clone(), machine)
             .await
             .map_err(|fatal| fault.error(fatal))?;
-        drop(T::spawn(follow::<Types<R::Response, T>>(engine.metrics(), fault.clone())));
+        drop(T::spawn(follow::<Types<R::Response, T>>(
+            engine.server_metrics(),
+            engine.metrics(),
+            fault.clone(),
+        )));
         let log = Self {
             engine,
             store,

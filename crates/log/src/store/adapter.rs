@@ -12,10 +12,14 @@ use std::collections::VecDeque;
 use std::fmt::{Debug, Display};
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 /// What one read takes into memory, when it may stop early.
 const READ_BYTES_MAX: usize = 1 << 20;
+/// Beyond this, an append waits for the disk. A leader decides with its followers alone, so its own disk can fall
+/// behind without end. The limit is high, because a leader that waits sends no heartbeats.
+const UNFLUSHED_BYTES_MAX: usize = 128 << 20;
 /// What is read at once from disk: the engine cannot append meanwhile.
 const SLICE_BYTES_MAX: usize = 64 << 10;
 
@@ -25,6 +29,7 @@ pub(crate) struct Store {
     storage: Arc<RwLock<Option<Box<dyn Storage>>>>,
     fault: Fault,
     appended: Appended,
+    unflushed_bytes: Arc<AtomicUsize>,
 }
 
 /// Shown each command as it is appended.
@@ -32,7 +37,12 @@ pub(crate) type Appended = Arc<dyn Fn(u64, &Bytes) + Send + Sync>;
 
 impl Store {
     pub(crate) fn new(storage: Box<dyn Storage>, fault: Fault, appended: Appended) -> Self {
-        Self { storage: Arc::new(RwLock::new(Some(storage))), fault, appended }
+        Self {
+            storage: Arc::new(RwLock::new(Some(storage))),
+            fault,
+            appended,
+            unflushed_bytes: Arc::default(),
+        }
     }
 
     pub(crate) fn state(&self) -> io::Result<State> {
@@ -287,10 +297,15 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
                 (self.appended)(record.id.index, bytes);
             }
         }
-        let fault = self.fault.clone();
+        let bytes = records.iter().map(|record| record.body.len()).sum();
+        if self.unflushed_bytes.fetch_add(bytes, Ordering::Relaxed) > UNFLUSHED_BYTES_MAX {
+            self.durably(|_| Ok(())).await?;
+        }
+        let (fault, unflushed_bytes) = (self.fault.clone(), Arc::clone(&self.unflushed_bytes));
         self.with_mut(|storage| {
             storage.append(records)?;
             storage.flush(Box::new(move |result| {
+                unflushed_bytes.fetch_sub(bytes, Ordering::Relaxed);
                 callback.io_completed(result.inspect_err(|error| flush_failed(&fault, error)));
             }))
         })

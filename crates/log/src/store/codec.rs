@@ -1,173 +1,224 @@
-//! The bytes of records: what raft-log wraps with a type and a CRC-32. All numbers big-endian.
+//! The bytes of a segment: one change after the other. All numbers are big-endian.
 //!
 //! ```text
+//! change    type u32, fields, CRC-32 of type and fields as u64
 //! name      leader u64 (term in the upper 44 bits, node in the lower 20), index u64
 //! vote      term u64, node u64, committed u8
-//! payload   mark u64, kind u8, length u32, bytes
+//! X?        0 u8; or 1 u8, X
 //! ```
+//!
+//! The released binary reads and writes these bytes with the crate raft-log. `released.rs` compares both ways.
 
-use super::mark::Mark;
-use super::{Body, Done, Id, Vote};
-use crate::NODE_MAX;
-use bytes::Bytes;
-use raft_log::codeq::{Decode, Encode};
-use std::io::{self, Read, Write};
-use std::sync::Arc;
+use super::{Body, Id, Record, State, Vote};
+use crate::{ENTRY_BYTES_MAX, NODE_MAX};
+use bytes::{Buf, BufMut, Bytes};
+use std::io;
 
-/// A length beyond it is damage, found before memory is taken for it.
-const BODY_BYTES_MAX: usize = crate::ENTRY_BYTES_MAX;
-
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct WalTypes;
-
-impl raft_log::Types for WalTypes {
-    type LogId = Name;
-    type LogPayload = Payload;
-    type Vote = Vote;
-    type Callback = Flushed;
-    type UserData = ();
-
-    fn log_index(name: &Name) -> u64 {
-        name.index
-    }
-
-    fn payload_size(payload: &Payload) -> u64 {
-        payload.body.len() as u64
-    }
-}
-
-/// What a record of an entry carries besides its id.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Payload {
-    /// Offset up to which the log was durable when this was written, masked with the log's salt.
-    pub(crate) mark: u64,
-    pub(crate) body: Body,
-}
-
-/// An [`Id`] in two words: one of it is in memory for each entry that is kept. Its order is the
-/// order of ids.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Name {
-    leader: u64,
-    index: u64,
-}
+const VOTE: u32 = 0;
+pub(super) const APPEND: u32 = 1;
+const COMMIT: u32 = 2;
+const TRUNCATE: u32 = 3;
+const PURGE: u32 = 4;
+const BEGIN: u32 = 5;
+/// The bytes around the state that begins a segment: a version, and an optional field that is never there.
+const BEGIN_FRAME: (u8, u8) = (1, 0);
 
 const NODE_BITS: u32 = (NODE_MAX + 1).trailing_zeros();
-/// The largest term with room in a [`Name`].
+/// The largest term with room in a name.
 pub(crate) const TERM_MAX: u64 = u64::MAX >> NODE_BITS;
 /// A log as long as this would take longer than any machine lasts; counting on from here cannot
 /// overflow.
 pub(crate) const INDEX_MAX: u64 = 1 << 62;
 
-impl TryFrom<Id> for Name {
-    type Error = io::Error;
+/// One change of the log.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Change {
+    Vote(Vote),
+    Append {
+        record: Record,
+        /// The offset up to which the log was durable when the entry was written, masked with the log's salt.
+        mark: u64,
+    },
+    Commit(Id),
+    TruncateAfter(Option<Id>),
+    Purge(Id),
+    /// Each segment begins with the whole state, so that older segments can go.
+    Begin(State),
+}
 
-    fn try_from(id: Id) -> io::Result<Self> {
-        if id.node > NODE_MAX || id.term > TERM_MAX {
-            return Err(invalid(format!("no room for term {} of node {}", id.term, id.node)));
+impl Change {
+    /// Adds the bytes of the change to `out`.
+    pub(super) fn encode(&self, out: &mut Vec<u8>) -> io::Result<()> {
+        let start = out.len();
+        match self {
+            Self::Vote(vote) => put_vote(typed(out, VOTE), vote),
+            Self::Append { record, mark } => {
+                put_name(typed(out, APPEND), &record.id)?;
+                out.put_u64(*mark);
+                put_body(out, &record.body)?;
+            }
+            Self::Commit(id) => put_name(typed(out, COMMIT), id)?,
+            Self::TruncateAfter(id) => put_optional_name(typed(out, TRUNCATE), id)?,
+            Self::Purge(id) => put_name(typed(out, PURGE), id)?,
+            Self::Begin(state) => put_state(typed(out, BEGIN), state)?,
         }
-        Ok(Self { leader: id.term << NODE_BITS | id.node, index: id.index })
+        let sum = crc32fast::hash(&out[start..]);
+        out.put_u64(sum.into());
+        Ok(())
     }
 }
 
-impl From<Name> for Id {
-    fn from(name: Name) -> Self {
-        Self { term: name.leader >> NODE_BITS, node: name.leader & NODE_MAX, index: name.index }
+fn typed(out: &mut Vec<u8>, kind: u32) -> &mut Vec<u8> {
+    out.put_u32(kind);
+    out
+}
+
+fn put_name(out: &mut Vec<u8>, id: &Id) -> io::Result<()> {
+    if id.node > NODE_MAX || id.term > TERM_MAX {
+        return Err(io::Error::other(format!("no room for term {} of node {}", id.term, id.node)));
+    }
+    out.put_u64(id.term << NODE_BITS | id.node);
+    out.put_u64(id.index);
+    Ok(())
+}
+
+fn put_optional_name(out: &mut Vec<u8>, id: &Option<Id>) -> io::Result<()> {
+    out.put_u8(id.is_some().into());
+    id.iter().try_for_each(|id| put_name(out, id))
+}
+
+fn put_vote(out: &mut Vec<u8>, vote: &Vote) {
+    out.put_u64(vote.term);
+    out.put_u64(vote.node);
+    out.put_u8(vote.committed.into());
+}
+
+fn put_body(out: &mut Vec<u8>, body: &Body) -> io::Result<()> {
+    let (kind, bytes): (u8, &[u8]) = match body {
+        Body::Blank => (0, &[]),
+        Body::Command(bytes) => (1, bytes),
+        Body::Membership(bytes) => (2, bytes),
+    };
+    if bytes.len() > ENTRY_BYTES_MAX {
+        return Err(io::Error::other(format!("no room for an entry of {} bytes", bytes.len())));
+    }
+    out.put_u8(kind);
+    out.put_u32(bytes.len() as u32);
+    out.put_slice(bytes);
+    Ok(())
+}
+
+fn put_state(out: &mut Vec<u8>, state: &State) -> io::Result<()> {
+    out.put_u8(BEGIN_FRAME.0);
+    out.put_u8(state.vote.is_some().into());
+    if let Some(vote) = &state.vote {
+        put_vote(out, vote);
+    }
+    for id in [&state.last, &state.committed, &state.purged] {
+        put_optional_name(out, id)?;
+    }
+    out.put_u8(BEGIN_FRAME.1);
+    Ok(())
+}
+
+/// Reads changes, up to the first one that is torn or damaged. The entries share the memory of the bytes.
+pub(super) struct Changes<'a> {
+    bytes: &'a Bytes,
+    /// The offset behind the last whole change.
+    pub(super) end: usize,
+}
+
+impl<'a> Changes<'a> {
+    pub(super) fn at(bytes: &'a Bytes, offset: usize) -> Self {
+        Self { bytes, end: offset }
     }
 }
 
-impl Encode for Name {
-    fn encode<W: Write>(&self, mut w: W) -> io::Result<usize> {
-        Ok(self.leader.encode(&mut w)? + self.index.encode(&mut w)?)
-    }
-}
+impl Iterator for Changes<'_> {
+    type Item = Change;
 
-impl Decode for Name {
-    fn decode<R: Read>(mut r: R) -> io::Result<Self> {
-        Ok(Self { leader: u64::decode(&mut r)?, index: u64::decode(&mut r)? })
-    }
-}
-
-impl Encode for Vote {
-    fn encode<W: Write>(&self, mut w: W) -> io::Result<usize> {
-        Ok(self.term.encode(&mut w)? + self.node.encode(&mut w)? + self.committed.encode(&mut w)?)
-    }
-}
-
-impl Decode for Vote {
-    fn decode<R: Read>(mut r: R) -> io::Result<Self> {
-        Ok(Self {
-            term: u64::decode(&mut r)?,
-            node: u64::decode(&mut r)?,
-            committed: bool::decode(&mut r)?,
+    fn next(&mut self) -> Option<Change> {
+        let mut fields = Fields { all: self.bytes, rest: self.bytes.get(self.end..)? };
+        let change = fields.change()?;
+        let sum = crc32fast::hash(&self.bytes[self.end..fields.offset()]);
+        (fields.number()? == u64::from(sum)).then(|| {
+            self.end = fields.offset();
+            change
         })
     }
 }
 
-impl Encode for Payload {
-    fn encode<W: Write>(&self, mut w: W) -> io::Result<usize> {
-        let (kind, bytes): (u8, &[u8]) = match &self.body {
-            Body::Blank => (0, &[]),
-            Body::Command(bytes) => (1, bytes),
-            Body::Membership(bytes) => (2, bytes),
+/// Each method gives none if the bytes end early or make no sense.
+struct Fields<'a> {
+    all: &'a Bytes,
+    rest: &'a [u8],
+}
+
+impl Fields<'_> {
+    fn offset(&self) -> usize {
+        self.all.len() - self.rest.len()
+    }
+
+    fn change(&mut self) -> Option<Change> {
+        Some(match self.rest.try_get_u32().ok()? {
+            VOTE => Change::Vote(self.vote()?),
+            APPEND => {
+                let (id, mark, body) = (self.name()?, self.number()?, self.body()?);
+                Change::Append { record: Record { id, body }, mark }
+            }
+            COMMIT => Change::Commit(self.name()?),
+            TRUNCATE => Change::TruncateAfter(self.optional(Self::name)?),
+            PURGE => Change::Purge(self.name()?),
+            BEGIN => Change::Begin(self.state()?),
+            _ => return None,
+        })
+    }
+
+    fn byte(&mut self) -> Option<u8> {
+        self.rest.try_get_u8().ok()
+    }
+
+    fn number(&mut self) -> Option<u64> {
+        self.rest.try_get_u64().ok()
+    }
+
+    fn flag(&mut self) -> Option<bool> {
+        self.byte().filter(|byte| *byte <= 1).map(|byte| byte == 1)
+    }
+
+    fn optional<T>(&mut self, read: fn(&mut Self) -> Option<T>) -> Option<Option<T>> {
+        if self.flag()? { read(self).map(Some) } else { Some(None) }
+    }
+
+    fn name(&mut self) -> Option<Id> {
+        let (leader, index) = (self.number()?, self.number()?);
+        Some(Id { term: leader >> NODE_BITS, node: leader & NODE_MAX, index })
+    }
+
+    fn vote(&mut self) -> Option<Vote> {
+        Some(Vote { term: self.number()?, node: self.number()?, committed: self.flag()? })
+    }
+
+    fn body(&mut self) -> Option<Body> {
+        let (kind, length) = (self.byte()?, self.rest.try_get_u32().ok()? as usize);
+        let bytes = self.all.slice_ref(self.rest.split_off(..length)?);
+        match kind {
+            0 if length == 0 => Some(Body::Blank),
+            1 => Some(Body::Command(bytes)),
+            2 => Some(Body::Membership(bytes)),
+            _ => None,
+        }
+    }
+
+    fn state(&mut self) -> Option<State> {
+        let version = self.byte()?;
+        let state = State {
+            vote: self.optional(Self::vote)?,
+            last: self.optional(Self::name)?,
+            committed: self.optional(Self::name)?,
+            purged: self.optional(Self::name)?,
         };
-        assert!(bytes.len() <= BODY_BYTES_MAX, "a record of {} bytes", bytes.len());
-        let head = self.mark.encode(&mut w)?
-            + kind.encode(&mut w)?
-            + (bytes.len() as u32).encode(&mut w)?;
-        w.write_all(bytes)?;
-        Ok(head + bytes.len())
-    }
-}
-
-impl Decode for Payload {
-    fn decode<R: Read>(mut r: R) -> io::Result<Self> {
-        let mark = u64::decode(&mut r)?;
-        let kind = u8::decode(&mut r)?;
-        let length = u32::decode(&mut r)? as usize;
-        if length > BODY_BYTES_MAX {
-            return Err(invalid(format!(
-                "a body of {length} bytes, the limit is {BODY_BYTES_MAX}"
-            )));
-        }
-        let mut bytes = vec![0; length];
-        r.read_exact(&mut bytes)?;
-        let body = match kind {
-            0 if length == 0 => Body::Blank,
-            1 => Body::Command(Bytes::from(bytes)),
-            2 => Body::Membership(Bytes::from(bytes)),
-            _ => return Err(invalid(format!("a body of kind {kind}"))),
-        };
-        Ok(Self { mark, body })
-    }
-}
-
-fn invalid(message: String) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, message)
-}
-
-/// Told the result of one flush; tells the mark first, so that what is acknowledged is marked.
-pub(crate) struct Flushed {
-    pub(crate) upto: u64,
-    pub(crate) mark: Arc<Mark>,
-    pub(crate) done: Option<Done>,
-}
-
-impl raft_log::Callback for Flushed {
-    fn send(mut self, result: io::Result<()>) {
-        let result = result.and_then(|()| self.mark.advance(self.upto));
-        if let Some(done) = self.done.take() {
-            done(result);
-        }
-    }
-}
-
-impl Drop for Flushed {
-    /// The flushing thread drops what is queued behind a failure.
-    fn drop(&mut self) {
-        if let Some(done) = self.done.take() {
-            done(Err(io::Error::other("the flush before this one failed")));
-        }
+        ((version, self.byte()?) == BEGIN_FRAME).then_some(state)
     }
 }
 
@@ -176,15 +227,15 @@ mod tests {
     #![allow(clippy::unwrap_used)]
 
     use super::*;
-    use proptest::prelude::*;
-    use raft_log::{RaftLogAction, RaftLogRecord, WALRecord};
+    use proptest::{option, prelude::*, test_runner::RngSeed};
 
     fn ids() -> impl Strategy<Value = Id> {
-        (0..1_u64 << 44, 0..=NODE_MAX, any::<u64>()).prop_map(|(term, node, index)| Id {
-            term,
-            node,
-            index,
-        })
+        let id = |(term, node, index)| Id { term, node, index };
+        (0..=TERM_MAX, 0..=NODE_MAX, any::<u64>()).prop_map(id)
+    }
+
+    fn votes() -> impl Strategy<Value = Vote> {
+        any::<(u64, u64, bool)>().prop_map(|(term, node, committed)| Vote { term, node, committed })
     }
 
     fn bodies() -> impl Strategy<Value = Body> {
@@ -196,35 +247,47 @@ mod tests {
         ]
     }
 
+    fn changes() -> impl Strategy<Value = Change> {
+        let append = |(id, body, mark)| Change::Append { record: Record { id, body }, mark };
+        let begin = |(vote, last, committed, purged)| {
+            Change::Begin(State { vote, last, committed, purged })
+        };
+        let id = || option::of(ids());
+        prop_oneof![
+            votes().prop_map(Change::Vote),
+            (ids(), bodies(), any::<u64>()).prop_map(append),
+            ids().prop_map(Change::Commit),
+            id().prop_map(Change::TruncateAfter),
+            ids().prop_map(Change::Purge),
+            (option::of(votes()), id(), id(), id()).prop_map(begin),
+        ]
+    }
+
+    fn read(bytes: &[u8]) -> Vec<Change> {
+        Changes::at(&Bytes::copy_from_slice(bytes), 0).collect()
+    }
+
     proptest! {
-        #[test]
-        fn names_keep_what_ids_say_and_their_order(a in ids(), b in ids()) {
-            let (x, y) = (Name::try_from(a).unwrap(), Name::try_from(b).unwrap());
-            prop_assert_eq!(Id::from(x), a);
-            prop_assert_eq!(x.cmp(&y), a.cmp(&b));
-        }
+        #![proptest_config(ProptestConfig { cases: 2_000, rng_seed: RngSeed::Fixed(1), ..Default::default() })]
 
         #[test]
-        fn a_record_survives_and_a_changed_one_does_not(
-            id in ids(), mark: u64, body in bodies(), place: prop::sample::Index, bit in 0..8_u32,
+        fn a_change_survives_and_a_damaged_one_does_not(
+            change in changes(), place: prop::sample::Index, bit in 0..8_u32,
         ) {
-            let payload = Payload { mark, body };
-            let action = RaftLogAction::<WalTypes>::Append(Name::try_from(id).unwrap(), payload);
-            let record: RaftLogRecord<WalTypes> = WALRecord::Action(action);
             let mut bytes = Vec::new();
-            prop_assert_eq!(record.encode(&mut bytes).unwrap(), bytes.len());
-            prop_assert!(RaftLogRecord::<WalTypes>::decode(&bytes[..]).unwrap() == record);
+            change.encode(&mut bytes).unwrap();
+            prop_assert_eq!(read(&bytes), [change]);
             let place = place.index(bytes.len());
             bytes[place] ^= 1 << bit;
-            prop_assert!(RaftLogRecord::<WalTypes>::decode(&bytes[..]).is_err());
-            bytes.truncate(place);
-            prop_assert!(RaftLogRecord::<WalTypes>::decode(&bytes[..]).is_err());
+            prop_assert_eq!(read(&bytes), []);
+            prop_assert_eq!(read(&bytes[..place]), []);
         }
     }
 
     #[test]
     fn a_term_or_node_without_room_is_refused() {
-        assert!(Name::try_from(Id { term: 1 << 44, node: 0, index: 0 }).is_err());
-        assert!(Name::try_from(Id { term: 0, node: NODE_MAX + 1, index: 0 }).is_err());
+        for (term, node) in [(TERM_MAX + 1, 0), (0, NODE_MAX + 1)] {
+            assert!(Change::Commit(Id { term, node, index: 0 }).encode(&mut Vec::new()).is_err());
+        }
     }
 }

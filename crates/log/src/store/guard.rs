@@ -6,9 +6,10 @@
 //! neither holds, `at` lies in the batch that was being flushed: it is cut off, with what follows.
 
 use super::Id;
-use super::codec::WalTypes;
-use raft_log::codeq::Decode;
-use raft_log::{RaftLogAction, RaftLogRecord, WALRecord, chunked_wal};
+use super::codec::{APPEND, Change, Changes};
+use super::files;
+use super::index::Index;
+use bytes::Bytes;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -20,15 +21,9 @@ pub(crate) struct Damage {
     pub(crate) file: PathBuf,
     /// Offset in the file.
     pub(crate) at: u64,
-    /// The last entry before it in that file.
+    /// The last entry before it.
     pub(crate) last: Option<Id>,
     pub(crate) what: &'static str,
-}
-
-/// A segment: its file, and the offset of its first byte in the log.
-struct Segment {
-    file: PathBuf,
-    start: u64,
 }
 
 /// The whole records that a segment begins with.
@@ -39,8 +34,9 @@ struct Whole {
 
 /// Cuts off what was never acknowledged. What was, and cannot be read, is damage.
 pub(crate) fn mend_tail(wal: &Path, mark: u64, salt: u64) -> io::Result<Result<(), Damage>> {
-    let mut segments = list(wal)?;
-    while let Some(Segment { file, start }) = segments.pop() {
+    let mut segments = files::list(wal)?;
+    while let Some(start) = segments.pop() {
+        let file = files::path(wal, start);
         let bytes = read_from_disk(&file)?;
         let whole = walk(&bytes);
         let at = start + whole.end as u64;
@@ -82,67 +78,69 @@ pub(crate) fn mend_tail(wal: &Path, mark: u64, salt: u64) -> io::Result<Result<(
 
 /// Reads the bytes on the disk. After a flush that failed, Linux takes the pages for clean, and would go
 /// on showing what the disk does not have.
-fn read_from_disk(file: &Path) -> io::Result<Vec<u8>> {
+fn read_from_disk(file: &Path) -> io::Result<Bytes> {
     let open = File::open(file)?;
     // Pages that are still to be written stay in memory otherwise.
     open.sync_all()?;
     rustix::fs::fadvise(&open, 0, None, rustix::fs::Advice::DontNeed)?;
-    fs::read(file)
+    fs::read(file).map(Bytes::from)
 }
 
-/// The first damage in any segment.
-pub(crate) fn find(wal: &Path) -> io::Result<Option<Damage>> {
-    for Segment { file, .. } in list(wal)? {
-        let bytes = fs::read(&file)?;
-        let Whole { end, last } = walk(&bytes);
-        if end < bytes.len() || end == 0 {
-            return Ok(Some(Damage { file, at: end as u64, last, what: "a record is damaged" }));
+/// Checks every record of every segment, and notes where the entries lie.
+pub(super) fn scan(wal: &Path) -> io::Result<Result<Index, Damage>> {
+    let mut index = Index::default();
+    for start in files::list(wal)? {
+        let file = files::path(wal, start);
+        if let Err(what) = scan_segment(&fs::read(&file)?.into(), start, &mut index) {
+            let (at, last) = (index.end.saturating_sub(start), index.state.last);
+            return Ok(Err(Damage { file, at, last, what }));
         }
     }
-    Ok(None)
+    Ok(Ok(index))
 }
 
-fn list(wal: &Path) -> io::Result<Vec<Segment>> {
-    let mut segments = Vec::new();
-    for entry in fs::read_dir(wal)? {
-        let entry = entry?;
-        let name = entry.file_name();
-        if let Ok(start) = chunked_wal::Config::parse_chunk_file_name(&name.to_string_lossy()) {
-            segments.push(Segment { file: entry.path(), start });
+fn scan_segment(bytes: &Bytes, start: u64, index: &mut Index) -> Result<(), &'static str> {
+    if index.newest().is_some() && index.end != start {
+        return Err("the segment before it is missing or has another length: the log breaks");
+    }
+    let mut changes = Changes::at(bytes, 0);
+    loop {
+        let at = changes.end;
+        let change = changes.next().ok_or("a record is damaged")?;
+        let offsets = start + at as u64..start + changes.end as u64;
+        if matches!(change, Change::Begin(_)) != (at == 0) || index.note(&change, offsets).is_err()
+        {
+            return Err("a record is out of place");
+        }
+        if changes.end == bytes.len() {
+            return Ok(());
         }
     }
-    segments.sort_by_key(|segment| segment.start);
-    Ok(segments)
 }
 
-fn walk(bytes: &[u8]) -> Whole {
-    let mut whole = Whole { end: 0, last: None };
-    while whole.end < bytes.len() {
-        let mut rest = &bytes[whole.end..];
-        let Ok(record) = RaftLogRecord::<WalTypes>::decode(&mut rest) else { break };
-        if let WALRecord::Action(RaftLogAction::Append(name, _)) = record {
-            whole.last = Some(name.into());
+fn walk(bytes: &Bytes) -> Whole {
+    let (mut changes, mut last) = (Changes::at(bytes, 0), None);
+    for change in &mut changes {
+        if let Change::Append { record, .. } = change {
+            last = Some(record.id);
         }
-        whole.end = bytes.len() - rest.len();
     }
-    whole
+    Whole { end: changes.end, last }
 }
 
 /// Whether a record behind `from` says that the log was durable beyond `from` when it was written.
-fn durable_beyond(bytes: &[u8], from: usize, start: u64, salt: u64) -> bool {
-    const APPEND: [u8; 4] = [0, 0, 0, 1];
+fn durable_beyond(bytes: &Bytes, from: usize, start: u64, salt: u64) -> bool {
+    let append = APPEND.to_be_bytes();
     let behind = from + 1;
-    bytes.get(behind..).unwrap_or_default().windows(APPEND.len()).enumerate().any(|(i, tag)| {
-        if tag != APPEND {
+    bytes.get(behind..).unwrap_or_default().windows(append.len()).enumerate().any(|(i, tag)| {
+        if tag != append {
             return false;
         }
         let at = behind + i;
-        let Ok(WALRecord::Action(RaftLogAction::Append(_, payload))) =
-            RaftLogRecord::<WalTypes>::decode(&bytes[at..])
-        else {
+        let Some(Change::Append { mark, .. }) = Changes::at(bytes, at).next() else {
             return false;
         };
-        let mark = payload.mark ^ salt;
+        let mark = mark ^ salt;
         // What lies beyond the record itself was not durable before it: such bytes are no record.
         mark > start + from as u64 && mark <= start + at as u64
     })

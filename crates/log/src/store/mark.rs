@@ -4,12 +4,10 @@
 //! loss it may lag, and it never runs ahead. Layout: 16 bytes of name, then two slots of
 //! {offset u64, CRC-32 of those 8 bytes as u64}, little-endian, written in turn.
 
-use raft_log::codeq::config::{CodeqConfig, Crc32fast};
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 const NAME: &[u8; 16] = b"althing durable1";
 const SLOT_BYTES: usize = 16;
@@ -18,8 +16,8 @@ const SLOT_BYTES: usize = 16;
 #[derive(Debug)]
 pub(crate) struct Mark {
     file: File,
-    offset: AtomicU64,
-    writes: AtomicU64,
+    offset: u64,
+    writes: u64,
 }
 
 impl Mark {
@@ -39,24 +37,26 @@ impl Mark {
             file.write_all_at(NAME, 0)?;
         }
         // The next write goes to the other slot.
-        Ok(Self { file, offset: AtomicU64::new(offset), writes: AtomicU64::new(newest + 1) })
+        Ok(Self { file, offset, writes: newest + 1 })
     }
 
     pub(crate) fn offset(&self) -> u64 {
-        self.offset.load(Ordering::Acquire)
+        self.offset
     }
 
-    /// The log is durable up to `offset`. Called by one thread at a time, the one that flushes.
-    pub(crate) fn advance(&self, offset: u64) -> io::Result<()> {
+    /// The log is durable up to `offset`.
+    pub(crate) fn advance(&mut self, offset: u64) -> io::Result<()> {
         if offset <= self.offset() {
             return Ok(());
         }
-        let slot = self.writes.fetch_add(1, Ordering::Relaxed) % 2;
+        let slot = self.writes % 2;
+        self.writes += 1;
         let mut bytes = [0; SLOT_BYTES];
         bytes[..8].copy_from_slice(&offset.to_le_bytes());
-        bytes[8..].copy_from_slice(&Crc32fast::hash(&offset.to_le_bytes()).to_le_bytes());
+        bytes[8..]
+            .copy_from_slice(&u64::from(crc32fast::hash(&offset.to_le_bytes())).to_le_bytes());
         self.file.write_all_at(&bytes, NAME.len() as u64 + slot * SLOT_BYTES as u64)?;
-        self.offset.store(offset, Ordering::Release);
+        self.offset = offset;
         Ok(())
     }
 
@@ -68,5 +68,6 @@ impl Mark {
 fn parse(slot: &[u8]) -> Option<u64> {
     let offset: [u8; 8] = slot[..8].try_into().ok()?;
     let sum: [u8; 8] = slot[8..].try_into().ok()?;
-    (u64::from_le_bytes(sum) == Crc32fast::hash(&offset)).then_some(u64::from_le_bytes(offset))
+    (u64::from_le_bytes(sum) == u64::from(crc32fast::hash(&offset)))
+        .then_some(u64::from_le_bytes(offset))
 }

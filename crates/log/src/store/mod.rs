@@ -4,11 +4,16 @@ mod adapter;
 mod behind;
 mod codec;
 mod dir;
+mod files;
 mod guard;
+mod index;
 mod mark;
 mod page;
 mod recent;
+#[cfg(test)]
+mod released;
 mod segments;
+mod tail;
 mod writer;
 
 pub(crate) use adapter::{Store, entry, log_id};
@@ -18,6 +23,7 @@ pub(crate) use dir::Dir;
 pub(crate) use segments::Segments;
 
 use bytes::Bytes;
+use codec::Change;
 use std::io;
 use std::ops::Range;
 
@@ -93,6 +99,32 @@ pub struct State {
 
 /// What each change makes of the state. Errors are defects of who asks.
 impl State {
+    /// The indices of the entries that are kept.
+    fn held(&self) -> Range<u64> {
+        let behind = |id: Option<Id>| id.map_or(0, |id| id.index + 1);
+        behind(self.purged)..behind(self.last)
+    }
+
+    fn change(&mut self, change: &Change) -> io::Result<()> {
+        match change {
+            Change::Vote(vote) => self.save_vote(*vote)?,
+            Change::Append { record, .. } => self.append(record.id)?,
+            Change::Commit(id) => self.commit(*id)?,
+            Change::TruncateAfter(last) => _ = self.truncate_after(*last)?,
+            Change::Purge(upto) => self.purge(*upto),
+            Change::Begin(state) => *self = *state,
+        }
+        Ok(())
+    }
+
+    fn commit(&mut self, id: Id) -> io::Result<()> {
+        if !(self.committed..=self.last).contains(&Some(id)) {
+            return Err(io::Error::other(format!("a commit of {id:?} in {self:?}")));
+        }
+        self.committed = Some(id);
+        Ok(())
+    }
+
     /// An entry comes behind the last.
     pub(crate) fn append(&mut self, id: Id) -> io::Result<()> {
         if self.last.is_some_and(|last| id <= last || id.index != last.index + 1) {

@@ -15,10 +15,12 @@ impl Page {
         Self { records: Vec::new(), bytes: 0, bytes_max, is_full: false }
     }
 
-    /// Takes a record if there is room for it. Once there was none, nothing more comes in.
+    /// Takes a record if there is room for it. After a record without room, or after a gap, nothing more comes in.
     pub(crate) fn take(&mut self, record: Record) -> bool {
         self.bytes = self.bytes.saturating_add(record.body.len());
         self.is_full |= self.bytes > self.bytes_max && !self.records.is_empty();
+        self.is_full |=
+            self.records.last().is_some_and(|last| last.id.index + 1 != record.id.index);
         if !self.is_full {
             self.records.push(record);
         }

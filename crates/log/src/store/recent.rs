@@ -5,8 +5,7 @@ use super::page::Page;
 use std::collections::VecDeque;
 use std::ops::Range;
 
-/// The last entries without a gap, within two bounds; and all that are not written yet. Their bytes
-/// are those that the segments' own cache has.
+/// The last entries without a gap, within two bounds; and all that are not written yet.
 pub(crate) struct Recent {
     records: VecDeque<Record>,
     bytes: usize,

@@ -1,132 +1,97 @@
 //! The thread that writes the log.
 //!
-//! When a segment is full, raft-log makes the next one and flushes its name, which takes long on a slow
-//! card. A leader that waits for this sends no heartbeats. So changes of the log are queued here, and the
-//! engine goes on.
+//! A flush or a new segment takes long on a slow card, and a leader that waits sends no heartbeats. So the engine
+//! queues its changes here, and goes on. All jobs that wait share one `fdatasync`.
 
-use super::codec::{Flushed, Name, Payload, WalTypes};
-use super::mark::Mark;
-use super::page::Page;
-use super::{Done, Id, Record, Vote};
-use raft_log::api::raft_log_writer::RaftLogWriter;
-use raft_log::codeq::OffsetSize;
-use raft_log::{RaftLog, Segment};
+use super::codec::Change;
+use super::files::Files;
+use super::tail::Tail;
+use super::{Done, FlushStats};
+use base2histogram::Histogram;
 use std::io;
-use std::ops::Range;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, mpsc};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread::{self, JoinHandle};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-/// A reading that is under way while the log is closed ends within so many looks, or hangs.
-const READS_END_TRIES: u32 = 10_000;
-/// Between two looks.
-const READ_WAIT: Duration = Duration::from_millis(1);
+/// Jobs that share one flush, at most.
+const JOBS_MAX: usize = 2_048;
 
-/// Something to do to the log, in the order of the calls.
-pub(super) enum Change {
-    Append(Vec<Record>),
-    /// Forget the entries from this index on.
-    Truncate(u64),
-    Purge(Id),
-    Vote(Vote),
-    Commit(Id),
-    Flush(Done),
-    /// Wait until all files are as they should be.
-    Settle(mpsc::SyncSender<io::Result<()>>),
+/// Changes that are to become durable.
+pub(super) struct Job {
+    pub(super) changes: Vec<Change>,
+    pub(super) done: Done,
 }
 
-/// raft-log, as readers and the writing thread share it.
-#[derive(Clone)]
-pub(super) struct Wal(Arc<RwLock<RaftLog<WalTypes>>>);
+#[derive(Default)]
+struct Progress {
+    /// Entries that readers find in the files, of those that were appended since the log opened.
+    entries: AtomicU64,
+    flushes: Mutex<(FlushStats, Histogram)>,
+}
 
-impl Wal {
-    pub(super) fn new(wal: RaftLog<WalTypes>) -> Self {
-        Self(Arc::new(RwLock::new(wal)))
-    }
-
-    /// Waits while a change is written.
-    pub(super) fn get(&self) -> RwLockReadGuard<'_, RaftLog<WalTypes>> {
-        self.0.read().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// None while a change is written.
-    pub(super) fn try_get(&self) -> Option<RwLockReadGuard<'_, RaftLog<WalTypes>>> {
-        self.0.try_read().ok()
-    }
-
-    /// Adds the entries of a range, as long as there is room.
-    pub(super) fn read(&self, range: Range<u64>, page: &mut Page) -> io::Result<()> {
-        let wal = self.get();
-        // raft-log panics at a range that ends before it starts.
-        for item in wal.read(range.start, range.end.max(range.start)) {
-            let (name, Payload { body, .. }) = item?;
-            if !page.take(Record { id: name.into(), body }) {
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    /// Waits until nobody reads any more, and closes the files.
-    pub(super) fn let_go(mut self) -> io::Result<()> {
-        for _ in 0..READS_END_TRIES {
-            match Arc::try_unwrap(self.0) {
-                Ok(_closed) => return Ok(()),
-                Err(shared) => self = Self(shared),
-            }
-            thread::sleep(READ_WAIT);
-        }
-        Err(io::Error::other("a reading of the log does not end"))
-    }
-
-    /// Holds the log as a change does that takes long.
-    #[cfg(test)]
-    pub(super) fn hold(&self) -> std::sync::RwLockWriteGuard<'_, RaftLog<WalTypes>> {
-        self.0.write().unwrap_or_else(PoisonError::into_inner)
+impl Progress {
+    fn flushes(&self) -> MutexGuard<'_, (FlushStats, Histogram)> {
+        self.flushes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// The queue of changes. Dropping it ends the thread, after the changes that are queued.
+/// The queue of jobs. Dropping it ends the thread, after the jobs that are queued.
 pub(super) struct Writer {
-    queue: Option<mpsc::Sender<Change>>,
-    thread: Option<JoinHandle<()>>,
-    /// Entries that are queued.
-    queued: Arc<AtomicUsize>,
+    running: Option<(mpsc::Sender<Job>, JoinHandle<io::Result<()>>)>,
+    progress: Arc<Progress>,
 }
 
 impl Writer {
-    pub(super) fn start(wal: Wal, mark: Arc<Mark>, salt: u64) -> io::Result<Self> {
-        let (queue, changes) = mpsc::channel();
-        let queued = Arc::new(AtomicUsize::new(0));
-        let end = wal.get().stat().open_chunk.global_end;
-        let writing = Writing { wal, mark, salt, end, queued: Arc::clone(&queued), failed: None };
+    /// While writers crowd, each flush waits for `wait`, so that more of them share it.
+    pub(super) fn start(tail: Tail, wait: Duration) -> io::Result<Self> {
+        let (queue, jobs) = mpsc::channel();
+        let progress = Arc::<Progress>::default();
+        let writing = Writing { tail, wait, progress: Arc::clone(&progress) };
         let thread = thread::Builder::new().name("althing-log".into());
-        let thread = thread.spawn(move || writing.run(&changes))?;
-        Ok(Self { queue: Some(queue), thread: Some(thread), queued })
+        let thread = thread.spawn(move || writing.run(&jobs))?;
+        Ok(Self { running: Some((queue, thread)), progress })
     }
 
-    pub(super) fn send(&self, change: Change) -> io::Result<()> {
-        if let Change::Append(records) = &change {
-            self.queued.fetch_add(records.len(), Ordering::AcqRel);
+    pub(super) fn send(&self, job: Job) {
+        let refused = match &self.running {
+            Some((queue, _)) => queue.send(job).err().map(|refused| refused.0),
+            None => Some(job),
+        };
+        if let Some(job) = refused {
+            (job.done)(Err(gone()));
         }
-        let queue = self.queue.as_ref().ok_or_else(gone)?;
-        queue.send(change).map_err(|_| gone())
     }
 
-    /// How many entries, at most, only the queue has.
-    pub(super) fn queued(&self) -> usize {
-        self.queued.load(Ordering::Acquire)
+    pub(super) fn entries_written(&self) -> u64 {
+        self.progress.entries.load(Ordering::Acquire)
+    }
+
+    pub(super) fn stats(&self, files: &Files) -> FlushStats {
+        let disk_bytes = files.index().disk_bytes();
+        let (stats, times) = &*self.progress.flushes();
+        let times = times.percentile_stats();
+        FlushStats {
+            entries: self.entries_written(),
+            flush_p50_us: times.p50.min(stats.flush_max_us),
+            flush_p99_us: times.p99.min(stats.flush_max_us),
+            disk_bytes,
+            ..*stats
+        }
+    }
+
+    /// Waits for the jobs that are queued. Gives the first failure of the thread.
+    pub(super) fn finish(&mut self) -> io::Result<()> {
+        let Some((queue, thread)) = self.running.take() else { return Ok(()) };
+        drop(queue);
+        thread.join().map_err(|_| gone())?
     }
 }
 
 impl Drop for Writer {
     fn drop(&mut self) {
-        self.queue = None;
-        if let Some(thread) = self.thread.take() {
-            // A thread that panicked has dropped whom it had to answer, who know by that.
-            let _ = thread.join();
-        }
+        // Each job has got its own result.
+        let _ = self.finish();
     }
 }
 
@@ -134,68 +99,49 @@ fn gone() -> io::Error {
     io::Error::other("the thread that writes the log is gone")
 }
 
-/// The state of the thread.
 struct Writing {
-    wal: Wal,
-    mark: Arc<Mark>,
-    salt: u64,
-    /// Offset behind the last record.
-    end: u64,
-    queued: Arc<AtomicUsize>,
-    /// The first change that failed. What came after it would leave a gap.
-    failed: Option<String>,
+    tail: Tail,
+    wait: Duration,
+    progress: Arc<Progress>,
 }
 
 impl Writing {
-    fn run(mut self, changes: &mpsc::Receiver<Change>) {
-        while let Ok(change) = changes.recv() {
-            match (change, &self.failed) {
-                (Change::Flush(done), Some(reason)) => done(Err(io::Error::other(reason.clone()))),
-                (Change::Settle(answer), Some(reason)) => {
-                    let _ = answer.send(Err(io::Error::other(reason.clone())));
-                }
-                (_, Some(_)) => {}
-                (change, None) => {
-                    if let Err(error) = self.make(change) {
-                        self.failed = Some(error.to_string());
-                    }
-                }
+    fn run(mut self, queue: &mpsc::Receiver<Job>) -> io::Result<()> {
+        // After a failure, nobody knows which bytes are on disk. So all later jobs fail too.
+        let mut health = Ok(());
+        let mut is_crowded = false;
+        while let Ok(first) = queue.recv() {
+            if is_crowded {
+                thread::sleep(self.wait);
             }
+            let mut jobs: Vec<_> =
+                [first].into_iter().chain(queue.try_iter()).take(JOBS_MAX).collect();
+            is_crowded = jobs.len() > 1;
+            health = health.and_then(|()| self.flush(&mut jobs));
+            for Job { done, .. } in jobs {
+                done(health.as_ref().copied().map_err(|error| io::Error::other(error.to_string())));
+            }
+            health = health.and_then(|()| self.tail.remove_purged());
         }
+        health.and_then(|()| self.tail.close())
     }
 
-    fn make(&mut self, change: Change) -> io::Result<()> {
-        let mut wal = self.wal.0.write().unwrap_or_else(PoisonError::into_inner);
-        let segment = match change {
-            Change::Append(records) => {
-                let count = records.len();
-                let mark = self.mark.offset() ^ self.salt;
-                let entry = |Record { id, body }| Ok((Name::try_from(id)?, Payload { mark, body }));
-                let entries = records.into_iter().map(entry).collect::<io::Result<Vec<_>>>()?;
-                let segment = wal.append(entries)?;
-                self.queued.fetch_sub(count, Ordering::AcqRel);
-                segment
-            }
-            Change::Truncate(next) => wal.truncate(next)?,
-            Change::Purge(upto) => wal.purge(upto.try_into()?)?,
-            Change::Vote(vote) => wal.save_vote(vote)?,
-            Change::Commit(committed) => wal.commit(committed.try_into()?)?,
-            Change::Flush(done) => {
-                let (upto, mark) = (self.end, Arc::clone(&self.mark));
-                return wal.flush(true, Some(Flushed { upto, mark, done: Some(done) }));
-            }
-            Change::Settle(answer) => {
-                // Removals of purged segments are queued behind the flush.
-                let settled = wal.wait_worker_idle().and_then(|()| self.mark.sync());
-                let _ = answer.send(settled);
-                return Ok(());
-            }
-        };
-        self.end = end_of(segment);
+    fn flush(&mut self, jobs: &mut [Job]) -> io::Result<()> {
+        let (start, mut entries) = (self.tail.end(), 0);
+        for change in jobs.iter_mut().flat_map(|job| job.changes.drain(..)) {
+            entries += u64::from(matches!(change, Change::Append { .. }));
+            self.tail.push(change)?;
+        }
+        let begun = Instant::now();
+        self.tail.flush()?;
+        let took_us = begun.elapsed().as_micros() as u64;
+        self.progress.entries.fetch_add(entries, Ordering::Release);
+        let (stats, times) = &mut *self.progress.flushes();
+        times.record(took_us);
+        stats.flushes += 1;
+        stats.bytes += self.tail.end() - start;
+        stats.appends_max = stats.appends_max.max(jobs.len() as u64);
+        stats.flush_max_us = stats.flush_max_us.max(took_us);
         Ok(())
     }
-}
-
-fn end_of(segment: Segment) -> u64 {
-    segment.end().0
 }

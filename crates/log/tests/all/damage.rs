@@ -5,7 +5,6 @@ use crate::toy::{self, Toy, command, config, copy_dir, segments};
 use althing_log::LogConfig;
 use althing_protocol::{Error, Kind};
 use bytes::Bytes;
-use raft_log::codeq::config::{CodeqConfig, Crc32fast};
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
@@ -234,7 +233,7 @@ async fn a_damaged_mark_harms_nothing() {
     }
 }
 
-/// The bytes of a record of an entry that says `mark` about durability, as raft-log writes them.
+/// The bytes of a record of an entry that says `mark` about durability.
 fn forged(mark: u64) -> Vec<u8> {
     let body = b"forged";
     let mut bytes = vec![0, 0, 0, 1];
@@ -244,7 +243,7 @@ fn forged(mark: u64) -> Vec<u8> {
     bytes.push(1);
     bytes.extend((body.len() as u32).to_be_bytes());
     bytes.extend(body);
-    bytes.extend(Crc32fast::hash(&bytes).to_be_bytes());
+    bytes.extend(u64::from(crc32fast::hash(&bytes)).to_be_bytes());
     bytes
 }
 

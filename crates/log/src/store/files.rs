@@ -1,0 +1,94 @@
+//! The files of the segments, as readers and the writing thread share them.
+
+use super::codec::{Change, Changes};
+use super::index::{Index, Stretch};
+use super::page::Page;
+use bytes::Bytes;
+use std::fs::{self, File};
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// The file of the segment that begins at the offset `start`: `r-00_000_000_000_004_194_304.wal`.
+pub(super) fn path(dir: &Path, start: u64) -> PathBuf {
+    let mut digits = format!("{start:020}");
+    for at in (2..digits.len()).step_by(3).rev() {
+        digits.insert(at, '_');
+    }
+    dir.join(format!("r-{digits}.wal"))
+}
+
+/// The offsets at which the segments in `dir` begin, oldest first.
+pub(super) fn list(dir: &Path) -> io::Result<Vec<u64>> {
+    let mut starts = Vec::new();
+    for entry in fs::read_dir(dir)? {
+        let entry = entry?;
+        let digits = entry.file_name().to_string_lossy().replace(|c: char| !c.is_ascii_digit(), "");
+        starts.extend(digits.parse().ok().filter(|start| path(dir, *start) == entry.path()));
+    }
+    starts.sort_unstable();
+    Ok(starts)
+}
+
+/// A directory of segments.
+pub(super) struct Files {
+    pub(super) dir: PathBuf,
+    index: Mutex<Index>,
+}
+
+impl Files {
+    pub(super) fn new(dir: PathBuf, index: Index) -> Self {
+        Self { dir, index: Mutex::new(index) }
+    }
+
+    /// No thread holds this lock while it waits for the disk.
+    pub(super) fn index(&self) -> MutexGuard<'_, Index> {
+        self.index.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Adds the entries of a range, as long as there is room. If a purge overtakes the reader, the page ends early.
+    pub(super) fn read(&self, mut range: Range<u64>, page: &mut Page) -> io::Result<()> {
+        while let Some(stretch) = self.find(&range) {
+            let bytes = match self.load(&stretch) {
+                Err(_) if self.index().state.held().start >= stretch.entries.end => break,
+                loaded => loaded?,
+            };
+            let mut changes = Changes::at(&bytes, 0);
+            range.start = range.start.max(stretch.entries.start);
+            while range.start < range.end.min(stretch.entries.end) {
+                match changes.next() {
+                    Some(Change::Append { record, .. }) if record.id.index == range.start => {
+                        if !page.take(record) {
+                            return Ok(());
+                        }
+                        range.start += 1;
+                    }
+                    Some(_) => {}
+                    None => return Err(self.damaged(&stretch, changes.end)),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn find(&self, range: &Range<u64>) -> Option<Stretch> {
+        self.index().find(range).cloned()
+    }
+
+    fn load(&self, Stretch { segment, bytes, .. }: &Stretch) -> io::Result<Bytes> {
+        let file = path(&self.dir, *segment);
+        let mut loaded = vec![0; (bytes.end - bytes.start) as usize];
+        let read = File::open(&file)
+            .and_then(|open| open.read_exact_at(&mut loaded, bytes.start - segment));
+        read.map_err(|error| io::Error::other(format!("{}: {error}", file.display())))?;
+        Ok(loaded.into())
+    }
+
+    fn damaged(&self, stretch: &Stretch, whole_bytes: usize) -> io::Error {
+        let file = path(&self.dir, stretch.segment);
+        let at = stretch.bytes.start - stretch.segment + whole_bytes as u64;
+        io::Error::other(format!("{}: a record is damaged at byte {at}", file.display()))
+    }
+}

@@ -1,0 +1,112 @@
+//! Where the entries lie in the segments.
+//!
+//! The index notes stretches of a file, and not single entries. So a gigabyte of log takes about 2 MiB of memory,
+//! however small the entries are.
+
+use super::codec::Change;
+use super::{Id, State};
+use std::collections::VecDeque;
+use std::io;
+use std::ops::Range;
+
+/// A reader of one entry reads at most this many bytes, unless the entry itself is larger.
+const STRETCH_BYTES_MAX: u64 = 32 << 10;
+
+/// Consecutive entries in one segment. Votes and commits may lie between them.
+#[derive(Clone, Debug)]
+pub(super) struct Stretch {
+    /// The offset at which the segment begins.
+    pub(super) segment: u64,
+    /// Offsets in the log.
+    pub(super) bytes: Range<u64>,
+    pub(super) entries: Range<u64>,
+    /// A truncation shortened the stretch. Its bytes hold dead entries, so it must not grow again.
+    is_cut: bool,
+}
+
+#[derive(Debug)]
+struct Segment {
+    start: u64,
+    /// The last entry of the log at the end of the segment.
+    last: Option<Id>,
+}
+
+/// The sum of all changes that are in the files.
+#[derive(Debug, Default)]
+pub(super) struct Index {
+    pub(super) state: State,
+    /// The offset behind the last change.
+    pub(super) end: u64,
+    segments: VecDeque<Segment>,
+    stretches: VecDeque<Stretch>,
+}
+
+impl Index {
+    /// Notes a change that lies at `bytes`, behind all earlier changes.
+    pub(super) fn note(&mut self, change: &Change, bytes: Range<u64>) -> io::Result<()> {
+        self.state.change(change)?;
+        self.end = bytes.end;
+        match change {
+            Change::Begin(_) => self.segments.push_back(Segment { start: bytes.start, last: None }),
+            Change::Append { record, .. } => self.add(record.id.index, bytes),
+            Change::TruncateAfter(_) | Change::Purge(_) => self.keep(self.state.held()),
+            Change::Vote(_) | Change::Commit(_) => {}
+        }
+        if let Some(newest) = self.segments.back_mut() {
+            newest.last = self.state.last;
+        }
+        Ok(())
+    }
+
+    fn add(&mut self, index: u64, bytes: Range<u64>) {
+        let segment = self.newest().unwrap_or(0);
+        let has_room = |last: &&mut Stretch| {
+            !last.is_cut
+                && last.segment == segment
+                && bytes.end - last.bytes.start <= STRETCH_BYTES_MAX
+        };
+        match self.stretches.back_mut().filter(has_room) {
+            Some(last) => (last.entries.end, last.bytes.end) = (index + 1, bytes.end),
+            None => {
+                let entries = index..index + 1;
+                self.stretches.push_back(Stretch { segment, bytes, entries, is_cut: false });
+            }
+        }
+    }
+
+    fn keep(&mut self, held: Range<u64>) {
+        self.stretches.retain_mut(|Stretch { entries, is_cut, .. }| {
+            *is_cut |= entries.end > held.end;
+            *entries = entries.start.max(held.start)..entries.end.min(held.end);
+            entries.start < entries.end
+        });
+    }
+
+    /// The first stretch that has one of `entries`.
+    pub(super) fn find(&self, entries: &Range<u64>) -> Option<&Stretch> {
+        let at = self.stretches.partition_point(|stretch| stretch.entries.end <= entries.start);
+        self.stretches.get(at).filter(|found| found.entries.start.max(entries.start) < entries.end)
+    }
+
+    /// The offset at which the newest segment begins.
+    pub(super) fn newest(&self) -> Option<u64> {
+        self.segments.back().map(|segment| segment.start)
+    }
+
+    /// If the oldest segment holds only purged entries, forgets it and gives its offset. The newest one stays.
+    pub(super) fn take_purged(&mut self) -> Option<u64> {
+        let purged = self.state.purged.filter(|_| self.segments.len() > 1)?;
+        self.segments.pop_front_if(|oldest| oldest.last <= Some(purged)).map(|oldest| oldest.start)
+    }
+
+    pub(super) fn disk_bytes(&self) -> u64 {
+        self.segments.front().map_or(0, |oldest| self.end - oldest.start)
+    }
+
+    /// See [`Storage::first_within`](super::Storage::first_within).
+    pub(super) fn first_within(&self, bytes_max: u64) -> u64 {
+        let mut closed = self.segments.iter().rev().skip(1);
+        let too_old = closed.find(|segment| self.end - segment.start > bytes_max);
+        too_old.and_then(|segment| segment.last).map_or(0, |last| last.index + 1)
+    }
+}

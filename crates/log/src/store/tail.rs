@@ -1,0 +1,106 @@
+//! The end of the log on disk. This file has the order of writes and flushes, on which `guard.rs` relies.
+
+use super::codec::Change;
+use super::files::{self, Files};
+use super::mark::Mark;
+use std::fs::{self, File};
+use std::io::{self, Write};
+use std::ops::Range;
+use std::path::Path;
+use std::sync::Arc;
+
+/// Between two flushes, the buffer keeps at most this much memory.
+const BUFFER_KEPT_BYTES_MAX: usize = 256 << 10;
+
+/// The newest segment. After an error, it must not be used again.
+pub(super) struct Tail {
+    files: Arc<Files>,
+    mark: Mark,
+    salt: u64,
+    segment_bytes_max: u64,
+    file: File,
+    /// The offsets of the segment in the log, with the bytes of `buffer`.
+    segment: Range<u64>,
+    buffer: Vec<u8>,
+    /// The changes in `buffer`, with their offsets.
+    unwritten: Vec<(Change, Range<u64>)>,
+}
+
+impl Tail {
+    /// Goes on behind the last change. If there is no segment, makes the first one.
+    pub(super) fn open(
+        files: Arc<Files>,
+        mark: Mark,
+        salt: u64,
+        segment_bytes_max: u64,
+    ) -> io::Result<Self> {
+        let newest = files.index().newest();
+        let file = match newest {
+            Some(start) => File::options().append(true).open(files::path(&files.dir, start))?,
+            None => create(&files.dir, 0)?,
+        };
+        let segment = newest.unwrap_or(0)..files.index().end;
+        let (buffer, unwritten) = (Vec::new(), Vec::new());
+        Ok(Self { files, mark, salt, segment_bytes_max, file, segment, buffer, unwritten })
+    }
+
+    pub(super) fn end(&self) -> u64 {
+        self.segment.end
+    }
+
+    /// Adds a change. A new segment begins only after the full one is durable.
+    pub(super) fn push(&mut self, mut change: Change) -> io::Result<()> {
+        if self.segment.end - self.segment.start > self.segment_bytes_max {
+            self.flush()?;
+            self.file = create(&self.files.dir, self.segment.end)?;
+            self.segment.start = self.segment.end;
+        }
+        if self.segment.is_empty() {
+            let state = self.files.index().state;
+            self.encode(Change::Begin(state))?;
+        }
+        if let Change::Append { mark, .. } = &mut change {
+            *mark = self.mark.offset() ^ self.salt;
+        }
+        self.encode(change)
+    }
+
+    fn encode(&mut self, change: Change) -> io::Result<()> {
+        let (start, buffered) = (self.segment.end, self.buffer.len());
+        change.encode(&mut self.buffer)?;
+        self.segment.end += (self.buffer.len() - buffered) as u64;
+        self.unwritten.push((change, start..self.segment.end));
+        Ok(())
+    }
+
+    /// Makes all changes durable, marks them so, and shows them to readers.
+    pub(super) fn flush(&mut self) -> io::Result<()> {
+        self.file.write_all(&self.buffer)?;
+        self.file.sync_data()?;
+        self.mark.advance(self.segment.end)?;
+        self.buffer.clear();
+        self.buffer.shrink_to(BUFFER_KEPT_BYTES_MAX);
+        let mut index = self.files.index();
+        self.unwritten.drain(..).try_for_each(|(change, bytes)| index.note(&change, bytes))
+    }
+
+    /// Removes the segments that a durable purge covers. The oldest goes first, so that a crash leaves no gap.
+    pub(super) fn remove_purged(&self) -> io::Result<()> {
+        let purged: Vec<_> = std::iter::from_fn(|| self.files.index().take_purged()).collect();
+        for start in &purged {
+            fs::remove_file(files::path(&self.files.dir, *start))?;
+        }
+        if purged.is_empty() { Ok(()) } else { File::open(&self.files.dir)?.sync_all() }
+    }
+
+    pub(super) fn close(self) -> io::Result<()> {
+        self.mark.sync()
+    }
+}
+
+/// The name of a segment is durable before its first byte is written.
+fn create(dir: &Path, start: u64) -> io::Result<File> {
+    let file = File::create_new(files::path(dir, start))?;
+    File::open(dir)?.sync_all()?;
+    Ok(file)
+}

@@ -41,9 +41,9 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
             .goes(format!("{each:.1} us for each that ran again"))
             .limit(Limit::at_most(time(RESTART_MAX), seconds(restart), seconds(RESTART_MAX))),
     );
-    let memory = |what: String, bytes: u64, max: u64| {
-        let limit = Limit::at_most(mebibytes(max), bytes as f64, max as f64);
-        Row::new('g', what, mebibytes(bytes)).limit(limit)
+    let memory = |what: String, bytes: Memory, max: u64| {
+        let limit = Limit::at_most(mebibytes(max), bytes.resident as f64, max as f64);
+        Row::new('g', what, mebibytes(bytes.resident)).goes(bytes.parts()).limit(limit)
     };
     let entries = thousands(entries);
     let rows = [
@@ -57,8 +57,29 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     Ok(())
 }
 
+/// The resident memory of a node, in bytes.
+struct Memory {
+    resident: u64,
+    /// The kernel maps the binary in large pieces, and can take them back at any time.
+    of_files: u64,
+}
+
+impl Memory {
+    fn of(Node { process, .. }: &Node) -> Result<Self> {
+        Ok(Self {
+            resident: process.resident_bytes()?,
+            of_files: process.memory_bytes("RssFile:")?,
+        })
+    }
+
+    fn parts(&self) -> String {
+        let own = mebibytes(self.resident.saturating_sub(self.of_files));
+        format!("{own} heap and stacks, {} pages of the binary", mebibytes(self.of_files))
+    }
+}
+
 struct Fresh {
-    bytes: u64,
+    bytes: Memory,
     start: Duration,
 }
 
@@ -70,7 +91,7 @@ async fn fresh(bench: &Bench, idle: Duration) -> Result<Fresh> {
     Node::start(&bench.althing, &data, &[]).await?.process.stop()?;
     let node = Node::start(&bench.althing, &data, &[]).await?;
     tokio::time::sleep(idle).await;
-    let fresh = Fresh { bytes: node.process.resident_bytes()?, start: node.started_in };
+    let fresh = Fresh { bytes: Memory::of(&node)?, start: node.started_in };
     node.process.stop()?;
     Ok(fresh)
 }
@@ -80,8 +101,8 @@ struct Full {
     /// Entries that were run again.
     applied: u64,
     restart: Duration,
-    bytes_written: u64,
-    bytes_restarted: u64,
+    bytes_written: Memory,
+    bytes_restarted: Memory,
 }
 
 /// A node with a long history.
@@ -103,7 +124,7 @@ async fn full(bench: &Bench, idle: Duration) -> Result<Full> {
     write(&node, last).await?;
     settle(&node).await?;
     tokio::time::sleep(idle).await;
-    let bytes_written = node.process.resident_bytes()?;
+    let bytes_written = Memory::of(&node)?;
     let entries = node.number("index").await?;
     node.process.kill()?;
     fs::copy(&copy, &state).context("putting the state back")?;
@@ -112,7 +133,7 @@ async fn full(bench: &Bench, idle: Duration) -> Result<Full> {
     let restart = node.started_in;
     settle(&node).await?;
     tokio::time::sleep(idle).await;
-    let bytes_restarted = node.process.resident_bytes()?;
+    let bytes_restarted = Memory::of(&node)?;
     node.process.stop()?;
     let applied = entries - durable;
     Ok(Full { entries, applied, restart, bytes_written, bytes_restarted })

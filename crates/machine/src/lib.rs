@@ -57,7 +57,7 @@ pub use grants::{GrantTable, Subject};
 pub use halt::{Fault, Halt};
 pub use machine::{Images, Machine};
 pub use native::{Call, Native};
-pub use proposal::{Admission, Handling, Prerequisite, is_entry_full};
+pub use proposal::{Admission, Handling, Prerequisite};
 pub use query::KvPage;
 pub use sessions::Session;
 pub use upkeep::{Budget, Due, Tick, Upkeep};

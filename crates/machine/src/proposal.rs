@@ -5,8 +5,8 @@ use crate::{
     machine::{Asked, Verdict},
     sessions,
 };
-use althing_protocol::{Batch, Error, Hash, Kind, Result, v1};
-use althing_state::{View, WRITES_EXHAUSTED};
+use althing_protocol::{Batch, Hash, Result, v1};
+use althing_state::View;
 
 /// What the door does with a batch.
 #[derive(Debug, PartialEq)]
@@ -138,11 +138,4 @@ impl Machine {
     fn newest_native(&self, instruction: &v1::Instruction) -> Option<&dyn Native> {
         self.natives.find(self.semantics_max, instruction)
     }
-}
-
-/// Whether an instruction failed on the budget of writes that it shares with the rest of its entry. In an
-/// entry of its own, the instruction may succeed.
-pub fn is_entry_full(failure: &v1::Failure) -> bool {
-    let error = Error::from(failure);
-    error.kind == Kind::Exhausted && error.message.contains(WRITES_EXHAUSTED)
 }

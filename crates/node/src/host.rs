@@ -183,7 +183,7 @@ impl Host {
     }
 
     /// Submits what its author signed, through the door of `caller`.
-    pub(crate) async fn submit(
+    pub(crate) async fn accept_envelope(
         &self,
         caller: &Caller,
         envelope: v1::Envelope,
@@ -314,16 +314,14 @@ impl Authority for Host {
     ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
         Box::pin(async move {
             // The call itself has paid for one.
-            self.rate(caller, &caller.key, instructions.len().saturating_sub(1))?;
+            if instructions.len() > 1 {
+                self.rate(caller, &caller.key, instructions.len() - 1)?;
+            }
             let secret = match self.visitors.secret(caller) {
                 Some(secret) => secret,
                 None => self.callers.secret(caller)?,
             };
-            // A client that goes away must not leave a number of its session half used.
-            let realm = Arc::clone(&self.realm);
-            tokio::spawn(async move { realm.submit_as(&secret, instructions).await })
-                .await
-                .map_err(|error| Error::internal(format!("submission: {error}")))?
+            self.realm.submit_as(&secret, instructions).await
         })
     }
 }

@@ -17,7 +17,7 @@ use althing_client::Keystore;
 use althing_extensions::Extensions;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
-use futures::future::OptionFuture;
+use futures::future::{BoxFuture, OptionFuture};
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::pin::pin;
@@ -53,14 +53,15 @@ impl Node {
     /// # Errors
     /// `unavailable` when another process holds the directory or the address; whatever keeps the
     /// realm from opening.
-    pub async fn start(config: Config) -> Result<Self> {
-        // Boxed: the future of all that a start does is large, and callers hold it in theirs.
-        Box::pin(Self::open(config)).await
+    pub fn start(config: Config) -> BoxFuture<'static, Result<Self>> {
+        // As an `async fn`, the whole server would be compiled in the caller's crate, which is hardly optimised.
+        Box::pin(Self::open(config))
     }
 
     async fn open(config: Config) -> Result<Self> {
         let Config { dir, settings, meet } = config;
         settings.check()?;
+        allow_many_files();
         let lock = Lock::take(&dir)?;
         let secret = Keystore::open(&dir)?.load(data_dir::NODE_KEY)?;
         let key = secret.public();
@@ -310,4 +311,14 @@ pub(crate) fn realm_options(
         query_deadline_ms: sandbox.query_deadline_ms,
         ..Options::new(data_dir::realm(dir))
     })
+}
+
+/// Most systems start a process with 1,024 open files at most. Connections alone can take these, and a log that
+/// cannot open a segment stops for good.
+fn allow_many_files() {
+    use rustix::process::{Resource::Nofile, Rlimit, getrlimit, setrlimit};
+    let Rlimit { maximum, .. } = getrlimit(Nofile);
+    if let Err(error) = setrlimit(Nofile, Rlimit { current: maximum, maximum }) {
+        tracing::warn!(%error, "cannot raise the limit of open files; raise it with `ulimit -n`");
+    }
 }

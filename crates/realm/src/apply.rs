@@ -1,6 +1,9 @@
-//! The apply thread: the only writer of the state.
+//! Apply: the only writer of the state.
+
+mod in_place;
 
 use crate::{
+    checked::Checked,
     checkpoint::{COPIED, vouched},
     divergence::Divergence,
     housekeeping::images_in_use,
@@ -9,13 +12,13 @@ use crate::{
 };
 use althing_log::{Committed, Halt, SnapshotFile};
 use althing_machine::EntryAt;
-use althing_protocol::{SYS, decode, limits, next_entry_chain, next_result_chain, v1};
+use althing_protocol::{Batch, decode, limits, next_entry_chain, next_result_chain, v1, verify};
 use althing_state::{Applied, Tip, snapshot};
 use prost::Message;
 use std::{
     fs::File,
     sync::{
-        Arc,
+        Arc, Mutex,
         atomic::Ordering,
         mpsc::{Receiver, RecvTimeoutError},
     },
@@ -31,23 +34,48 @@ const REPLAY_BATCH: usize = 32;
 /// Replayed entries that readers do not see yet, at most.
 const REPLAY_HIDDEN_MAX: u64 = 4_096;
 
-/// Runs until the log is gone; then hands the rest to the flusher.
-pub(crate) fn run(core: &Core, work: &Receiver<Work>) {
+/// The only applier, for as long as the apply thread runs.
+#[derive(Clone, Default)]
+pub(crate) struct Shared(Arc<Mutex<Option<Applier>>>);
+
+impl Shared {
+    pub(crate) fn new(core: &Arc<Core>) -> Self {
+        Self(Arc::new(Mutex::new(Some(Applier {
+            core: Arc::clone(core),
+            tip: core.store.tip(),
+            checked: Checked::read(&core.options.dir.join("log")),
+            unflushed_since: None,
+            members_changed: false,
+        }))))
+    }
+}
+
+/// The apply thread. Runs until the log is gone; then hands the rest to the flusher.
+pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
     core.images.apply_is_here();
-    let mut applier =
-        Applier { core, tip: core.store.tip(), unflushed_since: None, members_changed: false };
     loop {
-        match work.recv_timeout(IDLE_TICK) {
-            Ok(Work::Entries(entries, done)) => finish(core, done, applier.batch(entries)),
+        let next = work.recv_timeout(IDLE_TICK);
+        let Ok(mut held) = shared.0.lock() else {
+            return core.stop.set("apply panicked: a defect; see the node's log".to_owned());
+        };
+        let Some(applier) = held.as_mut() else { return };
+        match next {
+            Ok(Work::Entries(entries, done)) => {
+                let ran = applier.wait_for_flusher().and_then(|()| applier.batch(&entries));
+                finish(core, done, ran);
+            }
             Ok(Work::Install(file, done)) => finish(core, done, applier.install(&file)),
             Err(RecvTimeoutError::Timeout) => applier.publish_hidden(),
-            Err(RecvTimeoutError::Disconnected) => break,
+            Err(RecvTimeoutError::Disconnected) => {
+                // Nobody is left to tell; what was not flushed is in the log.
+                if let Err(halt) = applier.checkpoint_boundary() {
+                    core.stop.set(halt.0);
+                }
+                *held = None;
+                return;
+            }
         }
         applier.flush_if_due();
-    }
-    // Nobody is left to tell; what was not flushed is in the log.
-    if let Err(halt) = applier.checkpoint_boundary() {
-        core.stop.set(halt.0);
     }
 }
 
@@ -59,21 +87,22 @@ fn finish<T>(core: &Core, done: oneshot::Sender<Result<T, Halt>>, result: Result
     let _ = done.send(result);
 }
 
-struct Applier<'a> {
-    core: &'a Core,
+struct Applier {
+    core: Arc<Core>,
     tip: Tip,
+    checked: Checked,
     unflushed_since: Option<Instant>,
     /// Who is a member may have changed since it was told.
     members_changed: bool,
 }
 
-impl Applier<'_> {
-    fn batch(&mut self, entries: Vec<Committed>) -> Result<Vec<Arc<Ran>>, Halt> {
+impl Applier {
+    fn batch(&mut self, entries: &[Committed]) -> Result<Vec<Ran>, Halt> {
         self.check_runs()?;
         let more_follows = entries.len() >= REPLAY_BATCH;
         let mut ran = Vec::with_capacity(entries.len());
         for committed in entries {
-            ran.extend(self.entry(&committed)?);
+            ran.extend(self.entry(committed)?);
             if committed.index.is_multiple_of(limits::CHECKPOINT_INTERVAL) {
                 self.checkpoint_boundary()?;
             }
@@ -82,10 +111,14 @@ impl Applier<'_> {
             self.publish();
         }
         self.unflushed_since.get_or_insert_with(Instant::now);
+        Ok(ran)
+    }
+
+    fn wait_for_flusher(&self) -> Result<(), Halt> {
         while self.tip.must_wait() {
             self.core.flusher.wait_idle().map_err(Halt)?;
         }
-        Ok(ran)
+        Ok(())
     }
 
     fn check_runs(&self) -> Result<(), Halt> {
@@ -164,7 +197,7 @@ impl Applier<'_> {
         }
     }
 
-    fn entry(&mut self, committed: &Committed) -> Result<Option<Arc<Ran>>, Halt> {
+    fn entry(&mut self, committed: &Committed) -> Result<Option<Ran>, Halt> {
         let Some(bytes) = &committed.bytes else {
             if let Some(membership) = &committed.membership
                 && !self.core.cluster.votes_alone(membership).map_err(|e| Halt(e.message))?
@@ -175,27 +208,25 @@ impl Applier<'_> {
             let applied = self.tip.applied().clone();
             let membership = membership.unwrap_or_else(|| Arc::clone(&applied.membership));
             self.tip.set_applied(Applied { membership, ..placed(applied, committed) });
+            self.checked.add(committed.index);
             return Ok(None);
         };
         let halt = |what: &str, e: &dyn std::fmt::Display| {
             Halt(format!("entry {}: {what}: {e}", committed.index))
         };
         let entry: v1::Entry = decode("entry", bytes).map_err(|e| halt("malformed", &e))?;
-        let is_verified = match &entry.kind {
-            Some(v1::entry::Kind::Signed(signed)) => {
-                committed.index <= self.core.checked_to.load(Ordering::Acquire)
-                    || signed
-                        .envelope
-                        .as_ref()
-                        .is_some_and(|e| self.core.verified.take(committed.index, e))
-            }
-            _ => true,
-        };
+        let is_verified = self.is_verified(committed.index, &entry);
+        if is_verified {
+            self.checked.add(committed.index);
+        }
         self.core.images.kept.applies(committed.index);
         let at = EntryAt { index: committed.index, entry: &entry, is_verified };
         let ran = match &self.core.light {
             None => self.core.machine.apply(self.tip.view(), at),
-            Some(light) => light.apply(&self.tip.view(), at, bytes),
+            Some(light) => light.apply(&self.tip.view(), at, bytes).and_then(|mut told| {
+                self.core.machine.follow_switch(&self.tip.view(), &entry, &mut told)?;
+                Ok(told)
+            }),
         };
         let ran = ran.map_err(|e| halt("stopped", &e))?;
         if let Some(v1::entry::Kind::Checkpoint(checkpoint)) = &entry.kind
@@ -203,6 +234,7 @@ impl Applier<'_> {
         {
             self.compare(checkpoint)?;
         }
+        self.members_changed |= ran.changes_members();
         self.core.clock.saw(ran.timestamp_us);
         let result = ran.result.encode_to_vec();
         let applied = self.tip.applied().clone();
@@ -220,8 +252,21 @@ impl Applier<'_> {
         if let Some(v1::entry::Kind::Signed(_)) = &entry.kind {
             self.core.count(&ran.result.outcomes);
         }
-        self.members_changed |= ran.result.outcomes.iter().any(is_about_members);
-        Ok(Some(Arc::new(Ran { outcomes: ran.result.outcomes })))
+        Ok(Some(Ran { outcomes: ran.result.outcomes }))
+    }
+
+    /// Whether the entry has a good signature, or needs none. Otherwise the machine names the fault in the outcome.
+    fn is_verified(&self, index: u64, entry: &v1::Entry) -> bool {
+        let Some(v1::entry::Kind::Signed(signed)) = &entry.kind else { return true };
+        let is_good = |envelope| {
+            Batch::decode(envelope).and_then(|batch| verify(envelope, &batch.author)).is_ok()
+        };
+        index <= self.core.checked_to.load(Ordering::Acquire)
+            || self.checked.has(index)
+            || signed.envelope.as_ref().is_some_and(|envelope| {
+                self.core.verified.take(index, envelope)
+                    || (self.core.light.is_none() && is_good(envelope))
+            })
     }
 
     /// Hands everything to the flusher. Every node does it at the same indices, so every node knows
@@ -299,11 +344,6 @@ impl Applier<'_> {
         }
         frozen
     }
-}
-
-/// Whether `sys` said that a member was added, changed or removed.
-fn is_about_members(outcome: &v1::Outcome) -> bool {
-    outcome.events.iter().any(|event| event.program == SYS && event.topic.starts_with("member."))
 }
 
 fn placed(applied: Applied, committed: &Committed) -> Applied {

@@ -1,71 +1,131 @@
 //! The door: what is checked before anything is proposed.
 //!
-//! One thread takes what waits, up to [`GROUP_MAX`] envelopes, checks their signatures as one
-//! batch, asks the machine, and hands what passed to the proposer in the order it came. Under load
-//! the groups grow by themselves.
+//! The door takes the envelopes that wait, checks their signatures as one batch, and asks the machine. The proposer
+//! gets those that passed, in the order in which they came. Under load the groups grow by themselves.
 
 use crate::{halt::internal, proposer::Proposal, realm::Core};
 use althing_machine::Admission;
-use althing_protocol::{Batch, Error, Hash, Kind, Result, SYS, decode, v1, verify, verify_all};
-use futures::FutureExt;
+use althing_protocol::{Batch, Error, Result, v1, verify, verify_all};
+use futures::{FutureExt, Stream, stream};
 use prost::Message;
 use rand::Rng;
 use std::{
+    panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
-    time::{SystemTime, UNIX_EPOCH},
+    time::{Duration, SystemTime, UNIX_EPOCH},
 };
-use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
+use tokio::sync::{Notify, OwnedSemaphorePermit, mpsc, oneshot};
+use tokio::time::{Instant, timeout_at};
 
 /// Signatures checked at once: beyond this a batch gains nothing.
-const GROUP_MAX: usize = 64;
+pub(crate) const GROUP_MAX: usize = 64;
+/// The door aims at this many groups between itself and apply, and waits at most this long to fill one.
+const GROUPS_IN_FLIGHT: usize = 3;
+const GATHER_WAIT: Duration = Duration::from_millis(1);
+/// A group within both limits is checked in place: that takes less time than a change of threads and back.
+const IN_PLACE_SIGNATURES_MAX: usize = 2;
+const IN_PLACE_BYTES_MAX: usize = 16 << 10;
 
 /// What a submitter waits for.
 pub(crate) type Answer = oneshot::Sender<Result<Vec<v1::Outcome>>>;
+
+/// The signer of an envelope.
+#[derive(Clone)]
+pub(crate) enum Origin {
+    /// This node signed a moment ago, so the signature needs no check. The door tells `passed` when it lets the
+    /// envelope in.
+    ThisNode {
+        passed: Option<Arc<Notify>>,
+    },
+    Elsewhere,
+}
+
+impl Origin {
+    fn needs_check(&self) -> bool {
+        matches!(self, Self::Elsewhere)
+    }
+}
 
 /// An envelope on its way in. The permits bound how many there are, and their bytes, until the
 /// outcome is known.
 pub(crate) struct Arrival {
     pub(crate) envelope: v1::Envelope,
     pub(crate) batch: Batch,
-    /// Signed by this node a moment ago for a caller whose key it keeps.
-    pub(crate) is_verified: bool,
+    pub(crate) origin: Origin,
     pub(crate) answer: Answer,
     pub(crate) permits: [OwnedSemaphorePermit; 2],
 }
 
-/// Runs until all senders are gone.
-pub(crate) fn run(
-    core: &Core,
-    mut arrivals: mpsc::Receiver<Arrival>,
-    proposals: &mpsc::Sender<Vec<Proposal>>,
-) {
-    let mut group = Vec::with_capacity(GROUP_MAX);
-    while arrivals.blocking_recv_many(&mut group, GROUP_MAX) > 0 {
-        let mut passed = Vec::with_capacity(group.len());
-        for (arrival, verdict) in check_signatures(std::mem::take(&mut group)) {
-            match verdict.and_then(|()| admit(core, &arrival.batch)) {
-                Ok(Admission::Propose) => passed.push(propose(core, arrival)),
-                Ok(Admission::Decided(outcomes)) => reply(arrival.answer, Ok(outcomes)),
-                Err(error) => reply(arrival.answer, Err(error)),
-            }
+/// The groups that passed. Ends when all senders are gone.
+pub(crate) fn passed(
+    core: Arc<Core>,
+    arrivals: mpsc::Receiver<Arrival>,
+) -> impl Stream<Item = Vec<Proposal>> {
+    stream::unfold((core, arrivals), |(core, mut arrivals)| async move {
+        let group = gather(&core, &mut arrivals).await?;
+        let checked = if is_small(&group) {
+            catch_unwind(AssertUnwindSafe(|| check(&core, group))).ok()
+        } else {
+            let core = Arc::clone(&core);
+            tokio::task::spawn_blocking(move || check(&core, group)).await.ok()
+        };
+        if checked.is_none() {
+            core.stop.set("the door panicked: a defect; see the node's log".to_owned());
         }
-        if !passed.is_empty() && proposals.blocking_send(passed).is_err() {
-            return;
+        Some((checked?, (core, arrivals)))
+    })
+}
+
+/// Takes the next group. If many envelopes are in flight, more will come soon, and each group costs a check of
+/// signatures and a flush. So the door then waits briefly, until the group has a part of them.
+async fn gather(core: &Core, arrivals: &mut mpsc::Receiver<Arrival>) -> Option<Vec<Arrival>> {
+    let mut group = vec![arrivals.recv().await?];
+    if core.queue.waiting() > 1 {
+        // The tasks of other writers may have envelopes ready.
+        tokio::task::yield_now().await;
+    }
+    let wanted = (core.queue.waiting() / GROUPS_IN_FLIGHT).min(GROUP_MAX);
+    let until = Instant::now() + GATHER_WAIT;
+    while group.len() < wanted
+        && let Ok(Some(next)) = timeout_at(until, arrivals.recv()).await
+    {
+        group.push(next);
+    }
+    let room = GROUP_MAX - group.len();
+    group.extend(std::iter::from_fn(|| arrivals.try_recv().ok()).take(room));
+    Some(group)
+}
+
+fn is_small(group: &[Arrival]) -> bool {
+    let signatures = group.iter().filter(|arrival| arrival.origin.needs_check()).count();
+    let bytes: usize = group.iter().map(|arrival| arrival.envelope.body.len()).sum();
+    signatures <= IN_PLACE_SIGNATURES_MAX && bytes <= IN_PLACE_BYTES_MAX
+}
+
+/// Answers the envelopes that need no proposal, and gives the others.
+fn check(core: &Core, group: Vec<Arrival>) -> Vec<Proposal> {
+    let mut passed = Vec::with_capacity(group.len());
+    for (arrival, verdict) in check_signatures(group) {
+        match verdict.and_then(|()| admit(core, &arrival.batch)) {
+            Ok(Admission::Propose) => passed.push(let_in(core, arrival)),
+            Ok(Admission::Decided(outcomes)) => reply(arrival.answer, Ok(outcomes)),
+            Err(error) => reply(arrival.answer, Err(error)),
         }
     }
+    passed
 }
 
 fn check_signatures(group: Vec<Arrival>) -> Vec<(Arrival, Result<()>)> {
     let unchecked: Vec<_> = group
         .iter()
-        .filter(|arrival| !arrival.is_verified)
+        .filter(|arrival| arrival.origin.needs_check())
         .map(|arrival| (&arrival.envelope, arrival.batch.author))
         .collect();
     let mut verdicts = verify_all(&unchecked, rand::rng()).into_iter();
     group
         .into_iter()
         .map(|arrival| {
-            let verdict = if arrival.is_verified { Some(Ok(())) } else { verdicts.next() };
+            let verdict = if arrival.origin.needs_check() { verdicts.next() } else { Some(Ok(())) };
             (arrival, verdict.unwrap_or_else(|| Err(internal("a signature was not checked"))))
         })
         .collect()
@@ -73,42 +133,21 @@ fn check_signatures(group: Vec<Arrival>) -> Vec<(Arrival, Result<()>)> {
 
 fn admit(core: &Core, batch: &Batch) -> Result<Admission> {
     core.stop.check()?;
-    batch.instructions.iter().try_for_each(check_label)?;
     core.check_disk_for(batch)?;
     let view = core.store.view();
     let now_us = core.clock.now_us().max(view.applied().timestamp_us);
     core.machine.admit(&view, batch, now_us).map_err(internal)?
 }
 
-/// The machine takes longer labels, and a log may have some. So this door refuses them, and no outcome
-/// changes.
-fn check_label(instruction: &v1::Instruction) -> Result<()> {
-    const BYTES_MAX: usize = althing_protocol::limits::SESSION_LABEL_BYTES_MAX;
-    if instruction.program_id != SYS || instruction.method != "session_open" {
-        return Ok(());
+fn let_in(core: &Core, arrival: Arrival) -> Proposal {
+    if let Origin::ThisNode { passed: Some(passed) } = &arrival.origin {
+        passed.notify_one();
     }
-    let open: v1::SessionOpen = decode("args of sys/session_open", &instruction.args)?;
-    match open.label.len() {
-        0..=BYTES_MAX => Ok(()),
-        bytes => Err(Error::invalid(format!(
-            "label of the session: {bytes} bytes, the limit is {BYTES_MAX}; use a shorter one"
-        ))),
-    }
-}
-
-fn propose(core: &Core, arrival: Arrival) -> Proposal {
     core.verified.add(&arrival.envelope);
-    let signed = v1::Signed { envelope: Some(arrival.envelope) };
+    let semantics = core.machine.semantics_field(&arrival.batch);
+    let signed = v1::Signed { envelope: Some(arrival.envelope), semantics };
     let entry = core.entry(v1::entry::Kind::Signed(signed));
     Proposal { entry, answer: Some(arrival.answer), _permits: Some(arrival.permits) }
-}
-
-/// Whether more than the state is looked at before an instruction comes to the door.
-fn is_prepared(instruction: &v1::Instruction) -> bool {
-    let method = instruction.method.as_str();
-    let images = matches!(method, "stage" | "activate" | "rollback" | "enable");
-    let votes = matches!(method, "member_set" | "member_remove" | "member_leave");
-    instruction.program_id == SYS && (images || votes)
 }
 
 /// The machine's clock, in microseconds since the Unix epoch.
@@ -131,11 +170,11 @@ impl Core {
         v1::Entry { timestamp_us, seed: seed.to_vec(), kind: Some(kind) }.encode_to_vec()
     }
 
-    /// Lets an envelope in, and waits for its outcomes.
-    pub(crate) async fn enter(
+    /// Brings an envelope to the door, and waits for its outcomes.
+    pub(crate) async fn queue_at_door(
         self: &Arc<Self>,
         envelope: v1::Envelope,
-        is_verified: bool,
+        origin: &Origin,
     ) -> Result<Vec<v1::Outcome>> {
         self.stop.check()?;
         let bytes = envelope.encoded_len();
@@ -147,73 +186,23 @@ impl Core {
         }
         let permits = self.queue.enter(bytes)?;
         let batch = Batch::decode(&envelope)?;
-        if batch.instructions.iter().any(is_prepared) {
+        if self.is_prepared(&batch) {
             // What takes long, or others to ask, is done for those only who may have it.
-            if !is_verified {
+            if origin.needs_check() {
                 verify(&envelope, &batch.author)?;
             }
             if let Admission::Decided(outcomes) = admit(self, &batch)? {
                 return Ok(outcomes);
             }
-            self.check_quorum_left(&batch)?;
             // Few come here: the future of all others need not be as large.
-            self.check_images(&batch).boxed().await?;
+            self.prepare(&batch).boxed().await?;
         }
         let (answer, outcomes) = oneshot::channel();
-        let arrival = Arrival { envelope, batch, is_verified, answer, permits };
+        let arrival = Arrival { envelope, batch, origin: origin.clone(), answer, permits };
         let arrivals = self.arrivals.get().ok_or_else(|| self.gone())?;
         arrivals.send(arrival).await.map_err(|_| self.gone())?;
         drop(arrivals);
         outcomes.await.map_err(|_| self.gone())?
-    }
-
-    /// An image that is to be staged, gone back to, or run again, is made ready here; one that is to be the
-    /// active one is ready on a quorum first.
-    async fn check_images(self: &Arc<Self>, batch: &Batch) -> Result<()> {
-        for instruction in &batch.instructions {
-            match (instruction.program_id.as_str(), instruction.method.as_str()) {
-                (SYS, "stage") => {
-                    let stage: v1::Stage = decode("args of sys/stage", &instruction.args)?;
-                    self.make_ready(&Hash::try_from(stage.image.as_slice())?).await?;
-                }
-                (SYS, "activate") => {
-                    let activate: v1::Activate = decode("args of sys/activate", &instruction.args)?;
-                    self.quorum_has(&Hash::try_from(activate.image.as_slice())?).await?;
-                }
-                (SYS, "rollback") => {
-                    let rollback = decode("args of sys/rollback", &instruction.args)?;
-                    if let Some(hash) = self.goes_back_to(&rollback)? {
-                        self.make_ready(&hash).await?;
-                        self.quorum_has(&hash).await?;
-                    }
-                }
-                (SYS, "enable") => {
-                    let enable: v1::ProgramName = decode("args of sys/enable", &instruction.args)?;
-                    if let Some(hash) = self.active_image(&enable.program)? {
-                        self.make_ready(&hash).await?;
-                    }
-                }
-                _ => {}
-            }
-        }
-        Ok(())
-    }
-
-    /// An image is fetched from another node if it is not here, verified and compiled, where it holds
-    /// nobody up.
-    async fn make_ready(self: &Arc<Self>, hash: &Hash) -> Result<()> {
-        match self.fetch_blob(hash).await {
-            // The check that follows says so.
-            Err(error) if error.kind != Kind::NotFound => return Err(error),
-            _ => {}
-        }
-        let (core, hash) = (Arc::clone(self), *hash);
-        let check = move || {
-            // Housekeeping leaves it alone until the entry is applied, and long after.
-            core.blobs.touch(&hash).map_err(Error::from)?;
-            core.images.check(&hash)
-        };
-        tokio::task::spawn_blocking(check).await.map_err(internal)?
     }
 
     fn gone(&self) -> Error {

@@ -22,7 +22,7 @@ pub struct Options {
     pub disk_low_water_bytes: u64,
     /// How long a flush of the log waits for company, in microseconds.
     pub log_flush_wait_us: u64,
-    /// Entries that compaction leaves in the log. Each costs about 110 bytes of memory.
+    /// Entries that compaction leaves in the log.
     pub log_entries_keep: u64,
     /// Bytes that compaction leaves in the log at most, even where that is fewer entries. Each 4 MiB
     /// cost an open file.

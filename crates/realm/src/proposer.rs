@@ -2,13 +2,17 @@
 //! the next is proposed.
 
 use crate::{
-    door::{Answer, reply},
+    door::{Answer, GROUP_MAX, reply},
     realm::Core,
     replica::{Ran, RealmLog},
 };
 use althing_protocol::{Error, Result, v1};
-use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
-use std::sync::Arc;
+use futures::{
+    FutureExt, Stream, StreamExt,
+    future::{BoxFuture, Fuse, FusedFuture},
+    stream::{self, FuturesUnordered},
+};
+use std::pin::pin;
 use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 /// An entry to propose.
@@ -33,30 +37,48 @@ impl Core {
         let proposal = Proposal { entry: self.entry(kind), answer, _permits: None };
         let closed = || Error::unavailable("realm: is shutting down on this node");
         let proposals = self.proposals.get().ok_or_else(closed)?;
-        proposals.send(vec![proposal]).await.map_err(|_| closed())
+        proposals.send(proposal).await.map_err(|_| closed())
     }
 }
 
 /// Runs until the door is gone and all proposals are answered.
-pub(crate) async fn run(log: RealmLog, mut groups: mpsc::Receiver<Vec<Proposal>>) {
+pub(crate) async fn run(
+    log: RealmLog,
+    passed: impl Stream<Item = Vec<Proposal>>,
+    mut own: mpsc::Receiver<Proposal>,
+) {
+    let own = stream::poll_fn(move |context| own.poll_recv(context)).ready_chunks(GROUP_MAX);
+    let mut groups = pin!(stream::select(passed, own));
     let mut running: FuturesUnordered<BoxFuture<'static, ()>> = FuturesUnordered::new();
+    // The set above yields after each new member, and a yield wakes another worker. A lone writer gets by with this slot.
+    let mut lone = Fuse::<BoxFuture<'static, ()>>::terminated();
     loop {
         tokio::select! {
-            group = groups.recv() => {
+            group = groups.next() => {
                 let Some(group) = group else { break };
                 let mut proposing = propose(log.clone(), group).boxed();
                 // The first poll hands the group to the log's queue, which keeps the order.
-                if (&mut proposing).now_or_never().is_none() {
-                    running.push(proposing);
+                if tokio::task::unconstrained(&mut proposing).now_or_never().is_none() {
+                    match lone.is_terminated() {
+                        true => lone = proposing.fuse(),
+                        false => running.push(proposing),
+                    }
                 }
             }
+            () = &mut lone => {}
             Some(()) = running.next() => {}
         }
+    }
+    if !lone.is_terminated() {
+        running.push(lone.boxed());
     }
     while running.next().await.is_some() {}
 }
 
 async fn propose(log: RealmLog, group: Vec<Proposal>) {
+    if group.is_empty() {
+        return;
+    }
     let mut entries = Vec::with_capacity(group.len());
     let mut waiting = Vec::with_capacity(group.len());
     for Proposal { entry, answer, _permits } in group {
@@ -77,8 +99,8 @@ async fn propose(log: RealmLog, group: Vec<Proposal>) {
     }
 }
 
-fn outcomes(result: Result<(u64, Arc<Ran>)>) -> Result<Vec<althing_protocol::v1::Outcome>> {
-    result.map(|(_, ran)| ran.outcomes.clone())
+fn outcomes(result: Result<(u64, Ran)>) -> Result<Vec<althing_protocol::v1::Outcome>> {
+    result.map(|(_, ran)| ran.outcomes)
 }
 
 fn unanswered() -> Error {

@@ -10,6 +10,9 @@ use tokio::{sync::watch, time::timeout};
 
 pub use althing_operations::Freshness;
 
+/// A page of entries ends when its results have this many bytes. A small entry can have a large result.
+const RESULTS_BYTES_MAX: usize = 16 << 20;
+
 /// How long a read waits for this node to have applied an index.
 const AT_LEAST_WAIT: Duration = Duration::from_secs(30);
 
@@ -96,14 +99,24 @@ impl Realm {
         }
         let items = self.log.read(from..end, bytes_max).await?;
         let attach = move || {
-            let entries = items.into_iter().map(|item| {
+            let (mut entries, mut result_bytes) = (Vec::new(), 0);
+            for item in items {
                 let result = match item.bytes {
                     Some(_) => view.result(item.index).map_err(internal)?,
                     None => None,
                 };
-                Ok(LogEntry { index: item.index, term: item.term, entry: item.bytes, result })
-            });
-            entries.collect()
+                result_bytes += result.as_ref().map_or(0, |result| result.len());
+                entries.push(LogEntry {
+                    index: item.index,
+                    term: item.term,
+                    entry: item.bytes,
+                    result,
+                });
+                if result_bytes > RESULTS_BYTES_MAX {
+                    break;
+                }
+            }
+            Ok(entries)
         };
         tokio::task::spawn_blocking(attach).await.map_err(internal)?
     }

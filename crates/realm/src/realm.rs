@@ -5,7 +5,7 @@ use crate::{
     authors::Authors,
     cluster::Cluster,
     disk::Disk,
-    door::{self, Arrival},
+    door::{self, Arrival, Origin},
     flusher::FlusherHandle,
     halt::{Stop, internal},
     housekeeping::Queue,
@@ -29,6 +29,7 @@ use althing_protocol::{
     CheckpointValues, Error, FORMAT, RealmId, Result, SEMANTICS, SecretKey, realm_id, v1,
 };
 use althing_state::Store;
+use futures::future::BoxFuture;
 use prost::Message;
 use rand::Rng;
 use std::{
@@ -108,7 +109,7 @@ pub(crate) struct Core {
     pub(crate) cluster: Cluster,
     pub(crate) authors: Authors,
     pub(crate) arrivals: Gate<mpsc::Sender<Arrival>>,
-    pub(crate) proposals: Gate<mpsc::Sender<Vec<Proposal>>>,
+    pub(crate) proposals: Gate<mpsc::Sender<Proposal>>,
 }
 
 /// A running realm. It runs until [`shutdown`](Self::shutdown).
@@ -141,8 +142,9 @@ impl Opening {
     ///
     /// # Errors
     /// Whatever keeps it from running.
-    pub async fn finish(self) -> Result<Arc<Realm>> {
-        self.0.start().await
+    pub fn finish(self) -> BoxFuture<'static, Result<Arc<Realm>>> {
+        // As an `async fn`, this would be compiled in each caller's crate, and the consensus engine with it.
+        Box::pin(self.0.start())
     }
 }
 
@@ -154,7 +156,6 @@ impl fmt::Debug for Opening {
 
 /// What ends one after the other at shutdown.
 pub(crate) struct Running {
-    pub(crate) door: JoinHandle<()>,
     pub(crate) apply: JoinHandle<()>,
     pub(crate) verifier: JoinHandle<()>,
     pub(crate) flusher: JoinHandle<()>,
@@ -170,6 +171,14 @@ impl Realm {
     /// # Errors
     /// `conflict` when there is one already, `invalid` for what is wrong with `founding`.
     pub fn create(options: &Options, founding: Founding) -> Result<RealmId> {
+        Self::create_at(options, founding, SEMANTICS)
+    }
+
+    /// Makes a realm that begins with this number of the semantics.
+    ///
+    /// # Errors
+    /// As for [`create`](Self::create), and for a number that this binary does not run.
+    pub fn create_at(options: &Options, founding: Founding, semantics: u32) -> Result<RealmId> {
         let mut nonce = [0; 16];
         rand::rng().fill_bytes(&mut nonce);
         let genesis = v1::Genesis {
@@ -178,7 +187,7 @@ impl Realm {
             founder: founding.founder.0.to_vec(),
             created_us: door::now_us(),
             nonce: nonce.to_vec(),
-            semantics: SEMANTICS,
+            semantics,
             node: founding.node.0.to_vec(),
             grants: founding.grants,
         }
@@ -233,10 +242,11 @@ impl Realm {
     /// What the door refuses, `exhausted` when too much is in flight, `unavailable` when the
     /// outcome is unknown: then the same envelope may be sent again and takes effect once.
     pub async fn submit(&self, envelope: v1::Envelope) -> Result<Vec<v1::Outcome>> {
-        self.core.submit(envelope, false).await
+        self.core.route(envelope, &Origin::Elsewhere).await
     }
 
-    /// Submits instructions in the name of a key that this node keeps for a caller.
+    /// Submits instructions in the name of a key that this node keeps for a caller. Calls that wait together may share
+    /// an entry. If the future is dropped, the instructions are sent whole or not at all.
     ///
     /// # Errors
     /// As [`submit`](Self::submit).
@@ -245,7 +255,7 @@ impl Realm {
         key: &SecretKey,
         instructions: Vec<v1::Instruction>,
     ) -> Result<Vec<v1::Outcome>> {
-        self.core.authors.submit(&self.core, key, instructions).await
+        self.core.authors.enqueue(&self.core, key, instructions).await
     }
 
     /// Content-addressed files of this node.
@@ -279,7 +289,6 @@ impl Realm {
         if let Some(light) = &self.core.light {
             light.close();
         }
-        join(running.door).await?;
         for query in running.queries {
             join(query).await?;
         }

@@ -1,7 +1,7 @@
 //! How the log drives the realm.
 
 use crate::{
-    cluster,
+    apply, cluster,
     realm::{Core, Gate},
     transfer, verifier,
 };
@@ -26,7 +26,7 @@ pub(crate) struct Ran {
 /// What the apply thread does.
 pub(crate) enum Work {
     /// Applies committed entries.
-    Entries(Vec<Committed>, oneshot::Sender<Result<Vec<Arc<Ran>>, Halt>>),
+    Entries(Vec<Committed>, oneshot::Sender<Result<Vec<Ran>, Halt>>),
     /// Puts the state of a snapshot in the place of its own.
     Install(SnapshotFile, oneshot::Sender<Result<(), Halt>>),
 }
@@ -34,6 +34,7 @@ pub(crate) enum Work {
 /// The realm as the log sees it.
 pub(crate) struct LogReplica {
     pub(crate) core: Arc<Core>,
+    pub(crate) applier: apply::Shared,
     pub(crate) work: Gate<std::sync::mpsc::Sender<Work>>,
     /// Entries that may stage an image, when they come into the log.
     pub(crate) staged: mpsc::Sender<Bytes>,
@@ -42,14 +43,17 @@ pub(crate) struct LogReplica {
 }
 
 impl Replica for LogReplica {
-    type Response = Arc<Ran>;
+    type Response = Ran;
 
     fn applied(&self) -> Position {
         position(self.core.store.view().applied())
     }
 
     async fn apply(&self, entries: Vec<Committed>) -> Result<Vec<Self::Response>, Halt> {
-        self.work(|done| Work::Entries(entries, done)).await
+        match self.applier.apply_in_place(&entries) {
+            Some(ran) => ran,
+            None => self.work(|done| Work::Entries(entries, done)).await,
+        }
     }
 
     fn appended(&self, index: u64, bytes: &Bytes) {

@@ -46,14 +46,14 @@ use tokio::sync::{Semaphore, mpsc, watch};
 
 /// Envelopes between the queue's permits and the door.
 const ARRIVALS_MAX: usize = 1_024;
-/// Groups between the door and the proposer: what waits here has its signatures checked.
-const GROUPS_MAX: usize = 8;
+/// Ticks and checkpoints that wait for the proposer.
+const OWN_PROPOSALS_MAX: usize = 64;
 
 /// What a realm is made of before anything runs.
 pub(crate) struct Parts {
     pub(crate) core: Core,
     arrivals: mpsc::Receiver<Arrival>,
-    proposals: mpsc::Receiver<Vec<Proposal>>,
+    proposals: mpsc::Receiver<Proposal>,
     log: LogConfig,
 }
 
@@ -77,7 +77,7 @@ impl Parts {
         let id = realm_id(&genesis_bytes);
         identity::check(dir, &id)?;
         let blobs = Arc::new(Blobs::open(dir.join("blobs")).map_err(Error::from)?);
-        let kept = KeptImages::open(&store, Arc::clone(&blobs))?;
+        let kept = KeptImages::open(&store)?;
         let images = Arc::new(NodeImages::new(Arc::clone(&blobs), engine(&options)?, kept));
         let machine = Machine::new(id, Arc::clone(&images) as _, Vec::new());
         let view = store.view();
@@ -94,7 +94,7 @@ impl Parts {
             ..LogConfig::new(dir.join("log"), cluster.me)
         };
         let (arrivals_in, arrivals) = mpsc::channel(ARRIVALS_MAX);
-        let (proposals_in, proposals) = mpsc::channel(GROUPS_MAX);
+        let (proposals_in, proposals) = mpsc::channel(OWN_PROPOSALS_MAX);
         let (applied_index, last_us, membership) = {
             let applied = store.view().applied().clone();
             (applied.index, applied.timestamp_us, applied.membership)
@@ -149,14 +149,18 @@ impl Parts {
         let (work_in, work) = std::sync::mpsc::channel();
         let flusher = core.store.flusher();
         let flusher = spawn("althing-flush", 2 << 20, &core, move |c| flusher::run(c, flusher))?;
-        let apply =
-            spawn("althing-apply", THREAD_STACK_BYTES, &core, move |c| apply::run(c, &work))?;
+        let applier = apply::Shared::new(&core);
+        let shared = applier.clone();
+        let apply = spawn("althing-apply", THREAD_STACK_BYTES, &core, move |c| {
+            apply::run(c, &shared, &work)
+        })?;
         let (staged_in, staged) = mpsc::channel(cluster::APPENDED_MAX);
         let (appended, waiting) = verifier::channel();
         let verifier =
             spawn("althing-verify", 2 << 20, &core, move |c| verifier::run(c, &waiting))?;
         let replica = Arc::new(LogReplica {
             core: Arc::clone(&core),
+            applier,
             work: Gate::new(work_in),
             staged: staged_in,
             appended: Gate::new(appended),
@@ -172,11 +176,8 @@ impl Parts {
         core.replayed_to.store(replayed, Ordering::Release);
         core.checked_to.fetch_min(log.last()?.unwrap_or(0), Ordering::AcqRel);
         core.cluster.log_is(log.clone());
-        let proposals = core.proposals.get().ok_or_else(|| internal("closed at start"))?;
-        let arrivals = self.arrivals;
-        let door =
-            spawn("althing-door", 8 << 20, &core, move |c| door::run(c, arrivals, &proposals))?;
-        let proposer = tokio::spawn(proposer::run(log.clone(), self.proposals));
+        let passed = door::passed(Arc::clone(&core), self.arrivals);
+        let proposer = tokio::spawn(proposer::run(log.clone(), passed, self.proposals));
         let housekeeping = tokio::spawn(housekeeping::run(Arc::clone(&core), log.clone()));
         let queries = core.queries.start()?;
         let realm = Arc::new(Realm { core, log, replica, running: Mutex::default() });
@@ -197,7 +198,7 @@ impl Parts {
             ],
         };
         let running =
-            Running { door, apply, verifier, flusher, queries, proposer, housekeeping, cluster };
+            Running { apply, verifier, flusher, queries, proposer, housekeeping, cluster };
         *realm.running.lock().unwrap_or_else(PoisonError::into_inner) = Some(running);
         Ok(realm)
     }

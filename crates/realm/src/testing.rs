@@ -118,11 +118,14 @@ impl Follower {
         let flusher = core.store.flusher();
         let flushing = Arc::clone(&core);
         let flusher = thread::spawn(move || flusher::run(&flushing, flusher));
+        let applier = apply::Shared::new(&core);
+        let shared = applier.clone();
         let applying = Arc::clone(&core);
         let apply = thread::Builder::new().stack_size(althing_sandbox::limits::THREAD_STACK_BYTES);
-        let apply = apply.spawn(move || apply::run(&applying, &work)).unwrap();
+        let apply = apply.spawn(move || apply::run(&applying, &shared, &work)).unwrap();
         let replica = LogReplica {
             core: Arc::clone(&core),
+            applier,
             work: Gate::new(work_in),
             staged: tokio::sync::mpsc::channel(1).0,
             appended: Gate::new(crate::verifier::channel().0),

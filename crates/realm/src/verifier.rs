@@ -135,7 +135,8 @@ pub(crate) fn run(core: &Core, waiting: &Waiting) {
 
 fn signed(index: u64, entry: &[u8]) -> Option<(u64, v1::Envelope, althing_protocol::PublicKey)> {
     let entry: v1::Entry = decode("entry", entry).ok()?;
-    let Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) })) = entry.kind else {
+    let Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope), .. })) = entry.kind
+    else {
         return None;
     };
     let author = Batch::decode(&envelope).ok()?.author;
@@ -232,7 +233,7 @@ mod tests {
         };
         let mut envelope = sign(&key(1), batch);
         envelope.signature[0] ^= 1;
-        let kind = v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) });
+        let kind = v1::entry::Kind::Signed(v1::Signed::from(envelope));
         let entry = v1::Entry { timestamp_us: 1, seed: vec![0; 16], kind: Some(kind) };
         let bytes = Some(entry.encode_to_vec().into());
         let ran = follower.replica.apply(vec![Committed { bytes, ..next(follower) }]).await;

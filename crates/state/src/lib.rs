@@ -56,7 +56,7 @@ pub use flush::{FlushPolicy, Flushed, Flusher};
 pub use key::{KEYSPACE_BYTES_MAX, Key};
 pub use range::{Order, Range};
 pub use redb::{StorageBackend, backends::InMemoryBackend};
-pub use scope::{Change, Savepoint, Scope, WRITES_EXHAUSTED};
+pub use scope::{Change, Savepoint, Scope};
 pub use semantics::{decode_semantics, encode_semantics};
 pub use store::{Options, Store};
 pub use tip::Tip;

@@ -7,9 +7,6 @@ use crate::{
 use althing_protocol::{Error, limits};
 use std::{cell::RefCell, collections::BTreeMap, fmt, ops::Bound};
 
-/// The first words of the error of a [`Scope`] that is full.
-pub const WRITES_EXHAUSTED: &str = "writes of the instruction";
-
 /// A view with an instruction's own writes over it. Reads see the writes first.
 ///
 /// It is owned, so it can travel into a guest's store and back. Dropping it undoes everything;
@@ -133,7 +130,7 @@ impl Scope {
         let bytes = self.writes.bytes() - replaced + weight(&key, value.as_ref());
         if bytes > self.bytes_max {
             return Err(Error::exhausted(format!(
-                "{WRITES_EXHAUSTED}: {bytes} bytes, the limit is {}; write less at once",
+                "writes of the instruction: {bytes} bytes, the limit is {}; write less at once",
                 self.bytes_max
             )));
         }

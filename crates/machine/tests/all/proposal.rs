@@ -1,9 +1,9 @@
 //! The questions of the door, before an entry exists.
 
 use crate::common::{World, first_node, founder, output};
-use althing_machine::{Prerequisite, is_entry_full};
-use althing_protocol::{Batch, Error, Hash, Kind, limits, sys, v1};
-use althing_state::{Key, Scope, Value, Writes};
+use althing_machine::Prerequisite;
+use althing_protocol::{Batch, Hash, Kind, limits, sys, v1};
+use althing_state::{Key, Writes};
 use prost::Message;
 
 /// A realm whose program `p` runs image 1, and ran the images 2 and 3 before.
@@ -70,16 +70,6 @@ fn a_footprint_has_the_keys_that_a_call_may_write() {
     for alone in [sys::session_open(""), sys::session_close(1), sys::revoke(1), malformed] {
         assert_eq!(of(alone), None);
     }
-}
-
-#[test]
-fn a_full_entry_is_told_from_other_limits() {
-    let mut scope = Scope::new(World::new().view());
-    let value = Value::from(vec![0; limits::VALUE_BYTES_MAX]);
-    let full =
-        (0..u32::MAX).find_map(|n| scope.put(Key::new("p", &n.to_be_bytes()), value.clone()).err());
-    assert!(is_entry_full(&(&full.unwrap()).into()));
-    assert!(!is_entry_full(&(&Error::exhausted("fuel")).into()));
 }
 
 #[test]

@@ -174,7 +174,7 @@ async fn answer(host: &Host, caller: &Caller, envelope: v1::Envelope) -> SubmitR
         sequence: head.as_ref().map_or(0, |head| head.sequence),
         ..Default::default()
     };
-    match host.submit(caller, envelope, head.as_ref()).await {
+    match host.accept_envelope(caller, envelope, head.as_ref()).await {
         Ok(outcomes) => reply.outcomes = outcomes,
         Err(error) => reply.failure = Some((&error).into()),
     }

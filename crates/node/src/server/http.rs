@@ -79,7 +79,7 @@ async fn call(
 ) -> Reply<Json<Value>> {
     let request: CallRequest = from_json(&read_body(&host, body).await?)?;
     let output = host.call(caller, &request.operation, request.input, request.read).await?;
-    Ok(Json(json!({ "output": output })))
+    Ok(Json(Value::from_iter([("output", output)])))
 }
 
 #[derive(Deserialize)]
@@ -140,7 +140,7 @@ async fn submit(
     let envelope: v1::Envelope = decode("envelope", &bytes)?;
     let instructions = Batch::decode(&envelope)?.instructions;
     let head = head(&envelope);
-    let outcomes = host.submit(&caller, envelope, head.as_ref()).await?;
+    let outcomes = host.accept_envelope(&caller, envelope, head.as_ref()).await?;
     let shown: Vec<_> =
         instructions.iter().zip(outcomes).map(|(asked, gave)| show_outcome(asked, gave)).collect();
     Ok(Json(json!({ "outcomes": shown })))

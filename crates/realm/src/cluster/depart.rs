@@ -38,7 +38,7 @@ impl Realm {
         {
             tracing::warn!(%error, "handing over the leadership before leaving failed");
         }
-        let left = core.authors.submit(core, &identity.key, vec![sys::member_leave()]).await;
+        let left = core.authors.enqueue(core, &identity.key, vec![sys::member_leave()]).await;
         let outcome = match left {
             Ok(mut outcomes) => outcomes.pop(),
             // Who was removed is told nothing any more, that it has left neither.

@@ -8,8 +8,9 @@ use super::{
     kind,
     live::{InLog, LiveMember, SILENT_MS_MAX},
     message::Outcomes,
+    semantics::name_old_leader,
 };
-use crate::{halt::internal, realm::Core};
+use crate::{door::Origin, halt::internal, realm::Core};
 use althing_log::Standing;
 use althing_protocol::{Error, Kind, Result, decode, v1};
 use bytes::Bytes;
@@ -115,10 +116,10 @@ impl Core {
     ///
     /// # Errors
     /// What the leader's door refuses; `unavailable` when its outcome is not known.
-    pub(crate) async fn submit(
+    pub(crate) async fn route(
         self: &Arc<Self>,
         envelope: v1::Envelope,
-        is_verified: bool,
+        origin: &Origin,
     ) -> Result<Vec<v1::Outcome>> {
         self.check_decides()?;
         let begun = Instant::now();
@@ -128,13 +129,14 @@ impl Core {
             self.stop.check()?;
             let tried = match self.leader()? {
                 Leader::Here => {
-                    let entered = self.enter_here(envelope.clone(), is_verified);
+                    let entered = self.enter_as_leader(envelope.clone(), origin);
                     self.while_quorum_answers(entered)
                         .await
                         .unwrap_or_else(|e| Err(Failed::Said(e)))
                 }
                 Leader::At(id) => {
-                    let asked = self.while_it_leads(id, self.submit_to(id, &envelope)).await;
+                    let asked =
+                        self.while_it_leads(id, self.send_to_leader(id, &envelope)).boxed().await;
                     asked.map_err(Failed::Said).and_then(read)
                 }
                 Leader::Nowhere => Err(Failed::NotBegun(no_leader())),
@@ -157,13 +159,13 @@ impl Core {
 
     /// Lets an envelope in where it can be proposed. What the door refuses it refuses by the state of
     /// this node: that counts if this node still leads, or else a majority may have let it in by then.
-    async fn enter_here(
+    async fn enter_as_leader(
         self: &Arc<Self>,
         envelope: v1::Envelope,
-        is_verified: bool,
+        origin: &Origin,
     ) -> Result<Vec<v1::Outcome>, Failed> {
         self.take_office().await.map_err(Failed::NotBegun)?;
-        let entered = self.enter(envelope, is_verified).await;
+        let entered = self.queue_at_door(envelope, origin).await;
         if entered.as_ref().is_err_and(is_by_the_state) {
             self.check_leads().boxed().await.map_err(Failed::NotBegun)?;
         }
@@ -177,17 +179,18 @@ impl Core {
         Ok(())
     }
 
-    async fn submit_to(&self, id: u64, envelope: &v1::Envelope) -> Result<Outcomes> {
+    async fn send_to_leader(&self, id: u64, envelope: &v1::Envelope) -> Result<Outcomes> {
         let body = Bytes::from(envelope.encode_to_vec());
-        let answer = self.cluster.links.ask(id, kind::SUBMIT, body, ANSWER_WAIT).await?;
+        let answer = self.cluster.links.ask(id, kind::SUBMIT, body, ANSWER_WAIT).await;
+        let answer = answer.map_err(|error| name_old_leader(id, error))?;
         // That this node cannot read what was done is no refusal.
         decode("outcomes of the leader", &answer).map_err(internal)
     }
 
     /// Answers a member that has an envelope for the leader.
-    pub(super) async fn enter_for(self: &Arc<Self>, body: &[u8]) -> Result<Bytes> {
+    pub(super) async fn answer_forwarded(self: &Arc<Self>, body: &[u8]) -> Result<Bytes> {
         let envelope: v1::Envelope = decode("envelope", body)?;
-        let answer = match self.enter_here(envelope, false).await {
+        let answer = match self.enter_as_leader(envelope, &Origin::Elsewhere).await {
             Ok(outcomes) => Outcomes { outcomes, not_begun: None },
             Err(Failed::NotBegun(error)) => {
                 Outcomes { outcomes: Vec::new(), not_begun: Some((&error).into()) }
@@ -435,7 +438,7 @@ mod tests {
             sequence: 1,
             instructions: vec![sys::put("/a", "2")],
         };
-        let enter = || leads.core.enter_here(sign(&key(1), batch.clone()), false);
+        let enter = || leads.core.enter_as_leader(sign(&key(1), batch.clone()), &Origin::Elsewhere);
         match enter().await {
             Err(Failed::Said(error)) => assert_eq!(error.kind, Kind::NotFound, "{error}"),
             other => panic!("{other:?}"),

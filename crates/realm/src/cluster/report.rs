@@ -50,7 +50,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 async fn report(core: &Arc<Core>) -> Result<()> {
     let Some(identity) = &core.cluster.identity else { return Ok(()) };
     let Some(said) = news(core)? else { return Ok(()) };
-    core.authors.submit(core, &identity.key, vec![sys::member_report(&said)]).await?;
+    core.authors.enqueue(core, &identity.key, vec![sys::member_report(&said)]).await?;
     Ok(())
 }
 

@@ -20,6 +20,8 @@ use tokio::{
 const APPLY_WAIT: Duration = Duration::from_secs(10);
 /// After a failure: the disk is low, the clock is wrong, the log takes nothing.
 const PAUSE: Duration = Duration::from_millis(500);
+/// While entries keep coming, one look covers those of this time. A look for each entry would slow each write.
+const BETWEEN_LOOKS: Duration = Duration::from_millis(5);
 /// A timer that is further away is looked at again: the clock may have been set.
 const SLEEP_MAX: Duration = Duration::from_secs(5);
 
@@ -41,9 +43,13 @@ pub(crate) async fn run(core: Arc<Core>) {
                 None => std::future::pending().await,
             }
         };
+        let entry_came = async {
+            sleep(BETWEEN_LOOKS).await;
+            applied.changed().await
+        };
         tokio::select! {
             () = waited => {}
-            changed = applied.changed() => if changed.is_err() { return },
+            changed = entry_came => if changed.is_err() { return },
             changed = standing.changed() => if changed.is_none() { return },
         }
     }

@@ -2,7 +2,6 @@
 use super::*;
 use crate::{
     Freshness,
-    proposer::Proposal,
     testing::{
         copy, key, put, run,
         three::{Three, end, options, until},
@@ -13,26 +12,14 @@ use althing_protocol::{Kind, limits::CHECKPOINT_INTERVAL, sys, v1};
 use althing_state::{Applied, Key, Scope};
 use std::time::Duration;
 
-/// Proposals that are handed over at once.
-const GROUP: u64 = 512;
-
 fn applied(realm: &Realm) -> u64 {
     *realm.core.applied.borrow()
 }
 
 /// Brings so many entries before all that do nothing, through the one that leads.
 async fn tick(realm: &Realm, count: u64) {
-    let proposals = realm.core.proposals.get().unwrap();
-    let mut left = count;
-    while left > 0 {
-        let group = (0..left.min(GROUP)).map(|_| Proposal {
-            entry: realm.core.entry(v1::entry::Kind::Tick(v1::Tick {})),
-            answer: None,
-            _permits: None,
-        });
-        let group: Vec<_> = group.collect();
-        left -= group.len() as u64;
-        assert!(proposals.send(group).await.is_ok());
+    for _ in 0..count {
+        realm.core.propose(v1::entry::Kind::Tick(v1::Tick {}), None).await.unwrap();
     }
 }
 
@@ -42,7 +29,7 @@ async fn fill(nodes: &[&Arc<Realm>], index: u64) {
         let leads = nodes.iter().find(|node| node.standing().is_ok_and(|now| now.leads));
         let Some(leads) = leads else { return false };
         let from = applied(leads);
-        let count = index.saturating_sub(from).min(8 * GROUP);
+        let count = index.saturating_sub(from).min(4_096);
         tick(leads, count).await;
         let mut applied = leads.core.applied.subscribe();
         // One that leads no more has taken none of them.

@@ -134,7 +134,7 @@ async fn a_disk_below_its_low_water_mark_takes_no_writes() {
     world.realm.shutdown().await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_caller_whose_instructions_are_refused_goes_on() {
     let world = World::new().await;
     output(&world.run(sys::put("/a", "0")).await);
@@ -142,6 +142,8 @@ async fn a_caller_whose_instructions_are_refused_goes_on() {
     let unknown = v1::Instruction::new("nobody", "x", Vec::new());
     let mut left = Box::pin(world.realm.submit_as(&world.founder, vec![unknown]));
     assert!(futures::poll!(left.as_mut()).is_pending(), "it is on its way");
+    // The only thread runs the queue's task first, which takes a number.
+    tokio::spawn(async {}).await.unwrap();
     drop(left);
     // More refusals than the window has numbers: none of them may be used up.
     for _ in 0..(limits::SESSION_WINDOW + 10) {

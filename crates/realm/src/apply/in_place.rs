@@ -1,0 +1,50 @@
+//! Applies one small change of keys on the log's own task.
+//!
+//! For a lone writer, the way to the apply thread and back takes several times as long as the put. An entry that may
+//! run a guest, or may wait for the flusher, always goes to the thread.
+
+use super::{Applier, Shared};
+use crate::{checked::Checked, replica::Ran};
+use althing_log::{Committed, Halt};
+use althing_protocol::{Batch, limits, v1};
+use prost::Message;
+
+const ENTRY_BYTES_MAX: usize = 4 << 10;
+
+impl Shared {
+    /// None if the apply thread must take the entries.
+    pub(crate) fn apply_in_place(&self, entries: &[Committed]) -> Option<Result<Vec<Ran>, Halt>> {
+        let [only] = entries else { return None };
+        let mut held = self.0.try_lock().ok()?;
+        let applier = held.as_mut().filter(|applier| applier.is_quick(only))?;
+        let ran = applier.batch(entries);
+        match &ran {
+            Ok(_) => applier.flush_if_due(),
+            Err(halt) => applier.core.stop.set(halt.0.clone()),
+        }
+        Some(ran)
+    }
+}
+
+impl Applier {
+    fn is_quick(&self, committed: &Committed) -> bool {
+        let may_wait = self.core.light.is_some()
+            || self.tip.must_wait()
+            || committed.index.is_multiple_of(limits::CHECKPOINT_INTERVAL)
+            || Checked::saves_at(committed.index);
+        let machine = &self.core.machine;
+        // With a footprint, no actor is told of the instruction.
+        let runs_no_guest = |instruction: v1::Instruction| {
+            machine.is_native(&instruction.program_id)
+                && matches!(machine.footprint(&self.tip.view(), &instruction), Ok(Some(_)))
+        };
+        !may_wait && only_instruction(committed).is_some_and(runs_no_guest)
+    }
+}
+
+fn only_instruction(committed: &Committed) -> Option<v1::Instruction> {
+    let bytes = committed.bytes.as_deref().filter(|bytes| bytes.len() <= ENTRY_BYTES_MAX)?;
+    let v1::entry::Kind::Signed(signed) = v1::Entry::decode(bytes).ok()?.kind? else { return None };
+    let [only] = Batch::decode(&signed.envelope?).ok()?.instructions.try_into().ok()?;
+    Some(only)
+}

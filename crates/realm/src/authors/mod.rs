@@ -1,0 +1,191 @@
+//! Signs and sends the calls of callers whose keys this node keeps.
+//!
+//! Each key has a queue. The first call goes at once. Calls that come meanwhile wait, and then go in one round:
+//! `parcel.rs` packs them into as few envelopes as it can, and `session.rs` numbers and signs each envelope.
+
+mod parcel;
+mod session;
+
+use crate::{door::reply, halt::internal, realm::Core};
+use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey, limits, v1};
+use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
+use parcel::{Call, Parcel};
+use session::Signer;
+use std::{
+    collections::{HashMap, VecDeque},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Instant,
+};
+use tokio::{
+    sync::{Notify, Semaphore, oneshot},
+    task::unconstrained,
+};
+
+/// Instructions of one caller in flight: half the window, so that numbers lost to refusals at the
+/// door never push the rest out of it.
+const IN_FLIGHT_MAX: usize = (limits::SESSION_WINDOW / 2) as usize;
+
+/// Callers that have submitted something.
+#[derive(Default)]
+pub(crate) struct Authors(Mutex<HashMap<PublicKey, Arc<Author>>>);
+
+struct Author {
+    signer: Signer,
+    in_flight: Arc<Semaphore>,
+    queue: Mutex<Queue>,
+}
+
+#[derive(Default)]
+struct Queue {
+    calls: Vec<Call>,
+    /// A task sends the calls. It ends when it finds none.
+    is_served: bool,
+    /// When the last envelope that found the realm unavailable was sent, and its error.
+    unavailable: Option<(Instant, Error)>,
+}
+
+impl Authors {
+    /// Puts a call into the queue of `key`, and waits for its outcomes.
+    pub(crate) async fn enqueue(
+        &self,
+        core: &Arc<Core>,
+        key: &SecretKey,
+        instructions: Vec<v1::Instruction>,
+    ) -> Result<Vec<v1::Outcome>> {
+        let count = instructions.len();
+        if count == 0 || count > limits::BATCH_PAYLOADS_MAX {
+            return Err(Error::invalid(format!(
+                "instructions: {count}, wants 1 to {}",
+                limits::BATCH_PAYLOADS_MAX
+            )));
+        }
+        let author = self.author(key);
+        let permits = Arc::clone(&author.in_flight).acquire_many_owned(count as u32).await;
+        let (answer, outcomes) = oneshot::channel();
+        let call = Call {
+            instructions,
+            answer,
+            came: Instant::now(),
+            _permits: permits.map_err(internal)?,
+        };
+        if !author.push(call) {
+            // A task of its own settles the numbers of the session even if the caller goes away.
+            tokio::spawn(author.serve(Arc::clone(core), key.clone()));
+        }
+        outcomes.await.map_err(internal)?
+    }
+
+    fn author(&self, key: &SecretKey) -> Arc<Author> {
+        let mut authors = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        Arc::clone(authors.entry(key.public()).or_insert_with(|| {
+            let in_flight = Arc::new(Semaphore::new(IN_FLIGHT_MAX));
+            Arc::new(Author { signer: Signer::default(), in_flight, queue: Mutex::default() })
+        }))
+    }
+}
+
+impl Author {
+    fn queue(&self) -> MutexGuard<'_, Queue> {
+        self.queue.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Says whether a task serves the queue already.
+    fn push(&self, call: Call) -> bool {
+        let mut queue = self.queue();
+        queue.calls.push(call);
+        std::mem::replace(&mut queue.is_served, true)
+    }
+
+    fn take_waiting(&self) -> Option<Vec<Call>> {
+        let mut queue = self.queue();
+        queue.is_served = !queue.calls.is_empty();
+        queue.is_served.then(|| std::mem::take(&mut queue.calls))
+    }
+
+    async fn serve(self: Arc<Self>, core: Arc<Core>, key: SecretKey) {
+        while let Some(calls) = self.take_waiting() {
+            let mut parcels = parcel::pack(&core, calls);
+            while !parcels.is_empty() {
+                parcels = self.round(&core, &key, parcels).await;
+            }
+        }
+    }
+
+    /// Sends parcels in their order. Gives the calls that found their entry full.
+    ///
+    /// The next parcel goes only when the door can no longer refuse this one, so calls that are sent again keep their
+    /// place. The door of this node says so early. Another node says so only with its answer.
+    async fn round(
+        self: &Arc<Self>,
+        core: &Arc<Core>,
+        key: &SecretKey,
+        mut parcels: VecDeque<Parcel>,
+    ) -> VecDeque<Parcel> {
+        let mut admitted = FuturesUnordered::<BoxFuture<'_, Vec<Parcel>>>::new();
+        let mut later = VecDeque::new();
+        while let Some(parcel) = parcels.pop_front() {
+            if parcel.is_apart {
+                self.send_apart(core, key, parcel);
+                continue;
+            }
+            let passed = Arc::new(Notify::new());
+            let is_awaited = !parcels.is_empty();
+            let mut sending =
+                self.send(core, key, parcel, is_awaited.then(|| Arc::clone(&passed))).boxed();
+            loop {
+                tokio::select! {
+                    biased;
+                    // These may hold the lock of the session, so they must not rest.
+                    Some(again) = admitted.next() => later.extend(again),
+                    again = &mut sending => break again.into_iter().rev().for_each(|half| parcels.push_front(half)),
+                    () = passed.notified() => break admitted.push(sending),
+                }
+            }
+        }
+        later.extend(admitted.concat().await);
+        later
+    }
+
+    /// Later calls do not wait for this parcel, because the leader may compile an image for it first.
+    fn send_apart(self: &Arc<Self>, core: &Arc<Core>, key: &SecretKey, parcel: Parcel) {
+        let (author, core, key) = (Arc::clone(self), Arc::clone(core), key.clone());
+        let mut sending = async move { author.send(&core, &key, parcel, None).await }.boxed();
+        // The first poll takes the parcel to the door, ahead of the later calls.
+        if unconstrained(&mut sending).now_or_never().is_none() {
+            tokio::spawn(sending);
+        }
+    }
+
+    /// Sends one envelope, and answers its calls. Gives the calls that must go again.
+    async fn send(
+        &self,
+        core: &Arc<Core>,
+        key: &SecretKey,
+        mut parcel: Parcel,
+        passed: Option<Arc<Notify>>,
+    ) -> Vec<Parcel> {
+        self.drop_hopeless(&mut parcel.calls);
+        if parcel.calls.is_empty() {
+            return Vec::new();
+        }
+        let sent = Instant::now();
+        let result = self.signer.sign_and_route(core, key, &parcel, passed).await;
+        if let Err(error @ Error { kind: Kind::Unavailable, .. }) = &result
+            && !parcel.is_apart
+        {
+            self.queue().unavailable = Some((sent, error.clone()));
+        }
+        parcel.answer(result)
+    }
+
+    /// Drops the calls whose callers went away. If a call has waited while a whole envelope was tried in vain, the call
+    /// gets that error. Otherwise, without a quorum, the waiting times of a long queue would add up.
+    fn drop_hopeless(&self, calls: &mut Vec<Call>) {
+        calls.retain(|call| !call.answer.is_closed());
+        if let Some((sent, error)) = &self.queue().unavailable {
+            for call in calls.extract_if(.., |call| call.came < *sent) {
+                reply(call.answer, Err(error.clone()));
+            }
+        }
+    }
+}

@@ -1,0 +1,142 @@
+//! Which calls share an envelope, and how each call gets its part of the answer.
+
+use super::session::is_refusal;
+use crate::{
+    door::{Answer, reply},
+    realm::Core,
+};
+use althing_protocol::{Result, limits, v1};
+use std::{
+    collections::{HashSet, VecDeque},
+    time::Instant,
+};
+use tokio::sync::OwnedSemaphorePermit;
+
+/// Calls in one envelope. Their largest outcomes together fit into a message between nodes.
+const CALLS_MAX: usize = 128;
+/// The args of these calls. For more bytes, a shared signature saves nothing.
+const ARGS_BYTES_MAX: usize = 256 << 10;
+/// The calls of an entry share one budget of writes. A contract pays at least two units of fuel for each byte.
+const FUEL_OF_FULL_ENTRY: u64 = 2 * (limits::SCOPE_WRITES_BYTES_MAX - 2 * ARGS_BYTES_MAX) as u64;
+
+/// The instructions of one request.
+pub(super) struct Call {
+    pub(super) instructions: Vec<v1::Instruction>,
+    pub(super) answer: Answer,
+    pub(super) came: Instant,
+    pub(super) _permits: OwnedSemaphorePermit,
+}
+
+/// The calls of one envelope. If they are several, each has one instruction.
+pub(super) struct Parcel {
+    pub(super) calls: Vec<Call>,
+    /// The only call is of a kind that never shares an entry.
+    pub(super) is_apart: bool,
+}
+
+/// Packs calls in their order. Two calls that write one key never share an entry: both would get one revision, and
+/// a compare-and-swap would miss the second write.
+pub(super) fn pack(core: &Core, calls: Vec<Call>) -> VecDeque<Parcel> {
+    let view = core.store.view();
+    let mut parcels = VecDeque::<Parcel>::new();
+    let (mut written, mut bytes) = (HashSet::new(), 0);
+    for call in calls {
+        let (keys, size) = match call.instructions.as_slice() {
+            // If the state cannot be read, the door says so.
+            [only] => (core.machine.footprint(&view, only).ok().flatten(), only.args.len()),
+            _ => (None, 0),
+        };
+        let fits = bytes + size <= ARGS_BYTES_MAX
+            && keys.as_ref().is_some_and(|keys| !keys.iter().any(|key| written.contains(key)));
+        match parcels.back_mut() {
+            Some(last) if fits && !last.is_apart && last.calls.len() < CALLS_MAX => {
+                last.calls.push(call)
+            }
+            _ => {
+                parcels.push_back(Parcel { calls: vec![call], is_apart: keys.is_none() });
+                written.clear();
+                bytes = 0;
+            }
+        }
+        written.extend(keys.into_iter().flatten());
+        bytes += size;
+    }
+    parcels
+}
+
+impl Parcel {
+    fn of(calls: Vec<Call>) -> Self {
+        Self { calls, is_apart: false }
+    }
+
+    pub(super) fn instructions(&self) -> Vec<v1::Instruction> {
+        self.calls.iter().flat_map(|call| call.instructions.iter().cloned()).collect()
+    }
+
+    /// Answers the calls. Gives those that must go again, because another call may be the cause of their failure.
+    pub(super) fn answer(self, result: Result<Vec<v1::Outcome>>) -> Vec<Self> {
+        match (<[Call; 1]>::try_from(self.calls), result) {
+            (Ok([only]), result) => reply(only.answer, result),
+            (Err(calls), Ok(outcomes)) => return hand_out(calls, outcomes),
+            // In halves, until the refused call is alone: through another node, each parcel takes a flush.
+            (Err(mut calls), Err(error)) if is_refusal(&error) => {
+                let later = calls.split_off(calls.len() / 2);
+                return vec![Self::of(calls), Self::of(later)];
+            }
+            (Err(calls), Err(error)) => {
+                calls.into_iter().for_each(|call| reply(call.answer, Err(error.clone())))
+            }
+        }
+        Vec::new()
+    }
+}
+
+/// Gives each call its outcome. If a call failed in an entry that may have been full, the call goes again alone.
+fn hand_out(calls: Vec<Call>, outcomes: Vec<v1::Outcome>) -> Vec<Parcel> {
+    let (mut again, mut fuel_before) = (Vec::new(), 0);
+    for (call, outcome) in calls.into_iter().zip(outcomes) {
+        if matches!(outcome.result, Some(v1::outcome::Result::Output(_))) {
+            fuel_before += outcome.fuel;
+        } else if fuel_before > 0 && fuel_before + outcome.fuel > FUEL_OF_FULL_ENTRY {
+            again.push(Parcel::of(vec![call]));
+            continue;
+        }
+        reply(call.answer, Ok(vec![outcome]));
+    }
+    again
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use althing_protocol::Error;
+    use std::sync::Arc;
+    use tokio::sync::{Semaphore, oneshot};
+
+    /// How many calls go again after a success and a failure that took this much fuel.
+    fn again(succeeded: u64, failed: u64) -> usize {
+        let call = || {
+            let _permits = Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap();
+            Call {
+                instructions: Vec::new(),
+                answer: oneshot::channel().0,
+                came: Instant::now(),
+                _permits,
+            }
+        };
+        let outcome =
+            |fuel, result| v1::Outcome { fuel, result: Some(result), ..Default::default() };
+        let failure = v1::outcome::Result::Failure((&Error::invalid("the guest's words")).into());
+        let outcomes =
+            vec![outcome(succeeded, v1::outcome::Result::Output(vec![])), outcome(failed, failure)];
+        Parcel::of(vec![call(), call()]).answer(Ok(outcomes)).len()
+    }
+
+    #[test]
+    fn a_failed_call_goes_again_only_if_earlier_calls_may_have_filled_the_entry() {
+        assert_eq!(again(limits::FUEL_MAX, 0), 1);
+        assert_eq!(again(20_000, limits::FUEL_DEFAULT), 0);
+        assert_eq!(again(0, limits::FUEL_MAX), 0);
+    }
+}

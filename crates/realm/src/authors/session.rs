@@ -1,0 +1,180 @@
+//! The sessions in which this node numbers the instructions of a caller.
+
+use super::parcel::Parcel;
+use crate::{door::Origin, realm::Core};
+use althing_protocol::{Batch, Error, Kind, Result, SecretKey, sign, sys, v1};
+use prost::Message;
+use rand::Rng;
+use std::{ops::Range, sync::Arc};
+use tokio::sync::{Mutex, Notify};
+
+/// Times that one envelope is signed anew, because its session or its numbers were gone.
+const REOPEN_MAX: usize = 3;
+/// Times that a number which is taken is looked up again.
+const OPEN_MAX: usize = 3;
+
+/// The sessions of one key. Each is opened at its first use.
+#[derive(Default)]
+pub(super) struct Signer {
+    usual: Session,
+    /// While the leader prepares a slow envelope, quick ones can push its numbers out of the window. Then it goes
+    /// again in this session.
+    quiet: Session,
+}
+
+#[derive(Default)]
+struct Session(Mutex<Option<Seat>>);
+
+/// A session that is open.
+#[derive(Clone, Copy)]
+struct Seat {
+    session: u64,
+    /// The next number.
+    next: u64,
+    /// Numbers given out whose outcome is not known.
+    outstanding: u64,
+    /// The highest number that the log decided.
+    decided: u64,
+}
+
+/// Whether the error proves that the envelope was not proposed.
+pub(super) fn is_refusal(error: &Error) -> bool {
+    !matches!(error.kind, Kind::Unavailable | Kind::Internal)
+}
+
+impl Signer {
+    pub(super) async fn sign_and_route(
+        &self,
+        core: &Arc<Core>,
+        key: &SecretKey,
+        parcel: &Parcel,
+        passed: Option<Arc<Notify>>,
+    ) -> Result<Vec<v1::Outcome>> {
+        let origin = Origin::ThisNode { passed };
+        let mut current = &self.usual;
+        for _ in 0..REOPEN_MAX {
+            let instructions = parcel.instructions();
+            let (session, numbers) = current.take(core, key, instructions.len() as u64).await?;
+            let sequence = numbers.start;
+            let batch =
+                Batch { realm: core.id, author: key.public(), session, sequence, instructions };
+            let result = core.route(sign(key, batch), &origin).await;
+            if is_closed(session, &result) {
+                current.0.lock().await.take_if(|open| open.session == session);
+                continue;
+            }
+            current.settle(session, numbers, &result).await;
+            match result {
+                Err(error) if is_overtaken(session, sequence, &error) => current = &self.quiet,
+                result => return result,
+            }
+        }
+        Err(Error::unavailable(
+            "session of the caller: closed again and again, because too many nodes or programs use the \
+             caller's key; give each of them its own key",
+        ))
+    }
+}
+
+/// Whether the session is gone, and nothing was decided.
+fn is_closed(session: u64, result: &Result<Vec<v1::Outcome>>) -> bool {
+    let is_missing = |error: &Error| {
+        error.kind == Kind::NotFound && error.message.starts_with(&format!("session {session} "))
+    };
+    match result {
+        Err(error) => is_missing(error),
+        Ok(outcomes) => outcomes.iter().all(|outcome| match &outcome.result {
+            Some(v1::outcome::Result::Failure(failure)) => is_missing(&failure.into()),
+            _ => false,
+        }),
+    }
+}
+
+fn is_overtaken(session: u64, sequence: u64, error: &Error) -> bool {
+    is_refusal(error)
+        && error.message.starts_with(&format!("sequence {sequence} of session {session}:"))
+}
+
+impl Session {
+    /// Takes `count` numbers, opening a session if there is none.
+    async fn take(
+        &self,
+        core: &Arc<Core>,
+        key: &SecretKey,
+        count: u64,
+    ) -> Result<(u64, Range<u64>)> {
+        let mut seat = self.0.lock().await;
+        let mut open = match *seat {
+            Some(open) => open,
+            // Boxed: the future of each later call need not carry its size.
+            None => Seat {
+                session: Box::pin(open(core, key)).await?,
+                next: 1,
+                outstanding: 0,
+                decided: 0,
+            },
+        };
+        let numbers = open.next..open.next + count;
+        open.next += count;
+        open.outstanding += count;
+        *seat = Some(open);
+        Ok((open.session, numbers))
+    }
+
+    /// Notes the fate of numbers. The numbers of a refused envelope are free again.
+    async fn settle(&self, session: u64, numbers: Range<u64>, result: &Result<Vec<v1::Outcome>>) {
+        let mut seat = self.0.lock().await;
+        let Some(open) = seat.as_mut().filter(|open| open.session == session) else { return };
+        open.outstanding -= numbers.end - numbers.start;
+        match result {
+            Ok(_) => open.decided = open.decided.max(numbers.end - 1),
+            // The outcome is unknown: the numbers may be decided yet.
+            Err(error) if !is_refusal(error) => *seat = None,
+            Err(_) if open.outstanding == 0 => open.next = open.decided + 1,
+            Err(_) if open.next == numbers.end => open.next = numbers.start,
+            Err(_) => {}
+        }
+    }
+}
+
+/// Opens a session, with the author's next number in session 0. Where this node is behind, that number
+/// may be taken: then it is looked up again.
+async fn open(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
+    let mut opened = open_once(core, key).await;
+    for _ in 0..OPEN_MAX {
+        match &opened {
+            Err(error) if error.kind == Kind::Conflict && !core.is_alone() => {
+                let index = core.read_index().await?;
+                core.reach(index).await?;
+                opened = open_once(core, key).await;
+            }
+            _ => break,
+        }
+    }
+    opened
+}
+
+async fn open_once(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
+    let author = key.public();
+    let view = core.store.view();
+    let (sequence, _) = core.machine.session_list(&view, &author).map_err(crate::halt::internal)?;
+    drop(view);
+    // Its own: two holders of a key that race for a number must not both get the one session.
+    let label = format!("node {:016x}", rand::rng().next_u64());
+    let batch = Batch {
+        realm: core.id,
+        author,
+        session: 0,
+        sequence,
+        instructions: vec![sys::session_open(label)],
+    };
+    let outcomes = core.route(sign(key, batch), &Origin::ThisNode { passed: None }).await?;
+    match outcomes.into_iter().next().and_then(|outcome| outcome.result) {
+        Some(v1::outcome::Result::Output(output)) => {
+            let opened = v1::SessionOpened::decode(output.as_slice());
+            Ok(opened.map_err(crate::halt::internal)?.session)
+        }
+        Some(v1::outcome::Result::Failure(failure)) => Err((&failure).into()),
+        None => Err(crate::halt::internal("a session was opened without an outcome")),
+    }
+}

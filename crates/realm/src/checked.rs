@@ -1,0 +1,93 @@
+//! The file `log/checked`: a run of applied entries whose signatures this node found good.
+//!
+//! After a crash, the node runs these entries again without checking their signatures again. An applied entry never
+//! changes, and the file goes with the log's directory. The file is not flushed: its loss costs only time.
+//!
+//! ```text
+//! first index u64le ‖ index behind the last u64le ‖ BLAKE3 of both (32)
+//! ```
+
+use bytes::Buf;
+use std::{
+    fs::{self, File},
+    io::Write,
+    ops::Range,
+    path::{Path, PathBuf},
+};
+
+/// The file is written after this many entries. Checking them again takes about 40 ms.
+const UNSAVED_MAX: u64 = 1_024;
+
+pub(crate) struct Checked {
+    path: PathBuf,
+    entries: Range<u64>,
+}
+
+impl Checked {
+    pub(crate) fn read(log_dir: &Path) -> Self {
+        let path = log_dir.join("checked");
+        let entries = fs::read(&path).ok().and_then(|bytes| decode(&bytes));
+        Self { path, entries: entries.unwrap_or_default() }
+    }
+
+    pub(crate) fn has(&self, index: u64) -> bool {
+        self.entries.contains(&index)
+    }
+
+    /// Whether [`add`](Self::add) writes the file.
+    pub(crate) fn saves_at(index: u64) -> bool {
+        (index + 1).is_multiple_of(UNSAVED_MAX)
+    }
+
+    /// Notes an entry that has a good signature, or needs none. After a gap, a new run begins.
+    pub(crate) fn add(&mut self, index: u64) {
+        if index < self.entries.end {
+            return;
+        }
+        if index > self.entries.end {
+            self.entries.start = index;
+        }
+        self.entries.end = index + 1;
+        if Self::saves_at(index) {
+            let file = File::options().write(true).create(true).truncate(false).open(&self.path);
+            if let Err(error) = file.and_then(|mut file| file.write_all(&encode(&self.entries))) {
+                tracing::debug!(%error, "noting the checked signatures failed");
+            }
+        }
+    }
+}
+
+fn encode(entries: &Range<u64>) -> Vec<u8> {
+    let mut bytes = [entries.start.to_le_bytes(), entries.end.to_le_bytes()].concat();
+    bytes.extend(blake3::hash(&bytes).as_bytes());
+    bytes
+}
+
+fn decode(bytes: &[u8]) -> Option<Range<u64>> {
+    let mut rest = bytes;
+    let entries = rest.try_get_u64_le().ok()?..rest.try_get_u64_le().ok()?;
+    (encode(&entries) == bytes).then_some(entries)
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn a_bad_signature_is_never_inside_the_run_and_a_damaged_file_says_nothing() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut checked = Checked::read(dir.path());
+        (0..UNSAVED_MAX + 5).filter(|index| *index != 700).for_each(|index| checked.add(index));
+        let mut restarted = Checked::read(dir.path());
+        restarted.add(699);
+        assert_eq!(restarted.entries, 701..UNSAVED_MAX);
+
+        let whole = fs::read(&checked.path).unwrap();
+        for at in 0..whole.len() {
+            let mut flipped = whole.clone();
+            flipped[at] ^= 1;
+            assert_eq!((decode(&flipped), decode(&whole[..at])), (None, None));
+        }
+    }
+}

@@ -1,0 +1,163 @@
+//! Calls of one key that wait together share a signature and an entry, and no call suffers from that.
+//!
+//! These tests have one thread. So all calls of `at_once` are in the queue before the first one is sent.
+#![allow(clippy::unwrap_used, clippy::expect_used)]
+
+use crate::common::{DONE, World, contract, failure, key, output};
+use crate::nodes::{self, founder, three, until, value};
+use althing_protocol::{Kind, Result, SecretKey, limits, sys, v1};
+use althing_realm::{Freshness, Realm};
+use futures::{FutureExt, future::join_all};
+use serde_json::json;
+use tokio::task::unconstrained;
+
+async fn at_once(
+    realm: &Realm,
+    key: &SecretKey,
+    calls: impl IntoIterator<Item = v1::Instruction>,
+) -> Vec<Result<v1::Outcome>> {
+    let call =
+        |instruction| async move { Ok(realm.submit_as(key, vec![instruction]).await?.remove(0)) };
+    unconstrained(join_all(calls.into_iter().map(call))).await
+}
+
+/// The entry of each call, counted from the entry of the first. None for a call that was refused.
+fn entries(answers: &[Result<v1::Outcome>]) -> Vec<Option<u64>> {
+    let first = answers[0].as_ref().unwrap().index;
+    answers.iter().map(|answer| Some(answer.as_ref().ok()?.index - first)).collect()
+}
+
+fn put(path: impl AsRef<str>) -> v1::Instruction {
+    sys::put(path.as_ref(), "x")
+}
+
+fn call(program: &str) -> v1::Instruction {
+    v1::Instruction { program_id: program.into(), method: "run".into(), args: Vec::new() }
+}
+
+async fn has(realm: &Realm, path: &str) -> bool {
+    value(realm, path, Freshness::Linearizable).await.is_some()
+}
+
+#[tokio::test]
+async fn calls_of_one_key_share_entries_up_to_a_limit() {
+    let world = World::new().await;
+    let answers =
+        at_once(&world.realm, &world.founder, (0..200).map(|n| put(format!("/{n}")))).await;
+    assert_eq!(entries(&answers), [vec![Some(0); 128], vec![Some(1); 72]].concat());
+    let large = (0..5).map(|n| sys::put(format!("/{n}"), vec![0; 900 << 10]));
+    let answers = at_once(&world.realm, &world.founder, large).await;
+    assert_eq!(entries(&answers), [0, 1, 2, 3, 4].map(Some));
+}
+
+#[tokio::test]
+async fn two_writes_of_a_key_get_two_revisions() {
+    let world = World::new().await;
+    let calls = [put("/a"), put("/b"), sys::put("/a", "last"), put("/c"), sys::delete("/c")];
+    let answers = at_once(&world.realm, &world.founder, calls).await;
+    assert_eq!(entries(&answers), [0, 0, 1, 1, 2].map(Some));
+    assert!(value(&world.realm, "/a", Freshness::Local).await.unwrap().ends_with(b"last"));
+}
+
+#[tokio::test]
+async fn after_a_refusal_the_other_calls_go_again_in_their_order_at_any_node() {
+    let dir = tempfile::tempdir().unwrap();
+    for node in three(dir.path()).await {
+        let calls = [put("/a"), call("missing"), put("/b"), put("/a"), put("/c")];
+        let answers = at_once(&node, &founder(), calls).await;
+        assert_eq!(answers[1].as_ref().unwrap_err().kind, Kind::NotFound);
+        let [Some(a), None, Some(b), Some(again), Some(c)] = entries(&answers)[..] else {
+            panic!("{answers:?}");
+        };
+        assert!(a < b && b < again && again == c, "{answers:?}");
+    }
+}
+
+#[tokio::test]
+async fn the_switch_goes_alone_while_its_key_floods_the_realm() {
+    let dir = tempfile::tempdir().unwrap();
+    let realm = nodes::found_at(dir.path(), 1).await;
+    let flood = (0..3 * limits::SESSION_WINDOW).map(|n| put(format!("/{n}")));
+    let calls = [put("/a"), sys::semantics(2, false)].into_iter().chain(flood);
+    let answers = at_once(&realm, &founder(), calls).await;
+    answers.iter().for_each(|answer| drop(output(answer.as_ref().unwrap())));
+    let entries = entries(&answers);
+    assert_eq!(entries.iter().filter(|entry| **entry == entries[1]).count(), 1);
+}
+
+#[tokio::test]
+async fn a_caller_that_goes_away_harms_no_other_call() {
+    let world = World::new().await;
+    world.run(put("/opens-the-session")).await;
+    let begin = |path| {
+        let mut call = world.realm.submit_as(&world.founder, vec![put(path)]).boxed();
+        assert!((&mut call).now_or_never().is_none());
+        call
+    };
+    let (early, late, stays) = (begin("/early"), begin("/late"), begin("/stays"));
+    drop(early);
+    // The queue's task signs the other two.
+    tokio::spawn(async {}).await.unwrap();
+    drop(late);
+    output(&stays.await.unwrap()[0]);
+    output(&world.run(put("/next")).await);
+    assert!(!has(&world.realm, "/early").await && has(&world.realm, "/late").await);
+}
+
+#[tokio::test]
+async fn of_a_hundred_callers_one_is_revoked_one_floods_and_one_traps() {
+    let world = World::new().await;
+    world.deploy("traps", &contract("(unreachable)", DONE)).await;
+    let (revoked, floods) = (10, 11);
+    let grant = |n: u8| json!({ "subject": format!("key:{}", key(n).public()), "program": "sys", "method": "put" });
+    let mut grants = Vec::new();
+    for n in 10..109 {
+        grants.push(world.call("action:grant.add.v1", grant(n)).await.unwrap());
+    }
+    output(&world.run_as(&key(revoked), put("/before")).await);
+    world.call("action:grant.revoke.v1", json!({ "id": grants[0]["id"] })).await.unwrap();
+
+    let realm = &world.realm;
+    let writes = |n: u8| async move {
+        let count = if n == floods { 3_000 } else { 5 };
+        (n, at_once(realm, &key(n), (0..count).map(|at| put(format!("/{n}/{at}")))).await)
+    };
+    let mixed = at_once(realm, &world.founder, [put("/one"), call("traps"), put("/two")]);
+    let (all, mixed) = tokio::join!(join_all((10..109).map(writes)), mixed);
+
+    assert_eq!(entries(&mixed), [Some(0); 3]);
+    assert!(failure(mixed[1].as_ref().unwrap()).message.contains("unreachable"));
+    assert!(has(realm, "/one").await && has(realm, "/two").await);
+    let flood_ended = all[1].1.last().unwrap().as_ref().unwrap().index;
+    let mut owners = std::collections::HashMap::new();
+    for (n, answers) in all {
+        for answer in answers {
+            if n == revoked {
+                assert_eq!(answer.unwrap_err().kind, Kind::Denied);
+                continue;
+            }
+            let outcome = answer.unwrap();
+            output(&outcome);
+            assert_eq!(*owners.entry(outcome.index).or_insert(n), n, "two keys share an entry");
+            assert!(outcome.index <= flood_ended, "caller {n} waited for the whole flood");
+        }
+    }
+}
+
+#[tokio::test]
+async fn without_a_quorum_a_queue_fails_as_one_and_a_retry_succeeds() {
+    let dir = tempfile::tempdir().unwrap();
+    let [first, second, third] = three(dir.path()).await;
+    for gone in [second, third] {
+        gone.shutdown().await.unwrap();
+    }
+    // Each needs an envelope of its own, and each envelope would be tried for seconds.
+    let calls = || (0..300).map(|n| sys::put("/same", n.to_string()));
+    let (key, patience) = (founder(), std::time::Duration::from_secs(90));
+    for answer in tokio::time::timeout(patience, at_once(&first, &key, calls())).await.unwrap() {
+        assert_eq!(answer.unwrap_err().kind, Kind::Unavailable);
+    }
+    let _second = Realm::open(nodes::options(dir.path(), 2)).await.unwrap();
+    until("a retry", async || at_once(&first, &key, calls()).await.iter().all(Result::is_ok)).await;
+    assert!(value(&first, "/same", Freshness::Linearizable).await.unwrap().ends_with(b"299"));
+}

@@ -17,12 +17,20 @@ pub enum Bug {
     ReusedId,
     /// A snapshot carries no decided instructions.
     LostSessions,
+    /// An old binary overlooks the field of the switch, and goes on.
+    IgnoredSwitch,
 }
 
 impl Bug {
     /// All of them.
-    pub const ALL: [Self; 5] =
-        [Self::AckBeforeFlush, Self::StaleRead, Self::LostVote, Self::ReusedId, Self::LostSessions];
+    pub const ALL: [Self; 6] = [
+        Self::AckBeforeFlush,
+        Self::StaleRead,
+        Self::LostVote,
+        Self::ReusedId,
+        Self::LostSessions,
+        Self::IgnoredSwitch,
+    ];
 
     /// The name, as on the command line.
     pub fn name(self) -> &'static str {
@@ -32,6 +40,7 @@ impl Bug {
             Self::LostVote => "lost-vote",
             Self::ReusedId => "reused-id",
             Self::LostSessions => "lost-sessions",
+            Self::IgnoredSwitch => "ignored-switch",
         }
     }
 }

@@ -164,7 +164,7 @@ async fn ask(machine: usize, request: &Request) -> io::Result<Answer> {
     Ok(Answer::decode(answer)?)
 }
 
-fn written(outcome: &v1::Outcome) -> bool {
+pub(crate) fn written(outcome: &v1::Outcome) -> bool {
     matches!(outcome.result, Some(v1::outcome::Result::Output(_)))
 }
 

@@ -5,6 +5,7 @@ use crate::bug::Bug;
 use crate::chance::Chance;
 use crate::operator::Job;
 use crate::power::{Crash, Fuse};
+use crate::switch::Switch;
 use crate::world::World;
 use althing_protocol::v1::MemberRole;
 use std::collections::BTreeSet;
@@ -39,10 +40,12 @@ pub(crate) enum Kind {
     LoseDisk,
     /// The leader hands over.
     Transfer,
+    /// The realm switches to the newest semantics, or a machine gets the other binary.
+    Switch,
 }
 
 impl Kind {
-    const ALL: [Self; 12] = [
+    const ALL: [Self; 13] = [
         Self::Crash,
         Self::CrashAtSync,
         Self::Outage,
@@ -55,11 +58,12 @@ impl Kind {
         Self::Members,
         Self::LoseDisk,
         Self::Transfer,
+        Self::Switch,
     ];
 }
 
 /// Machines are down for so long.
-const DOWN_MS: (u64, u64) = (50, 2_500);
+pub(crate) const DOWN_MS: (u64, u64) = (50, 2_500);
 /// The network is as it is for so long.
 const NETWORK_MS: (u64, u64) = (200, 3_000);
 /// Between two faults.
@@ -81,6 +85,11 @@ pub(crate) enum Act {
     Wipe {
         machine: usize,
     },
+    /// A machine that is down gets the old binary, or the new one.
+    Install {
+        machine: usize,
+        is_old: bool,
+    },
     /// These pairs lose what goes from the first to the second; all others are whole.
     Block(BTreeSet<(usize, usize)>),
     /// The longest that a message takes.
@@ -98,16 +107,21 @@ pub(crate) struct Faults {
     whole: Option<Duration>,
     /// A machine that lost its disk, until it is a member again.
     lost: Option<usize>,
+    pub(crate) switch: Switch,
 }
 
 /// Messages take up to so long when nothing is wrong.
 pub(crate) const LATENCY: Duration = Duration::from_millis(20);
 
 impl Faults {
-    pub(crate) fn new(mut chance: Chance) -> Self {
+    pub(crate) fn new(world: &World) -> Self {
+        let (mut chance, mut switch) = (world.chance(2), Switch::new(world.chance(3)));
         let often = chance.within(15, 90);
-        let kinds = Kind::ALL.into_iter().filter(|_| chance.percent(often)).collect();
-        Self { kinds, chance, next: Duration::ZERO, whole: None, lost: None }
+        let kinds: Vec<_> = Kind::ALL.into_iter().filter(|_| chance.percent(often)).collect();
+        if kinds.contains(&Kind::Switch) {
+            switch.mix_binaries(world);
+        }
+        Self { kinds, chance, next: Duration::ZERO, whole: None, lost: None, switch }
     }
 
     pub(crate) fn kinds(&self) -> &[Kind] {
@@ -176,6 +190,7 @@ impl Faults {
                 world.machines[machine].clock_us.store(by, SeqCst);
                 Some(Vec::new())
             }
+            Kind::Switch => self.switch.fault(world),
             Kind::Members => self.members(world),
             Kind::LoseDisk => self.lose_disk(world),
             Kind::Transfer => {

@@ -1,13 +1,13 @@
 //! What must hold at every moment, checked as it happens. The first breach ends the run.
 
+use crate::binary::Stop;
+use crate::counts::Counts;
 use crate::trace::Trace;
 use althing_log::{Body, Committed, Id, Record};
 use althing_protocol::{Hash, PublicKey, v1};
 use althing_state::Applied;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry as Slot;
-use std::fmt::{self, Display};
-use std::ops::AddAssign;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 /// An entry as the first node that applied it found it. All others must find the same.
@@ -36,53 +36,11 @@ struct Inner {
     leaders: BTreeMap<(u64, u64), (usize, u64)>,
     /// Where each instruction took effect, with its outcome.
     executed: BTreeMap<Name, v1::Outcome>,
-    acknowledged: u64,
-    reads: u64,
-    crashes: u64,
-    snapshots: u64,
+    counts: Counts,
     /// The last entry of which a client knows the outcome.
     acknowledged_to: u64,
     /// By key: the entry that last changed it, as far as any client knows.
     known: BTreeMap<Vec<u8>, u64>,
-}
-
-/// What a run did.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Counts {
-    /// Instructions that clients know the outcome of.
-    pub acknowledged: u64,
-    /// Linearizable reads that were answered.
-    pub reads: u64,
-    /// Machines that crashed.
-    pub crashes: u64,
-    /// Snapshots that were installed.
-    pub snapshots: u64,
-    /// Leaders there were.
-    pub leaders: u64,
-    /// Entries that were applied.
-    pub entries: u64,
-}
-
-impl AddAssign for Counts {
-    fn add_assign(&mut self, more: Self) {
-        self.acknowledged += more.acknowledged;
-        self.reads += more.reads;
-        self.crashes += more.crashes;
-        self.snapshots += more.snapshots;
-        self.leaders += more.leaders;
-        self.entries += more.entries;
-    }
-}
-
-impl Display for Counts {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { acknowledged, reads, crashes, snapshots, leaders, entries } = self;
-        write!(
-            f,
-            "{entries} entries, {acknowledged} acknowledged, {reads} reads, {leaders} leaders, \
-             {crashes} crashes, {snapshots} snapshots installed"
-        )
-    }
 }
 
 /// Clones are the same ledger.
@@ -104,12 +62,9 @@ impl Ledger {
     pub(crate) fn counts(&self) -> Counts {
         let inner = self.lock();
         Counts {
-            acknowledged: inner.acknowledged,
-            reads: inner.reads,
-            crashes: inner.crashes,
-            snapshots: inner.snapshots,
             leaders: inner.leaders.len() as u64,
             entries: inner.applied.len() as u64,
+            ..inner.counts
         }
     }
 
@@ -119,11 +74,24 @@ impl Ledger {
     }
 
     pub(crate) fn crashed(&self) {
-        self.lock().crashes += 1;
+        self.lock().counts.crashes += 1;
     }
 
     pub(crate) fn installed(&self) {
-        self.lock().snapshots += 1;
+        self.lock().counts.snapshots += 1;
+    }
+
+    pub(crate) fn switched(&self) {
+        self.lock().counts.switches += 1;
+    }
+
+    pub(crate) fn stopped(&self, stop: Stop) {
+        let counts = &mut self.lock().counts;
+        match stop {
+            Stop::Entry => counts.stops_at_entry += 1,
+            Stop::Snapshot => counts.stops_at_snapshot += 1,
+            Stop::State => counts.stops_at_state += 1,
+        }
     }
 
     /// Records a breach, unless there is one.
@@ -249,7 +217,7 @@ impl Ledger {
             let what = format_args!("acknowledged {session}/{sequence} in {}", outcome.index);
             self.trace.detail(format_args!("{:.8}", author.to_string()), what);
             let mut inner = self.lock();
-            inner.acknowledged += 1;
+            inner.counts.acknowledged += 1;
             inner.acknowledged_to = inner.acknowledged_to.max(outcome.index);
         }
     }
@@ -270,7 +238,7 @@ impl Ledger {
     pub(crate) fn read(&self, key: &[u8], floor: u64, modify: u64, node: u64) {
         let what = format_args!("reads {} of {modify}", key.escape_ascii());
         self.trace.detail(node, what);
-        self.lock().reads += 1;
+        self.lock().counts.reads += 1;
         self.knows(key, modify);
         if modify < floor {
             self.fail(format!(

@@ -4,6 +4,7 @@
 //! ```text
 //!   simulation    one run: steps, faults, and what must hold behind every step
 //!     |-- faults      what goes wrong, and when
+//!     |     `-- switch      old binaries, and the switch of the semantics
 //!     |-- client, operator    who asks: writes, reads, members
 //!     |-- node        one run of a node: log, replica, and what the realm does around them
 //!     |     |-- net         the log's transport over turmoil's TCP
@@ -15,9 +16,11 @@
 //! A run is a function of its seed: turmoil has one thread, chance comes from the seed, and
 //! its runtime keeps out what tokio draws by itself.
 
+mod binary;
 mod bug;
 mod chance;
 mod client;
+mod counts;
 mod faults;
 mod hunt;
 mod keys;
@@ -33,12 +36,13 @@ mod request;
 mod runtime;
 mod simulation;
 mod state_disk;
+mod switch;
 mod trace;
 mod watch;
 mod world;
 
 pub use bug::Bug;
+pub use counts::Counts;
 pub use hunt::{hunt, threads};
-pub use ledger::Counts;
 pub use simulation::{Options, Report, run};
 pub use trace::Line;

@@ -29,7 +29,8 @@ struct Args {
     /// Prints what the code itself logs, to standard error: a level, or a filter like `openraft=debug`
     #[arg(long, requires = "seed", value_name = "FILTER")]
     log: Option<String>,
-    /// Switches a known bug on: ack-before-flush, stale-read, lost-vote, reused-id or lost-sessions
+    /// Switches a known bug on: ack-before-flush, stale-read, lost-vote, reused-id, lost-sessions
+    /// or ignored-switch
     #[arg(long, value_name = "NAME")]
     bug: Option<Bug>,
     /// Threads to run on; one for each processor unless given

@@ -87,9 +87,10 @@ pub(crate) async fn run(world: Arc<World>, machine: usize) {
         Ok(running) => serve(&world, machine, running).await,
         Err(halt) => Err(io::Error::other(halt.0)),
     };
-    // Only without power may a node fail.
+    // A node may fail only without power, or if its binary is too old.
     if let Err(error) = result
         && power.is_on()
+        && world.machines[machine].binary.stop().is_none()
     {
         world.ledger.fail(format!("node {id} does not run: {error}"));
     }
@@ -101,6 +102,7 @@ async fn start(world: &World, machine: usize, id: u64, power: &Power) -> Result<
     let bug = world.settings.bug;
     let replica = Replica::open(
         id,
+        this.binary.clone(),
         &this.state_disk,
         power.clone(),
         world.ledger.clone(),
@@ -229,7 +231,9 @@ async fn serve_client(
     let outcomes = match admit(world, machine, node, &batch)? {
         Admission::Decided(outcomes) => outcomes,
         Admission::Propose => {
-            let bytes = entry(world.clock_us(machine), envelope);
+            let semantics = node.replica.machine.semantics_field(&batch);
+            let signed = v1::Signed { envelope: Some(envelope), semantics };
+            let bytes = entry(world.clock_us(machine), signed);
             node.log.propose(bytes).await?.1.outcomes
         }
     };
@@ -248,10 +252,10 @@ fn admit(
     node.replica.machine.admit(&view, batch, now_us).map_err(internal)?
 }
 
-fn entry(timestamp_us: u64, envelope: v1::Envelope) -> Bytes {
+fn entry(timestamp_us: u64, signed: v1::Signed) -> Bytes {
     let mut seed = vec![0; 16];
     Runtime::thread_rng().fill_bytes(&mut seed);
-    let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) }));
+    let kind = Some(v1::entry::Kind::Signed(signed));
     v1::Entry { timestamp_us, seed, kind }.encode_to_vec().into()
 }
 

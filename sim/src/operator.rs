@@ -1,12 +1,12 @@
 //! Who runs the realm: invites machines, changes roles, removes members, with signed instructions.
 
-use crate::client::Client;
+use crate::client::{Client, written};
 use crate::keys;
 use crate::replica::BIRTH;
 use crate::runtime::Runtime;
 use crate::world::World;
 use althing_protocol::v1::MemberRole;
-use althing_protocol::{JoinToken, sys, v1};
+use althing_protocol::{JoinToken, SEMANTICS, sys, v1};
 use openraft_rt::AsyncRuntime;
 use prost::Message;
 use std::collections::VecDeque;
@@ -26,6 +26,8 @@ pub(crate) enum Job {
     Role { node: u64, role: MemberRole },
     /// A membership ends. The machine may join again, as another member.
     Remove { node: u64 },
+    /// The realm switches to the newest semantics.
+    Switch,
 }
 
 #[derive(Debug, Default)]
@@ -105,6 +107,18 @@ async fn perform(world: &World, client: &mut Client, invited: &mut u64, job: Job
         Job::Remove { node } => {
             client.submit(vec![sys::member_remove(node)]).await;
         }
+        Job::Switch => switch(world, client).await,
+    }
+}
+
+async fn switch(world: &World, client: &mut Client) {
+    world.is_switching.store(true, SeqCst);
+    let outcomes = client.submit(vec![sys::semantics(SEMANTICS, false)]).await;
+    world.is_switching.store(false, SeqCst);
+    if outcomes.iter().all(written) {
+        world.ledger.switched();
+    } else {
+        world.ledger.fail(format!("the switch failed: {outcomes:?}"));
     }
 }
 
@@ -134,6 +148,7 @@ async fn settle(world: &World, job: Job) {
                 Job::Join { machine, role } => {
                     world.machines[machine].member().is_some_and(|node| has(node, role))
                 }
+                Job::Switch => true,
                 Job::Role { node, role } => has(node, role),
                 Job::Remove { node } => {
                     !members.voters.contains(&node) && !members.learners.contains(&node)

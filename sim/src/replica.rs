@@ -1,5 +1,6 @@
 //! The real machine over the real state, driven as the realm does, without its threads.
 
+use crate::binary::{Binary, Stop};
 use crate::bug::Bug;
 use crate::ledger::Ledger;
 use crate::power::Power;
@@ -7,8 +8,8 @@ use crate::state_disk::StateDisk;
 use althing_log::{Committed, Halt, Position, SnapshotFile};
 use althing_machine::{EntryAt, Images, Machine, genesis_writes};
 use althing_protocol::{
-    Error, FORMAT, Hash, RealmId, SEMANTICS, decode, next_entry_chain, next_result_chain, realm_id,
-    v1,
+    Error, FORMAT, Hash, RealmId, SEMANTICS_FIRST, decode, next_entry_chain, next_result_chain,
+    realm_id, v1,
 };
 use althing_sandbox::Image;
 use althing_state::{Applied, Flusher, Options, Store, Tip, View, Writes, snapshot};
@@ -48,7 +49,7 @@ pub(crate) static BIRTH: LazyLock<Birth> = LazyLock::new(|| {
         founder: founder.0.to_vec(),
         created_us: 1,
         nonce: vec![0; 16],
-        semantics: SEMANTICS,
+        semantics: SEMANTICS_FIRST,
         node: crate::keys::node(1).public().0.to_vec(),
         grants: vec![any],
     }
@@ -76,6 +77,7 @@ pub(crate) struct Replica {
     pub(crate) machine: Machine,
     pub(crate) store: Store,
     node: u64,
+    binary: Binary,
     power: Power,
     ledger: Ledger,
     bug: Option<Bug>,
@@ -125,6 +127,7 @@ impl Replica {
     /// Opens the state on `disk`, or makes the first one.
     pub(crate) fn open(
         node: u64,
+        binary: Binary,
         disk: &StateDisk,
         power: Power,
         ledger: Ledger,
@@ -135,7 +138,11 @@ impl Replica {
             disk.replace(&BIRTH.image);
         }
         let store = Store::open_with_backend(disk.open(&power), &options()).map_err(halt)?;
-        let machine = Machine::new(BIRTH.realm, Arc::new(NoImages), Vec::new());
+        if binary.stops_at(Stop::State, store.view().semantics().map_err(halt)?) {
+            return Err(halt("the state has a newer format"));
+        }
+        let machine =
+            Machine::new(BIRTH.realm, Arc::new(NoImages), Vec::new()).up_to(binary.semantics());
         let inner = Inner {
             tip: store.tip(),
             flusher: store.flusher(),
@@ -143,7 +150,7 @@ impl Replica {
             received: BTreeMap::new(),
         };
         let inner = Mutex::new(inner);
-        Ok(Self { machine, store, node, power, ledger, bug, verified, inner })
+        Ok(Self { machine, store, node, binary, power, ledger, bug, verified, inner })
     }
 
     /// The bytes of the state at a position that was durable a moment ago.
@@ -159,7 +166,11 @@ impl Replica {
     /// Takes the bytes of a snapshot, to be installed.
     pub(crate) fn receive(&self, bytes: Vec<u8>) -> io::Result<SnapshotFile> {
         let header = snapshot::check(bytes.as_slice(), Some(&self.store.genesis()));
-        let position = position(&header.map_err(io::Error::other)?.applied);
+        let header = header.map_err(io::Error::other)?;
+        if self.binary.stops_at(Stop::Snapshot, header.semantics) {
+            return Err(io::Error::other("the snapshot has a newer format"));
+        }
+        let position = position(&header.applied);
         let path = PathBuf::from(Hash::of(&bytes).to_string());
         self.lock().received.insert(path.clone(), bytes);
         Ok(SnapshotFile { position, path: Some(path) })
@@ -189,15 +200,7 @@ impl Replica {
             tip.set_applied(Applied { membership, ..placed });
             return Ok(None);
         };
-        let entry: v1::Entry = decode("entry", bytes).map_err(halt)?;
-        let is_verified = match &entry.kind {
-            Some(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope) })) => {
-                self.verified.check(envelope).is_ok()
-            }
-            _ => true,
-        };
-        let at = EntryAt { index: committed.index, entry: &entry, is_verified };
-        let ran = self.machine.apply(tip.view(), at).map_err(halt)?;
+        let ran = self.run(tip.view(), committed.index, decode("entry", bytes).map_err(halt)?)?;
         let result = ran.result.encode_to_vec();
         let after = Applied {
             timestamp_us: ran.timestamp_us,
@@ -209,6 +212,28 @@ impl Replica {
         tip.record(committed.index, result);
         tip.set_applied(after);
         Ok(Some(ran.result))
+    }
+
+    fn run(
+        &self,
+        view: View,
+        index: u64,
+        mut entry: v1::Entry,
+    ) -> Result<althing_machine::Applied, Halt> {
+        let (mut is_verified, mut must_stop) = (true, false);
+        if let Some(v1::entry::Kind::Signed(signed)) = &mut entry.kind {
+            if self.bug == Some(Bug::IgnoredSwitch) && self.binary.is_old() {
+                signed.semantics = 0;
+            }
+            is_verified = signed.envelope.iter().all(|it| self.verified.check(it).is_ok());
+            must_stop = self.binary.stops_at(Stop::Entry, signed.semantics);
+        }
+        let ran = self.machine.apply(view, EntryAt { index, entry: &entry, is_verified });
+        if must_stop && ran.is_ok() {
+            self.ledger
+                .fail(format!("node {} is too old for entry {index}, and ran it", self.node));
+        }
+        ran.map_err(halt)
     }
 
     fn flush(&self, inner: &mut Inner) -> Result<(), Halt> {

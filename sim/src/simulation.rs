@@ -2,9 +2,9 @@
 
 use crate::bug::Bug;
 use crate::client::{self, Client, count};
+use crate::counts::Counts;
 use crate::faults::{Act, Faults, LATENCY};
 use crate::keys;
-use crate::ledger::Counts;
 use crate::net::host;
 use crate::node;
 use crate::operator::{self, Job};
@@ -99,8 +99,8 @@ impl Run {
         };
         let first_voters = if chance.percent(70) { 3 } else { 5 };
         let faults_for = Duration::from_millis(chance.within(FAULTS_MS.0, FAULTS_MS.1));
-        let faults = Faults::new(crate::chance::Chance::new(seed, 2));
         let world = World::new(settings, MACHINES, Trace::keeping(options.trace));
+        let faults = Faults::new(&world);
         world.trace.note("seed", format_args!("{settings:?} {:?}", faults.kinds()));
         let mut sim = turmoil::Builder::new()
             .rng_seed(seed)
@@ -202,6 +202,9 @@ impl Run {
         if let Some(panic) = panics::take() {
             self.world.ledger.fail(format!("panic: {panic}"));
         }
+        for act in self.faults.switch.due(&self.world) {
+            self.act(act);
+        }
         self.observe();
         match self.world.ledger.breach() {
             Some(breach) => Err(breach),
@@ -249,6 +252,7 @@ impl Run {
         match act {
             Act::Crash { machine, crash, down } => self.crash(machine, crash, down),
             Act::Wipe { machine } => self.wipe(machine),
+            Act::Install { machine, is_old } => self.world.machines[machine].binary.install(is_old),
             Act::Block(blocked) => {
                 self.blocked = blocked;
                 self.connect();

@@ -1,5 +1,6 @@
 //! What nodes, clients and the driver of one run share.
 
+use crate::binary::Binary;
 use crate::bug::Bug;
 use crate::chance::Chance;
 use crate::ledger::Ledger;
@@ -22,6 +23,7 @@ const EPOCH_US: u64 = 1_700_000_000_000_000;
 /// A simulated machine: what survives the runs of the node on it.
 #[derive(Default)]
 pub(crate) struct Machine {
+    pub(crate) binary: Binary,
     pub(crate) supply: Supply,
     pub(crate) log_disk: LogDisk,
     pub(crate) state_disk: StateDisk,
@@ -84,6 +86,8 @@ pub(crate) struct World {
     pub(crate) to_retire: Mutex<BTreeSet<usize>>,
     /// The first node has begun the realm's log.
     pub(crate) is_founded: AtomicBool,
+    /// The operator waits for the outcome of the switch.
+    pub(crate) is_switching: AtomicBool,
     /// Clients begin nothing more.
     pub(crate) is_ending: AtomicBool,
     transfer_to: Mutex<Option<u64>>,
@@ -104,6 +108,7 @@ impl World {
             to_start: Mutex::default(),
             to_retire: Mutex::default(),
             is_founded: AtomicBool::new(false),
+            is_switching: AtomicBool::new(false),
             is_ending: AtomicBool::new(false),
             transfer_to: Mutex::default(),
             increments: AtomicU64::new(0),

@@ -33,3 +33,8 @@ fn reused_id() {
 fn lost_sessions() {
     check(Bug::LostSessions, 200);
 }
+
+#[test]
+fn ignored_switch() {
+    check(Bug::IgnoredSwitch, 100);
+}

@@ -1,17 +1,22 @@
 //! A bounded number of seeds, with all that can go wrong.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
-use althing_sim::{Options, hunt, run, threads};
+use althing_sim::{Counts, Options, Report, hunt, run, threads};
+use std::sync::Mutex;
 
 /// How many; `cargo xtask sim --seeds N` runs as many as wanted.
 const SEEDS: u64 = 20;
 
 #[test]
 fn all_holds() {
-    if let Some(report) = hunt(0..SEEDS, Options::default(), threads(), |_| {}) {
+    let sum = Mutex::new(Counts::default());
+    let count = |report: &Report| *sum.lock().unwrap() += report.counts;
+    if let Some(report) = hunt(0..SEEDS, Options::default(), threads(), count) {
         let (seed, breach) = (report.seed, report.breach.unwrap());
         panic!("seed {seed}: {breach}\nreplay: cargo xtask sim --seed {seed} --trace");
     }
+    let sum = sum.into_inner().unwrap();
+    assert!(sum.switches > 0 && sum.stops_at_entry > 0, "no old binary met a switch: {sum}");
 }
 
 #[test]

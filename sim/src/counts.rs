@@ -1,0 +1,57 @@
+//! The summary of runs, which shows that the faults happen.
+
+use std::fmt::{self, Display};
+use std::ops::AddAssign;
+
+/// What a run did.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Counts {
+    /// Instructions that clients know the outcome of.
+    pub acknowledged: u64,
+    /// Linearizable reads that were answered.
+    pub reads: u64,
+    /// Machines that crashed.
+    pub crashes: u64,
+    /// Snapshots that were installed.
+    pub snapshots: u64,
+    /// Leaders there were.
+    pub leaders: u64,
+    /// Entries that were applied.
+    pub entries: u64,
+    /// Switches of the semantics.
+    pub switches: u64,
+    /// Old binaries that stopped at the entry of a switch.
+    pub stops_at_entry: u64,
+    /// Old binaries that refused a snapshot from after a switch.
+    pub stops_at_snapshot: u64,
+    /// Old binaries that refused their state file from after a switch.
+    pub stops_at_state: u64,
+}
+
+impl AddAssign for Counts {
+    fn add_assign(&mut self, more: Self) {
+        self.acknowledged += more.acknowledged;
+        self.reads += more.reads;
+        self.crashes += more.crashes;
+        self.snapshots += more.snapshots;
+        self.leaders += more.leaders;
+        self.entries += more.entries;
+        self.switches += more.switches;
+        self.stops_at_entry += more.stops_at_entry;
+        self.stops_at_snapshot += more.stops_at_snapshot;
+        self.stops_at_state += more.stops_at_state;
+    }
+}
+
+impl Display for Counts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { acknowledged, reads, crashes, snapshots, leaders, entries, switches, .. } = self;
+        write!(
+            f,
+            "{entries} entries, {acknowledged} acknowledged, {reads} reads, {leaders} leaders, \
+             {crashes} crashes, {snapshots} snapshots installed, {switches} switches; old binaries \
+             stopped at {} entries, {} snapshots, {} state files",
+            self.stops_at_entry, self.stops_at_snapshot, self.stops_at_state
+        )
+    }
+}

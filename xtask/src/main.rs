@@ -20,6 +20,7 @@ mod sim;
 mod test;
 mod transforms;
 mod up;
+mod upgrade;
 
 use std::{env, ffi::OsString, process::ExitCode};
 
@@ -42,7 +43,9 @@ Usage: cargo xtask COMMAND
   sim [ARGS]      runs the cluster in simulation, with faults drawn from seeds; `sim --help`
   test-arm [--all]
                   runs the logs of the corpus for aarch64 under an emulator, and compares each entry
-                  with this machine; --all includes the guests that take minutes there";
+                  with this machine; --all includes the guests that take minutes there
+  test-upgrade    builds the released version in target/released, and moves realms of that version
+                  over to this version while clients write";
 
 fn main() -> ExitCode {
     let mut args = env::args_os().skip(1);
@@ -59,6 +62,10 @@ fn run(task: &str, args: Vec<OsString>) -> Result<ExitCode> {
         "up" => up::run_node(args)?,
         "test" => return test::run(at_most_one(task, &args)?.as_deref()),
         "test-arm" => arm::test(&args)?,
+        "test-upgrade" => {
+            nothing_more(task, &args)?;
+            upgrade::test()?;
+        }
         "bench" => bench::run_bench(&args)?,
         "sim" => sim::run_seeds(&args)?,
         "guests" => {

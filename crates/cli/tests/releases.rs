@@ -25,6 +25,13 @@ fn expected(user: &User, name: &str) -> Value {
     serde_json::from_slice(&fs::read(user.path("expected").join(name)).unwrap()).unwrap()
 }
 
+/// Recomputes the chains from the genesis on. Gives the last index.
+fn verify(user: &User) -> u64 {
+    let verified = user.json(&["log", "verify"]);
+    assert_eq!((&verified["agrees"], &verified["from"]), (&json!(true), &json!("genesis")));
+    verified["to"].as_u64().unwrap()
+}
+
 #[test]
 fn released_data_opens_whole() {
     let user = User::new();
@@ -42,15 +49,20 @@ fn released_data_opens_whole() {
         assert_eq!(*now, then, "{name}");
     }
     // The state has the chains that the released version computed. The log is run again from its beginning.
-    let verified = user.json(&["log", "verify"]);
-    assert_eq!((&verified["agrees"], &verified["from"]), (&json!(true), &json!("genesis")));
+    verify(&user);
 
     user.json(&["kv", "put", "/written/later", "1"]);
     user.json(&["call", "counter", "increment"]);
     assert_eq!(user.json(&["query", "counter", "value"])["output"], 6);
     drop(node);
-    let _again = user.up();
+    let node = user.up();
+    assert_eq!(user.json(&["semantics", "2"])["from"], 1);
+    user.json(&["call", "counter", "increment"]);
+    node.interrupt();
+    let _node = user.up();
     assert_eq!(user.says(&["kv", "get", "/written/later"]), "1");
+    assert_eq!(user.json(&["query", "counter", "value"])["output"], 7);
+    verify(&user);
 }
 
 #[test]
@@ -75,20 +87,41 @@ fn a_released_realm_takes_capsules_and_extensions_after_the_grants_that_up_print
 
 /// Its programs have names that a later version may want for its own.
 #[test]
-fn a_released_realm_keeps_the_names_of_its_programs() {
+fn a_released_realm_switches_and_keeps_the_names_of_its_programs() {
     let user = User::new();
     unpack("taken-names.tar.gz", &user);
     fs::rename(user.path("release"), user.path("data")).unwrap();
     let then: Value = serde_json::from_slice(&fs::read(file("taken-names.json")).unwrap()).unwrap();
-    let _node = user.up();
+    let node = user.up();
     assert_eq!(user.json(&["status"])["realm"], then["realm"]);
-    let verified = user.json(&["log", "verify"]);
-    assert_eq!((&verified["agrees"], &verified["from"]), (&json!(true), &json!("genesis")));
-    assert!(verified["to"].as_u64() >= then["index"].as_u64(), "{verified}");
+    assert!(Some(verify(&user)) >= then["index"].as_u64());
     let programs = user.json(&["programs"]);
     let programs = programs["programs"].as_array().unwrap();
     assert!(!programs.is_empty());
     assert!(programs.iter().all(|program| program["active"].is_object()), "{programs:?}");
+
+    // Each of the three programs is a counter, which the release left at 2.
+    let mut count = 2;
+    let mut writes_at = |semantics: u32| {
+        count += 1;
+        for program in ["jobs", "readings", "capsules"] {
+            user.json(&["call", program, "increment"]);
+            assert_eq!(user.json(&["query", program, "value"])["output"], count, "{program}");
+        }
+        assert_eq!(user.json(&["status"])["semantics"], semantics);
+        verify(&user);
+    };
+    writes_at(1);
+    user.json(&["semantics", "2"]);
+    writes_at(2);
+    // After kill -9, the node runs the entries of both numbers again.
+    drop(node);
+    let node = user.up();
+    writes_at(2);
+    // After a clean stop, the node takes the number from its state file.
+    node.interrupt();
+    let _node = user.up();
+    writes_at(2);
 }
 
 /// What a schema asks for or gives: each property, with its path.

@@ -30,6 +30,8 @@ pub(crate) fn until<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
 /// A user: data, configuration and keys lie in a temporary directory.
 pub(crate) struct User {
     home: TempDir,
+    /// The binary that runs the user's commands and node.
+    pub(crate) binary: PathBuf,
 }
 
 /// What a command printed, and how it ended.
@@ -42,7 +44,7 @@ pub(crate) struct Ran {
 
 impl User {
     pub(crate) fn new() -> Self {
-        Self { home: tempfile::tempdir().unwrap() }
+        Self { home: tempfile::tempdir().unwrap(), binary: env!("CARGO_BIN_EXE_althing").into() }
     }
 
     /// A path in the user's home.
@@ -51,7 +53,7 @@ impl User {
     }
 
     pub(crate) fn command(&self, args: &[&str]) -> Command {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_althing"));
+        let mut command = Command::new(&self.binary);
         for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("ALTHING_")) {
             command.env_remove(name);
         }

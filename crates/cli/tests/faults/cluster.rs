@@ -2,9 +2,12 @@
 
 use crate::machine::{Machine, until};
 use althing_client::{Client, Keystore, Options};
-use althing_protocol::SecretKey;
+use althing_protocol::{SecretKey, sys};
 use futures::future::join_all;
 use serde_json::Value;
+
+/// The settings of machines whose logs [`Cluster::cut_logs`] cuts.
+pub(crate) const SHORT_LOG: &[&str] = &["log.keep_bytes=1048576"];
 
 pub(crate) struct Cluster {
     pub(crate) machines: Vec<Machine>,
@@ -40,14 +43,19 @@ impl Cluster {
     }
 
     /// Lets a machine join as a voter, and waits until it votes. Gives its place.
-    pub(crate) async fn add(&mut self, mut machine: Machine) -> usize {
-        let token = self.running().user.json(&["invite"])["token"].as_str().unwrap().to_owned();
-        machine.join(&token).await;
+    pub(crate) async fn add(&mut self, machine: Machine) -> usize {
+        self.add_as("voter", machine).await
+    }
+
+    /// Lets a machine join, and waits until it has the `role`. Gives its place.
+    pub(crate) async fn add_as(&mut self, role: &str, mut machine: Machine) -> usize {
+        let invitation = self.running().user.json(&["invite", "--role", role]);
+        machine.join(invitation["token"].as_str().unwrap()).await;
         self.machines.push(machine);
         let place = self.machines.len() - 1;
         let machine = &mut self.machines[place];
-        until("it votes", async || {
-            machine.status().await.is_some_and(|status| status["role"] == "voter")
+        until("it has its role", async || {
+            machine.status().await.is_some_and(|status| status["role"] == role)
         })
         .await;
         place
@@ -76,6 +84,32 @@ impl Cluster {
         })
         .await;
         found.unwrap()
+    }
+
+    /// Makes the machine at `place` the leader.
+    pub(crate) async fn hand_over(&mut self, place: usize) {
+        let id = self.machines[place].number("member").await.to_string();
+        until("the leadership moves", async || {
+            // If the machine has not caught up yet, the leader refuses.
+            self.machines[place].user.run(&["transfer-leader", &id]);
+            self.leader().await == place
+        })
+        .await;
+    }
+
+    /// Writes until each machine that runs has cut off all entries that exist now. A node that
+    /// lacks one of these entries then needs a snapshot. The machines must have [`SHORT_LOG`].
+    pub(crate) async fn cut_logs(&mut self) {
+        let leader = self.leader().await;
+        let last = self.machines[leader].number("index").await;
+        let client = self.machines[leader].client(&self.key, Options::default()).await;
+        for machine in self.machines.iter_mut().filter(|machine| machine.runs()) {
+            until("the log is cut", async || {
+                client.submit(vec![sys::put("/ballast", vec![b'x'; 64 << 10])]).await.unwrap();
+                machine.number("first_kept").await > last + 1
+            })
+            .await;
+        }
     }
 
     /// Waits until all machines that run follow the same leader in the same term.

@@ -1,15 +1,20 @@
 //! Clients that write numbered keys, and a ledger of what they were told.
 
-use crate::{cluster::Cluster, machine::until};
+use crate::{
+    cluster::Cluster,
+    common::{Ran, User},
+    machine::until,
+};
 use althing_client::{Client, Options, RetryPolicy};
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, sys, v1};
 use prost::Message as _;
-use serde_json::json;
+use serde_json::{Value, json};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
     sync::{
-        Arc,
+        Arc, Mutex,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     time::{Duration, Instant},
@@ -27,6 +32,47 @@ pub(crate) fn brisk() -> Options {
     Options { connect_timeout, answer_timeout, retry, ..Options::default() }
 }
 
+/// The exit code of a command that fails as `unavailable`.
+const EXIT_UNAVAILABLE: i32 = 9;
+
+/// A client, by the way in which it writes.
+pub(crate) enum Writer {
+    /// The client signs with its own key.
+    Signing(Client),
+    /// The client has a token, and the node signs.
+    Token(Client),
+    /// The user runs `althing kv put` for the node of this data directory.
+    Command(User, PathBuf),
+}
+
+impl Writer {
+    /// Makes a key. Gives the index of the entry.
+    async fn put(&self, key: String, value: String) -> Result<u64, Error> {
+        let revision: Value = match self {
+            Self::Signing(client) => {
+                return Ok(written(&client.submit(vec![sys::put(key, value)]).await?[0]));
+            }
+            Self::Token(client) => {
+                let input = json!({"key": key, "value": value});
+                client.call("action:kv.put.v1", input, Freshness::Linearizable).await?
+            }
+            Self::Command(user, data) => {
+                let mut put = user.command(&["kv", "put", &key, &value, "--json", "--data"]);
+                put.arg(data);
+                let run = move || Ran::from(put.output().unwrap());
+                let ran = tokio::task::spawn_blocking(run).await.unwrap();
+                if ran.code == EXIT_UNAVAILABLE {
+                    return Err(Error::unavailable(ran.err));
+                }
+                assert_eq!(ran.code, 0, "{ran:?}");
+                serde_json::from_str(&ran.out).unwrap()
+            }
+        };
+        assert_eq!(revision["create"], revision["modify"], "a key was written before");
+        Ok(revision["modify"].as_u64().unwrap())
+    }
+}
+
 /// Clients at work.
 pub(crate) struct Load {
     shared: Arc<Shared>,
@@ -36,6 +82,8 @@ pub(crate) struct Load {
 #[derive(Default)]
 struct Shared {
     acknowledged: AtomicU64,
+    /// The writers with an acknowledged write since [`Load::more_of_each`] began.
+    served: Mutex<BTreeSet<usize>>,
     is_over: AtomicBool,
 }
 
@@ -54,10 +102,15 @@ pub(crate) struct Ledger(Vec<Page>);
 
 impl Load {
     pub(crate) fn start(clients: Vec<Client>) -> Self {
+        Self::of(clients.into_iter().map(Writer::Signing).collect(), THINK)
+    }
+
+    /// Each of the `clients` pauses for `think` between two writes.
+    pub(crate) fn of(clients: Vec<Writer>, think: Duration) -> Self {
         let shared = Arc::new(Shared::default());
         let mut writers = JoinSet::new();
         for (writer, client) in clients.into_iter().enumerate() {
-            writers.spawn(write(client, writer, Arc::clone(&shared)));
+            writers.spawn(write(client, writer, think, Arc::clone(&shared)));
         }
         Self { shared, writers }
     }
@@ -74,6 +127,16 @@ impl Load {
         .await;
     }
 
+    /// Waits until each writer has one more acknowledged write.
+    pub(crate) async fn more_of_each(&mut self) {
+        self.shared.served.lock().unwrap().clear();
+        until("each writer is served", async || {
+            self.more(1).await;
+            self.shared.served.lock().unwrap().len() == self.writers.len()
+        })
+        .await;
+    }
+
     /// Lets what was begun come to its end.
     pub(crate) async fn stop(self) -> Ledger {
         self.shared.is_over.store(true, Ordering::SeqCst);
@@ -85,7 +148,7 @@ fn key(writer: usize, number: u64) -> String {
     format!("/w/{writer}/{number:08}")
 }
 
-async fn write(client: Client, writer: usize, shared: Arc<Shared>) -> Page {
+async fn write(client: Writer, writer: usize, think: Duration, shared: Arc<Shared>) -> Page {
     let (acknowledged, errors) = (BTreeMap::new(), Vec::new());
     let mut page = Page { writer, acknowledged, errors, stall: Duration::ZERO };
     for number in 0.. {
@@ -93,16 +156,16 @@ async fn write(client: Client, writer: usize, shared: Arc<Shared>) -> Page {
             break;
         }
         let begun = Instant::now();
-        let put = sys::put(key(writer, number), number.to_string());
-        match client.submit(vec![put]).await {
-            Ok(outcomes) => {
-                page.acknowledged.insert(number, written(&outcomes[0]));
+        match client.put(key(writer, number), number.to_string()).await {
+            Ok(entry) => {
+                page.acknowledged.insert(number, entry);
+                shared.served.lock().unwrap().insert(writer);
                 shared.acknowledged.fetch_add(1, Ordering::SeqCst);
             }
             Err(error) => page.errors.push(error),
         }
         page.stall = page.stall.max(begun.elapsed());
-        tokio::time::sleep(THINK).await;
+        tokio::time::sleep(think).await;
     }
     page
 }

@@ -126,9 +126,15 @@ impl Machine {
         self.until_it_answers().await;
     }
 
-    /// Starts the node, which must end by itself; what it said.
+    /// Starts the node, which must end by itself; what it said in this run.
     pub(crate) async fn refuses_to_start(&mut self) -> String {
-        self.begin(&["up"]);
+        self.refuses(&["up"]).await
+    }
+
+    /// As [`Self::refuses_to_start`], for any command that runs the node.
+    pub(crate) async fn refuses(&mut self, args: &[&str]) -> String {
+        File::create(self.log_path()).unwrap();
+        self.begin(args);
         self.fails().await;
         self.log()
     }
@@ -182,6 +188,17 @@ impl Machine {
         }
         let watcher = self.watcher.as_ref()?;
         watcher.call("query:realm.status.v1", json!({}), Freshness::Local).await.ok()
+    }
+
+    /// A number of the node's status. Waits until the node answers with that number.
+    pub(crate) async fn number(&mut self, name: &str) -> u64 {
+        let mut number = None;
+        until(&format!("the status has {name}"), async || {
+            number = self.status().await.and_then(|status| status[name].as_u64());
+            number.is_some()
+        })
+        .await;
+        number.unwrap()
     }
 
     /// A connection that tries for as long as the options say.

@@ -30,4 +30,6 @@ mod network;
 mod restarted;
 mod severed;
 mod stopped;
+mod switch;
 mod transfers;
+mod upgrade;

@@ -1,0 +1,231 @@
+//! Realms that the released binary made move over to the present binary, and to semantics 2.
+//!
+//! `cargo xtask test-upgrade` builds the released binary, and names it in `ALTHING_RELEASED`.
+
+use crate::{
+    cluster::{Cluster, SHORT_LOG},
+    common::User,
+    load::{Load, Writer, brisk},
+    machine::{Machine, until},
+};
+use althing_client::{Client, Endpoint};
+use serde_json::json;
+use std::{env, path::PathBuf, time::Duration};
+
+/// Acknowledged writes between two steps of an upgrade, at least.
+const WRITES: u64 = 60;
+/// Clients of each node that share one token. The present binary merges their calls.
+const TOKEN_WRITERS: usize = 4;
+/// The pause of a client between two writes.
+const THINK: Duration = Duration::from_millis(50);
+/// The words of the released binary at the entry of the switch.
+const UNKNOWN_FIELD: &str = "has unknown fields";
+/// The words of the released binary for a state or snapshot from after the switch.
+const NEWER_FORMAT: &str = "format version 2, this program reads up to 1";
+
+fn released() -> PathBuf {
+    env::var_os("ALTHING_RELEASED").expect("`cargo xtask test-upgrade` runs this test").into()
+}
+
+fn present() -> PathBuf {
+    env!("CARGO_BIN_EXE_althing").into()
+}
+
+impl Machine {
+    fn released(settings: &[&str]) -> Self {
+        let mut machine = Self::new(settings);
+        machine.user.binary = released();
+        machine
+    }
+
+    /// Starts the node with `binary`. If the node runs, stops it first.
+    async fn exchange(&mut self, binary: PathBuf) {
+        eprintln!("{} goes on with {}", self.address, binary.display());
+        if self.runs() {
+            self.terminate();
+        }
+        self.user.binary = binary;
+        self.start().await;
+    }
+
+    /// Starts the node with the released binary, which must end with `words`.
+    async fn released_binary_stops(&mut self, words: &str) {
+        self.user.binary = released();
+        let said = self.refuses_to_start().await;
+        assert!(said.contains(words), "{said}");
+    }
+}
+
+/// At each node: a client that signs, clients with a token, and the released command line.
+async fn writers(cluster: &Cluster) -> Vec<Writer> {
+    let mut writers = Vec::new();
+    for machine in &cluster.machines {
+        writers.push(Writer::Signing(machine.client(&cluster.key, brisk()).await));
+        let endpoint = Endpoint::discover(&machine.data()).unwrap();
+        for _ in 0..TOKEN_WRITERS {
+            let client = Client::connect_with(&endpoint, None, brisk()).await.unwrap();
+            writers.push(Writer::Token(client));
+        }
+        let mut user = User::new();
+        user.binary = released();
+        writers.push(Writer::Command(user, machine.data()));
+    }
+    writers
+}
+
+/// Makes the machine at `place` the leader, and waits until each client has written again.
+async fn write_under(place: usize, cluster: &mut Cluster, load: &mut Load) {
+    cluster.hand_over(place).await;
+    load.more(WRITES).await;
+    load.more_of_each().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn a_realm_of_three_moves_over_while_clients_write() {
+    let mut cluster = Cluster::on([(); 3].map(|()| Machine::released(&[])).into()).await;
+    let mut load = Load::of(writers(&cluster).await, THINK);
+    write_under(2, &mut cluster, &mut load).await;
+    for place in [0, 1] {
+        cluster.machines[place].exchange(present()).await;
+        write_under(2, &mut cluster, &mut load).await;
+        cluster.machines[place].refuses_switch(&["2"], "conflict", "semantics 1");
+        write_under(place, &mut cluster, &mut load).await;
+        cluster.machines[place].comes_to_refuse_switch("voter 3 runs only semantics 1").await;
+    }
+    cluster.machines[2].exchange(present()).await;
+
+    // The node that goes back has led, so its log has entries of the present binary's making.
+    for stop in [Machine::terminate, Machine::kill] {
+        write_under(2, &mut cluster, &mut load).await;
+        stop(&mut cluster.machines[2]);
+        cluster.machines[2].exchange(released()).await;
+        write_under(0, &mut cluster, &mut load).await;
+        cluster.machines[1].comes_to_refuse_switch("voter 3 runs only semantics 1").await;
+        write_under(2, &mut cluster, &mut load).await;
+        cluster.verify();
+        stop(&mut cluster.machines[2]);
+        cluster.machines[2].exchange(present()).await;
+    }
+
+    write_under(0, &mut cluster, &mut load).await;
+    assert_eq!(cluster.machines[1].switch(&[]).await["from"], 1);
+    write_under(0, &mut cluster, &mut load).await;
+    write_under(2, &mut cluster, &mut load).await;
+    let ledger = load.stop().await;
+    eprintln!("{} writes; errors: {:#?}", ledger.acknowledged(), ledger.errors());
+    ledger.check(&mut cluster).await;
+    assert_eq!(cluster.semantics().await, 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn images_ticks_and_snapshots_travel_between_the_binaries() {
+    let mut cluster =
+        Cluster::on(vec![Machine::released(SHORT_LOG), Machine::new(SHORT_LOG)]).await;
+    for (leader, follower, guest) in [(0, 1, "counter"), (1, 0, "ledger")] {
+        cluster.hand_over(leader).await;
+        cluster.machines[follower].user.deploy(guest);
+    }
+    cluster.running().user.says(&["actor", "spawn", "bank", "ledger"]);
+    // The released binary cuts its log only at checkpoints, which lie far apart.
+    cluster.machines[0].exchange(present()).await;
+    cluster.cut_logs().await;
+    cluster.machines[0].exchange(released()).await;
+    for (leader, newcomer) in [(0, Machine::new(&[])), (1, Machine::released(&[]))] {
+        cluster.hand_over(leader).await;
+        let place = cluster.add_as("learner", newcomer).await;
+        let user = &cluster.machines[place].user;
+        user.says(&["call", "counter", "increment"]);
+        user.says(&["actor", "send", "bank", "{}"]);
+    }
+    let user = &cluster.running().user;
+    until("ticks deliver the mail", async || user.json(&["status"])["actors"]["waiting"] == 0)
+        .await;
+    assert_eq!(cluster.semantics().await, 1);
+    for machine in &cluster.machines {
+        assert_eq!(machine.user.json(&["query", "counter", "value"])["output"], 2);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn old_learners_stop_at_the_switch_and_lose_nothing() {
+    let mut cluster = Cluster::on(vec![Machine::released(SHORT_LOG)]).await;
+    let mut load = Load::start(cluster.clients(brisk()).await);
+    let awake = cluster.add_as("learner", Machine::released(&[])).await;
+    let asleep = cluster.add_as("learner", Machine::released(&[])).await;
+    cluster.machines[asleep].terminate();
+    cluster.machines[0].exchange(present()).await;
+    cluster.machines[0].comes_to_refuse_switch("learner 2 runs only semantics 1").await;
+    let switched = cluster.machines[0].switch(&["--anyway"]).await;
+    assert_eq!(switched["left_behind"], json!([2, 3]));
+
+    let learner = &mut cluster.machines[awake];
+    learner.fails().await;
+    assert!(learner.log().contains(&format!("entry {}: malformed", switched["index"])));
+    learner.released_binary_stops(UNKNOWN_FIELD).await;
+    load.more(WRITES).await;
+    learner.exchange(present()).await;
+    let ledger = load.stop().await;
+    ledger.check(&mut cluster).await;
+    assert_eq!(cluster.semantics().await, 2);
+    cluster.machines[awake].terminate();
+
+    cluster.cut_logs().await;
+    cluster.machines[asleep].start().await;
+    let says_so = |machine: &Machine| machine.log().contains(NEWER_FORMAT);
+    until("the snapshot is refused", async || cluster.machines.iter().any(says_so)).await;
+    assert!(Some(cluster.machines[asleep].number("index").await) < switched["index"].as_u64());
+    cluster.machines[asleep].exchange(present()).await;
+    ledger.check(&mut cluster).await;
+    assert_eq!(cluster.semantics().await, 2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn the_released_binary_refuses_a_switched_directory_and_leaves_it_usable() {
+    // After kill -9, only the log has the switch: the state is not flushed so soon.
+    let mut machine = Machine::released(&["data.flush_idle_ms=600000"]);
+    machine.start().await;
+    machine.user.says(&["kv", "put", "/written", "before"]);
+    machine.exchange(present()).await;
+    machine.switch(&[]).await;
+    machine.user.says(&["kv", "put", "/written", "after"]);
+    let stops = [Machine::kill, Machine::terminate];
+    for (stop, words) in stops.into_iter().zip([UNKNOWN_FIELD, NEWER_FORMAT]) {
+        stop(&mut machine);
+        machine.released_binary_stops(words).await;
+        machine.exchange(present()).await;
+        assert_eq!(machine.user.says(&["kv", "get", "/written"]), "after");
+        assert_eq!(machine.user.json(&["log", "verify"])["agrees"], true);
+    }
+
+    // The way back of a realm with one voter.
+    machine.terminate();
+    let snapshot = machine.snapshot_before_switch();
+    machine.user.says(&["snapshot", "restore", snapshot.to_str().unwrap(), "--yes"]);
+    machine.exchange(released()).await;
+    assert_eq!(machine.user.says(&["kv", "get", "/written"]), "before");
+    machine.user.says(&["kv", "put", "/written", "again"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs the released binary: cargo xtask test-upgrade"]
+async fn an_old_binary_that_joins_after_the_switch_gets_no_vote() {
+    let mut cluster = Cluster::on(vec![Machine::released(&[])]).await;
+    cluster.machines[0].exchange(present()).await;
+    cluster.machines[0].switch(&[]).await;
+    let mut late = Machine::released(&[]);
+    let invitation = cluster.running().user.json(&["invite"]);
+    let said = late.refuses(&["join", invitation["token"].as_str().unwrap()]).await;
+    assert!(said.contains(UNKNOWN_FIELD), "{said}");
+    // If the stopped node had a vote, the realm would have no majority.
+    let mut load = Load::start(cluster.clients(brisk()).await);
+    load.more(WRITES).await;
+
+    late.exchange(present()).await;
+    until("it votes", async || late.status().await.is_some_and(|it| it["role"] == "voter")).await;
+    cluster.machines.push(late);
+    load.stop().await.check(&mut cluster).await;
+}

@@ -78,14 +78,37 @@ impl Core {
             self.store.checkpoint_put(&durable.checkpoint(state_hash)).map_err(internal)?;
             known.push(durable.index);
         }
-        known.retain(|index| *index <= durable.index);
+        // The log would move a later cut back to the snapshot that is offered, and no chains are kept there.
+        let offered = self.outbox.needed_from().map_or(u64::MAX, |file| file.index);
+        known.retain(|index| *index <= durable.index.min(offered));
         Ok(known)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    #![allow(clippy::unwrap_used)]
     use super::*;
+    use crate::testing::{put, realm};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn no_cut_is_chosen_behind_a_snapshot_that_is_offered() {
+        let dir = tempfile::tempdir().unwrap();
+        let realm = realm(dir.path()).await;
+        let core = &realm.core;
+        let write_and_note = async || {
+            put(&realm, "key", 3).await;
+            let index = *core.applied.borrow();
+            core.flush_soon.store(true, Ordering::Relaxed);
+            core.flushed.subscribe().wait_for(|flushed| *flushed >= index).await.unwrap();
+            core.note_state(u64::MAX).unwrap()
+        };
+        let before = write_and_note().await;
+        assert_eq!(before.len(), 1);
+        let _offered = core.outbox.offer(core).await.unwrap();
+        assert_eq!(write_and_note().await, before);
+        realm.shutdown().await.unwrap();
+    }
 
     /// Chains are known of the entries 10, 20 and 30.
     #[test]

@@ -244,6 +244,31 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread")]
+    async fn a_member_replays_without_a_check_only_the_entries_that_it_found_good() {
+        let dir = TempDir::new().unwrap();
+        realm(dir.path()).await.shutdown().await.unwrap();
+        let (state, copy) = (dir.path().join("state.redb"), dir.path().join("copy"));
+        std::fs::copy(&state, &copy).unwrap();
+        let begin = async || {
+            std::fs::copy(&copy, &state).unwrap();
+            let follower = Follower::open(dir.path());
+            follower
+                .apply(vec![Committed { membership: Some(only_voter(2)), ..next(&follower) }])
+                .await;
+            assert!(checks(&follower).await, "a bad signature is bad each time");
+            follower
+        };
+        let follower = begin().await;
+        for _ in 0..1_024 {
+            follower.apply(vec![next(&follower)]).await;
+        }
+        follower.close();
+        let follower = begin().await;
+        assert!(!checks(&follower).await, "the entry at this index was good");
+        follower.close();
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
     async fn only_a_node_that_voted_alone_replays_without_a_check() {
         let dir = TempDir::new().unwrap();
         let first = realm(dir.path()).await;

@@ -13,6 +13,8 @@ use bytes::Bytes;
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::mpsc;
+use std::thread;
 
 /// Where acknowledged bytes are damaged or gone.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -88,15 +90,22 @@ fn read_from_disk(file: &Path) -> io::Result<Bytes> {
 
 /// Checks every record of every segment, and notes where the entries lie.
 pub(super) fn scan(wal: &Path) -> io::Result<Result<Index, Damage>> {
-    let mut index = Index::default();
-    for start in files::list(wal)? {
-        let file = files::path(wal, start);
-        if let Err(what) = scan_segment(&fs::read(&file)?.into(), start, &mut index) {
-            let (at, last) = (index.end.saturating_sub(start), index.state.last);
-            return Ok(Err(Damage { file, at, last, what }));
+    let starts = files::list(wal)?;
+    thread::scope(|scope| {
+        // Reading a segment takes about as long as checking one, so the two overlap.
+        let (sender, segments) = mpsc::sync_channel(0);
+        let mut read = starts.into_iter().map(|start| (start, fs::read(files::path(wal, start))));
+        thread::Builder::new()
+            .spawn_scoped(scope, move || read.try_for_each(|next| sender.send(next)))?;
+        let mut index = Index::default();
+        for (start, bytes) in segments {
+            if let Err(what) = scan_segment(&bytes?.into(), start, &mut index) {
+                let (at, last) = (index.end.saturating_sub(start), index.state.last);
+                return Ok(Err(Damage { file: files::path(wal, start), at, last, what }));
+            }
         }
-    }
-    Ok(Ok(index))
+        Ok(Ok(index))
+    })
 }
 
 fn scan_segment(bytes: &Bytes, start: u64, index: &mut Index) -> Result<(), &'static str> {

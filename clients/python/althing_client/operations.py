@@ -209,6 +209,14 @@ class Queries:
         """Lists all roles and the keys that hold them. Needs the grant sys/grants."""
         return self._call("query:role.list.v1", input, read)
 
+    def semantics_check(self, input: types.QuerySemanticsCheckV1Input, read: Read = "linearizable") -> types.QuerySemanticsCheckV1Output:
+        """Checks whether the members can follow a switch of the semantics; changes nothing. Needs the grant sys/status."""
+        return self._call("query:semantics.check.v1", input, read)
+
+    def semantics_show(self, input: types.QuerySemanticsShowV1Input | None = None, read: Read = "linearizable") -> types.QuerySemanticsShowV1Output:
+        """Shows the number of the semantics in force, and the highest number that each member runs. Needs the grant sys/status."""
+        return self._call("query:semantics.show.v1", input, read)
+
     def session_list(self, input: types.QuerySessionListV1Input | None = None, read: Read = "linearizable") -> types.QuerySessionListV1Output:
         """Lists the open sessions of an author, and the sequence number that opens the next one. Needs the grant sys/sessions."""
         return self._call("query:session.list.v1", input, read)
@@ -515,6 +523,10 @@ class Actions:
     def role_remove(self, input: types.ActionRoleRemoveV1Input) -> types.ActionRoleRemoveV1Output:
         """Takes a role from a key. Needs the grant sys/role_remove."""
         return self._call("action:role.remove.v1", input)
+
+    def semantics_raise(self, input: types.ActionSemanticsRaiseV1Input) -> types.ActionSemanticsRaiseV1Output:
+        """Switches the realm to a higher number of the semantics, which older binaries cannot run. Needs the grant sys/semantics."""
+        return self._call("action:semantics.raise.v1", input)
 
     def session_close(self, input: types.ActionSessionCloseV1Input) -> types.ActionSessionCloseV1Output:
         """Closes a session of the caller; the realm accepts nothing more that is signed for it. Needs no grant."""

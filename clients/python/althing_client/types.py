@@ -30,6 +30,8 @@ class ActionActorRemoveV1Input(TypedDict):
 
 
 class ActionActorRemoveV1Output(TypedDict):
+    """One round of the removal of an actor."""
+
     index: int
     """Index of the log entry."""
     keys: int
@@ -62,6 +64,8 @@ class ActionActorRequestV1OutputSend(TypedDict):
 
 
 class ActionActorRequestV1Output(TypedDict):
+    """The step that an actor took for a request."""
+
     chain: str
     """Hash chain over the actor's history, up to this step."""
     fuel: int
@@ -88,6 +92,8 @@ class ActionActorRetryV1Input(TypedDict):
 
 
 class ActionActorRetryV1Output(TypedDict):
+    """A message that waits for its actor."""
+
     index: int
     """Index of the log entry."""
     waiting: int
@@ -199,6 +205,8 @@ class ActionActorSendV1Input(TypedDict):
 
 
 class ActionActorSendV1Output(TypedDict):
+    """A message that waits for its actor."""
+
     index: int
     """Index of the log entry."""
     waiting: int
@@ -368,6 +376,8 @@ class ActionBoardFaultV1Input(TypedDict):
 
 
 class ActionBoardFaultV1Output(TypedDict):
+    """A device after a change of its fault."""
+
     device: str
     """Name of the device."""
     fault: str | None
@@ -2731,6 +2741,8 @@ class ActionGrantAddV1Input(TypedDict):
 
 
 class ActionGrantAddV1Output(TypedDict):
+    """A new grant."""
+
     id: int
     """The grant's number. `action:grant.revoke.v1` needs it."""
     index: int
@@ -2768,7 +2780,7 @@ class ActionImagePrepareV1Output(TypedDict):
     reason: NotRequired[str | None]
     """Why the image was refused, or why this node could not compile it."""
     state: Literal['absent', 'present', 'compiling', 'ready', 'refused']
-    """How far an image is."""
+    """How far this node is with the image."""
 
 
 class ActionInstructionSubmitV1InputInstruction(TypedDict):
@@ -2790,6 +2802,8 @@ class ActionInstructionSubmitV1Input(TypedDict):
 
 
 class ActionInstructionSubmitV1OutputOutcome(TypedDict):
+    """The outcome of one instruction."""
+
     fuel: int
     """Fuel used."""
     output_base64: str
@@ -2797,6 +2811,8 @@ class ActionInstructionSubmitV1OutputOutcome(TypedDict):
 
 
 class ActionInstructionSubmitV1Output(TypedDict):
+    """The outcomes of submitted instructions."""
+
     index: int
     """Index of the log entry."""
     outcomes: list[ActionInstructionSubmitV1OutputOutcome]
@@ -2924,6 +2940,8 @@ class ActionKvDeleteV1Input(TypedDict):
 
 
 class ActionKvDeleteV1Output(TypedDict):
+    """The result of a delete."""
+
     existed: bool
     """Whether the key existed."""
     index: int
@@ -3111,6 +3129,8 @@ class ActionKvTxnV1OutputResultsPut(TypedDict):
 
 
 class ActionKvTxnV1OutputResults(TypedDict):
+    """The result of a put."""
+
     put: ActionKvTxnV1OutputResultsPut
     """The entries that created the key and last changed it, by index."""
 
@@ -3121,6 +3141,8 @@ class ActionKvTxnV1OutputResults1Delete(TypedDict):
 
 
 class ActionKvTxnV1OutputResults1(TypedDict):
+    """The result of a delete."""
+
     delete: ActionKvTxnV1OutputResults1Delete
 
 
@@ -3130,11 +3152,15 @@ class ActionKvTxnV1OutputResults2GetPair(TypedDict):
     create: int
     """Index of the entry that created the key."""
     key: NotRequired[str | None]
+    """The key. Present if the key is text."""
     key_base64: NotRequired[str | None]
+    """The key in base64. Present if the key is not text."""
     modify: int
     """Index of the entry that last changed the key."""
     value: NotRequired[str | None]
+    """The value. Present if the value is text."""
     value_base64: NotRequired[str | None]
+    """The value in base64. Present if the value is not text."""
 
 
 class ActionKvTxnV1OutputResults2Get(TypedDict):
@@ -3143,10 +3169,14 @@ class ActionKvTxnV1OutputResults2Get(TypedDict):
 
 
 class ActionKvTxnV1OutputResults2(TypedDict):
+    """The result of a get."""
+
     get: ActionKvTxnV1OutputResults2Get
 
 
 class ActionKvTxnV1Output(TypedDict):
+    """The result of a transaction."""
+
     index: int
     """Index of the log entry."""
     results: list[
@@ -3167,6 +3197,8 @@ class ActionLeaderTransferV1Input(TypedDict):
 
 
 class ActionLeaderTransferV1Output(TypedDict):
+    """The leadership after a transfer."""
+
     leader: int
     """The member that leads now."""
     returns_to: NotRequired[int | None]
@@ -3323,6 +3355,8 @@ class ActionNodeLeaveV1Input(TypedDict):
 
 
 class ActionNodeLeaveV1Output(TypedDict):
+    """The end of a membership."""
+
     index: NotRequired[int | None]
     """Index of the entry that ended the membership; absent when it could not be heard any more."""
 
@@ -3335,6 +3369,8 @@ class ActionPluginPageV1Input(TypedDict):
 
 
 class ActionPluginPageV1Output(TypedDict):
+    """The address of a plugin's page."""
+
     path: str
     """Path at this node that shows the page once, within a minute, without a token."""
 
@@ -3692,6 +3728,8 @@ class ActionProgramCallV1Input(TypedDict):
 
 
 class ActionProgramCallV1OutputEvent(TypedDict):
+    """An event that a call emitted."""
+
     data: NotRequired[Any]
     """The data, if it is JSON."""
     data_base64: NotRequired[str | None]
@@ -3703,6 +3741,8 @@ class ActionProgramCallV1OutputEvent(TypedDict):
 
 
 class ActionProgramCallV1Output(TypedDict):
+    """The result of a call."""
+
     events: list[ActionProgramCallV1OutputEvent]
     """Events that the call emitted."""
     fuel: int
@@ -3751,6 +3791,8 @@ class ActionProgramRemoveV1Input(TypedDict):
 
 
 class ActionProgramRemoveV1Output(TypedDict):
+    """One round of the removal of a program."""
+
     grants: int
     """Grants to the program that were deleted with it."""
     index: int
@@ -3807,7 +3849,7 @@ class ActionProgramStageV1InputManifest(TypedDict):
     """Version, description and limits of the package."""
 
     description: NotRequired[str]
-    """One sentence for people."""
+    """One sentence about the package."""
     fuel_max: NotRequired[int]
     """The most fuel that one call may use. 0: the default limit."""
     memory_bytes_max: NotRequired[int]
@@ -3898,6 +3940,22 @@ class ActionRoleRemoveV1Output(TypedDict):
     """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
 
 
+class ActionSemanticsRaiseV1Input(TypedDict):
+    """A switch of the semantics."""
+
+    anyway: NotRequired[bool]
+    """Go on without learners that do not answer or cannot run the new number."""
+    to: int
+    """The new number. It must be higher than the number in force."""
+
+
+class ActionSemanticsRaiseV1Output(TypedDict):
+    """The output of an action that has nothing else to say."""
+
+    index: int
+    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
+
+
 class ActionSessionCloseV1Input(TypedDict):
     """Names a session."""
 
@@ -3923,7 +3981,7 @@ class ActionSnapshotSaveV1Input(TypedDict):
 
 
 class ActionSnapshotSaveV1Output(TypedDict):
-    """The content of a snapshot."""
+    """A snapshot that the node wrote."""
 
     index: int
     """Index of the last entry that the snapshot includes."""
@@ -3943,6 +4001,8 @@ class ActionTokenCreateV1Input(TypedDict):
 
 
 class ActionTokenCreateV1Output(TypedDict):
+    """A new token."""
+
     key: str
     """Public key that the node keeps for it, in hexadecimal: grants go to `key:KEY`."""
     name: str
@@ -3957,6 +4017,8 @@ class ActionTokenRevokeV1Input(TypedDict):
 
 
 class ActionTokenRevokeV1Output(TypedDict):
+    """A token that was revoked."""
+
     name: str
     """The caller's name."""
 
@@ -4422,6 +4484,8 @@ class QueryActorDescribeV1Input(TypedDict):
 
 
 class QueryActorDescribeV1Output(TypedDict):
+    """The description that a program gives of itself."""
+
     description: NotRequired[Any]
     """
     The program's description of its messages and states. Programs made with an SDK give an object
@@ -4744,6 +4808,8 @@ class QueryActorHistoryV1OutputSteps4(TypedDict):
 
 
 class QueryActorHistoryV1Output(TypedDict):
+    """A page of an actor's history."""
+
     chain: str
     """Hash chain over all steps."""
     index: int
@@ -4759,6 +4825,7 @@ class QueryActorHistoryV1Output(TypedDict):
         | QueryActorHistoryV1OutputSteps3
         | QueryActorHistoryV1OutputSteps4
     ]
+    """The steps of this page."""
 
 
 class QueryActorLettersV1Input(TypedDict):
@@ -4848,6 +4915,8 @@ QueryActorLettersV1OutputLetter = TypedDict(
 
 
 class QueryActorLettersV1Output(TypedDict):
+    """A page of dead letters."""
+
     index: int
     """Index of the last entry that this read saw."""
     letters: list[QueryActorLettersV1OutputLetter]
@@ -4904,6 +4973,8 @@ class QueryActorListV1OutputActor(TypedDict):
 
 
 class QueryActorListV1Output(TypedDict):
+    """A page of actors."""
+
     actors: list[QueryActorListV1OutputActor]
     """The actors, sorted by id."""
     index: int
@@ -4942,6 +5013,8 @@ class QueryActorLogsV1OutputLine(TypedDict):
 
 
 class QueryActorLogsV1Output(TypedDict):
+    """Lines that a guest logged on this node."""
+
     lines: list[QueryActorLogsV1OutputLine]
     """The lines, oldest first."""
 
@@ -4971,6 +5044,8 @@ class QueryActorReplayV1OutputFirstDifference(TypedDict):
 
 
 class QueryActorReplayV1Output(TypedDict):
+    """The result of running an actor's steps again."""
+
     chain: NotRequired[str | None]
     """Hash chain over the history. Present if the replay agreed up to the newest step."""
     first_difference: NotRequired[QueryActorReplayV1OutputFirstDifference | None]
@@ -5033,6 +5108,8 @@ class QueryActorStateV1OutputInfo(TypedDict):
 
 
 class QueryActorStateV1Output(TypedDict):
+    """An actor's state at one step."""
+
     hash: str
     """BLAKE3 of the state as canonical JSON."""
     index: int
@@ -5091,11 +5168,14 @@ class QueryActorSubscriptionsV1OutputSubscription(TypedDict):
 
 
 class QueryActorSubscriptionsV1Output(TypedDict):
+    """A page of subscriptions."""
+
     index: int
     """Index of the last entry that this read saw."""
     more: bool
     """Whether there are more items after this page."""
     subscriptions: list[QueryActorSubscriptionsV1OutputSubscription]
+    """The subscriptions of this page."""
 
 
 class QueryActorTimersV1Input(TypedDict):
@@ -5129,11 +5209,14 @@ class QueryActorTimersV1OutputTimer(TypedDict):
 
 
 class QueryActorTimersV1Output(TypedDict):
+    """A page of timers."""
+
     index: int
     """Index of the last entry that this read saw."""
     more: bool
     """Whether there are more items after this page."""
     timers: list[QueryActorTimersV1OutputTimer]
+    """The timers of this page."""
 
 
 class QueryActorUpgradeV1Input(TypedDict):
@@ -5181,7 +5264,7 @@ class QueryActorUpgradeV1OutputUpgrade(TypedDict):
 
 
 class QueryActorUpgradeV1Output(TypedDict):
-    """The actors of a program, and the upgrade that migrates them."""
+    """The upgrades of a program's actors."""
 
     actors: int
     """Number of the program's actors."""
@@ -5544,9 +5627,12 @@ class QueryDeviceListV1OutputDevice(TypedDict):
 
 
 class QueryDeviceListV1OutputPluginLogItem(TypedDict):
+    """A line of a plugin's log."""
+
     level: str
     """`debug`, `info`, `warn` or `error`."""
     message: str
+    """The text."""
     time_us: int
     """In microseconds since the Unix epoch."""
 
@@ -5565,6 +5651,7 @@ class QueryDeviceListV1OutputPlugin(TypedDict):
     memory_bytes: int
     """Its memory."""
     name: str
+    """Its name."""
     poll_us: int
     """Duration of the last call, in microseconds."""
     polls: int
@@ -5910,6 +5997,8 @@ class QueryGenesisShowV1Input(TypedDict):
 
 
 class QueryGenesisShowV1Output(TypedDict):
+    """The document that founded the realm."""
+
     genesis_base64: str
     """The genesis, a message in base64."""
     realm: str
@@ -5921,6 +6010,8 @@ class QueryGrantListV1Input(TypedDict):
 
 
 class QueryGrantListV1OutputGrant(TypedDict):
+    """A permission to use a method."""
+
     exclusive: bool
     """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
     expires_us: NotRequired[int | None]
@@ -5940,7 +6031,10 @@ class QueryGrantListV1OutputGrant(TypedDict):
 
 
 class QueryGrantListV1Output(TypedDict):
+    """The grants of the realm."""
+
     grants: list[QueryGrantListV1OutputGrant]
+    """One item for each grant."""
 
 
 class QueryHouseShowV1Input(TypedDict):
@@ -6052,7 +6146,7 @@ class QueryImageStatusV1Output(TypedDict):
     reason: NotRequired[str | None]
     """Why the image was refused, or why this node could not compile it."""
     state: Literal['absent', 'present', 'compiling', 'ready', 'refused']
-    """How far an image is."""
+    """How far this node is with the image."""
 
 
 class QueryKvGetV1Input(TypedDict):
@@ -6120,9 +6214,12 @@ class QueryKvListV1OutputItem(TypedDict):
 
 
 class QueryKvListV1Output(TypedDict):
+    """A page of keys."""
+
     index: int
     """Index of the state that was read."""
     items: list[QueryKvListV1OutputItem]
+    """The keys, in order."""
     more: bool
     """Whether there are more keys after this page."""
 
@@ -6935,6 +7032,8 @@ QueryNameListV1OutputName = TypedDict(
 
 
 class QueryNameListV1Output(TypedDict):
+    """The names that the node knows for keys."""
+
     names: list[QueryNameListV1OutputName]
     """Names that this node knows for public keys. A key may have several."""
 
@@ -7150,6 +7249,8 @@ class QueryProgramDescribeV1Input(TypedDict):
 
 
 class QueryProgramDescribeV1Output(TypedDict):
+    """The description that a program gives of itself."""
+
     description: Any
     """
     What the version that runs says of itself; `null` if it says nothing. For a contract, an object
@@ -7228,6 +7329,8 @@ class QueryProgramListV1OutputProgramStaged(TypedDict):
 
 
 class QueryProgramListV1OutputProgramVersion(TypedDict):
+    """A version of a program: a component and its manifest."""
+
     activated_index: NotRequired[int | None]
     """Index of the entry that last activated the image."""
     description: str
@@ -7273,7 +7376,10 @@ class QueryProgramListV1OutputProgram(TypedDict):
 
 
 class QueryProgramListV1Output(TypedDict):
+    """The programs of the realm."""
+
     programs: list[QueryProgramListV1OutputProgram]
+    """One item for each program."""
 
 
 class QueryProgramLogsV1Input(TypedDict):
@@ -7306,6 +7412,8 @@ class QueryProgramLogsV1OutputLine(TypedDict):
 
 
 class QueryProgramLogsV1Output(TypedDict):
+    """Lines that a guest logged on this node."""
+
     lines: list[QueryProgramLogsV1OutputLine]
     """The lines, oldest first."""
 
@@ -7324,6 +7432,8 @@ class QueryProgramQueryV1Input(TypedDict):
 
 
 class QueryProgramQueryV1Output(TypedDict):
+    """A contract's answer to a query."""
+
     fuel: int
     """Fuel used."""
     index: int
@@ -7401,6 +7511,8 @@ class QueryProgramShowV1OutputStaged(TypedDict):
 
 
 class QueryProgramShowV1OutputVersion(TypedDict):
+    """A version of a program: a component and its manifest."""
+
     activated_index: NotRequired[int | None]
     """Index of the entry that last activated the image."""
     description: str
@@ -7422,7 +7534,7 @@ class QueryProgramShowV1OutputVersion(TypedDict):
 
 
 class QueryProgramShowV1Output(TypedDict):
-    """A program of the realm."""
+    """A program, with the number of its keys."""
 
     active: NotRequired[QueryProgramShowV1OutputActive | None]
     """The image that calls run."""
@@ -7469,14 +7581,19 @@ class QueryReadingsHistoryV1Output(TypedDict):
     """Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap."""
 
     max: list[float | None]
+    """The greatest value of each row."""
     mean: list[float | None]
+    """The mean of each row."""
     min: list[float | None]
+    """The least value of each row."""
     series: str
+    """`NODE/PLUGIN/NAME`."""
     simulated: bool
     """Whether some of the values come from a simulated device."""
     step_us: int
     """The time that one value stands for, at most."""
     times_us: list[int]
+    """The time of each row, in microseconds since the Unix epoch."""
     unit: str
     """The unit of all values."""
 
@@ -7518,7 +7635,7 @@ class QueryReadingsListV1OutputReading(TypedDict):
     plugin: str
     """Its plugin."""
     quality: Literal['good', 'uncertain', 'bad']
-    """Whether a value can be trusted."""
+    """Whether the value can be trusted."""
     reason: NotRequired[str | None]
     """Why the value cannot be trusted, or why there is none."""
     series: str
@@ -7664,6 +7781,8 @@ class QueryRoleListV1Input(TypedDict):
 
 
 class QueryRoleListV1OutputMember(TypedDict):
+    """A key, and a role that the key has."""
+
     key: str
     """Public key that holds the role."""
     role: str
@@ -7671,7 +7790,64 @@ class QueryRoleListV1OutputMember(TypedDict):
 
 
 class QueryRoleListV1Output(TypedDict):
+    """The roles of all keys."""
+
     members: list[QueryRoleListV1OutputMember]
+    """One item for each key in each role."""
+
+
+class QuerySemanticsCheckV1Input(TypedDict):
+    """A switch of the semantics."""
+
+    anyway: NotRequired[bool]
+    """Go on without learners that do not answer or cannot run the new number."""
+    to: int
+    """The new number. It must be higher than the number in force."""
+
+
+QuerySemanticsCheckV1Output = TypedDict(
+    'QuerySemanticsCheckV1Output',
+    {
+        'from': int,
+        'leader': NotRequired[int | None],
+        'left_behind': list[int],
+        'to': int,
+    },
+)
+
+
+class QuerySemanticsShowV1Input(TypedDict):
+    """No input."""
+
+
+class QuerySemanticsShowV1OutputMember(TypedDict):
+    """A member, and the semantics that its binary runs."""
+
+    answers: bool
+    """Whether the member answered within 3 seconds."""
+    id: int
+    """The member's number."""
+    runs: NotRequired[int | None]
+    """The highest number that the member's binary runs. Absent if the member does not answer."""
+    version: NotRequired[str | None]
+    """Version of the member's binary. Absent if the member does not answer."""
+    votes: bool
+    """Whether the member votes, or will vote once it has caught up."""
+
+
+class QuerySemanticsShowV1Output(TypedDict):
+    """The semantics of a realm and of its members."""
+
+    leader: NotRequired[int | None]
+    """The member that leads."""
+    members: list[QuerySemanticsShowV1OutputMember]
+    """The members, by id. An observer lists none."""
+    newest: int
+    """The highest number that the binary of this node runs."""
+    semantics: int
+    """The number in force."""
+    unsettled: NotRequired[str | None]
+    """Why the number in force may be out of date on this node."""
 
 
 class QuerySessionListV1Input(TypedDict):
@@ -7715,6 +7891,8 @@ class QueryTokenListV1Input(TypedDict):
 
 
 class QueryTokenListV1OutputToken(TypedDict):
+    """A token, without its secret."""
+
     created_us: int
     """When it was made, in microseconds since 1970, UTC. 0 if every node takes the token: nobody notes it."""
     ends_us: int | None
@@ -7730,6 +7908,8 @@ class QueryTokenListV1OutputToken(TypedDict):
 
 
 class QueryTokenListV1Output(TypedDict):
+    """The tokens that this node takes."""
+
     tokens: list[QueryTokenListV1OutputToken]
     """All callers, by name."""
 

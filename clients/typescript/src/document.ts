@@ -337,6 +337,11 @@ export interface Operations {
     input: components["schemas"]["ActionRoleRemoveV1Input"];
     output: components["schemas"]["ActionRoleRemoveV1Output"];
   };
+  /** Switches the realm to a higher number of the semantics, which older binaries cannot run. Needs the grant sys/semantics. */
+  "action:semantics.raise.v1": {
+    input: components["schemas"]["ActionSemanticsRaiseV1Input"];
+    output: components["schemas"]["ActionSemanticsRaiseV1Output"];
+  };
   /** Closes a session of the caller; the realm accepts nothing more that is signed for it. Needs no grant. */
   "action:session.close.v1": {
     input: components["schemas"]["ActionSessionCloseV1Input"];
@@ -632,6 +637,16 @@ export interface Operations {
     input: components["schemas"]["QueryRoleListV1Input"];
     output: components["schemas"]["QueryRoleListV1Output"];
   };
+  /** Checks whether the members can follow a switch of the semantics; changes nothing. Needs the grant sys/status. */
+  "query:semantics.check.v1": {
+    input: components["schemas"]["QuerySemanticsCheckV1Input"];
+    output: components["schemas"]["QuerySemanticsCheckV1Output"];
+  };
+  /** Shows the number of the semantics in force, and the highest number that each member runs. Needs the grant sys/status. */
+  "query:semantics.show.v1": {
+    input: components["schemas"]["QuerySemanticsShowV1Input"];
+    output: components["schemas"]["QuerySemanticsShowV1Output"];
+  };
   /** Lists the open sessions of an author, and the sequence number that opens the next one. Needs the grant sys/sessions. */
   "query:session.list.v1": {
     input: components["schemas"]["QuerySessionListV1Input"];
@@ -712,7 +727,10 @@ export interface components {
             /** @description The actor's id. */
             actor: string;
         };
-        /** RemoveOutput */
+        /**
+         * RemoveOutput
+         * @description One round of the removal of an actor.
+         */
         ActionActorRemoveV1Output: {
             /**
              * Format: uint64
@@ -737,7 +755,10 @@ export interface components {
             /** @description Any JSON; 64 KiB at most. */
             message: unknown;
         };
-        /** ReplyOutput */
+        /**
+         * ReplyOutput
+         * @description The step that an actor took for a request.
+         */
         ActionActorRequestV1Output: {
             /** @description Hash chain over the actor's history, up to this step. */
             chain: string;
@@ -786,7 +807,10 @@ export interface components {
              */
             letter: number;
         };
-        /** WaitingOutput */
+        /**
+         * WaitingOutput
+         * @description A message that waits for its actor.
+         */
         ActionActorRetryV1Output: {
             /**
              * Format: uint64
@@ -949,7 +973,10 @@ export interface components {
             /** @description Any JSON; 64 KiB at most. */
             message: unknown;
         };
-        /** WaitingOutput */
+        /**
+         * WaitingOutput
+         * @description A message that waits for its actor.
+         */
         ActionActorSendV1Output: {
             /**
              * Format: uint64
@@ -1196,7 +1223,10 @@ export interface components {
             /** @description `unplugged`, `no-answer`, `stuck`, `bad-checksum` or `noise`. Null mends the device. */
             fault?: string | null;
         };
-        /** FaultOutput */
+        /**
+         * FaultOutput
+         * @description A device after a change of its fault.
+         */
         ActionBoardFaultV1Output: {
             /** @description Name of the device. */
             device: string;
@@ -3954,7 +3984,10 @@ export interface components {
             /** @description `key:HEX`, `role:NAME`, `program:ID` or `any`. */
             subject: string;
         };
-        /** AddOutput */
+        /**
+         * AddOutput
+         * @description A new grant.
+         */
         ActionGrantAddV1Output: {
             /**
              * Format: uint64
@@ -4014,7 +4047,7 @@ export interface components {
             functions_total: number;
             /** @description Why the image was refused, or why this node could not compile it. */
             reason?: string | null;
-            /** @description How far an image is. */
+            /** @description How far this node is with the image. */
             state: "absent" | "present" | "compiling" | "ready" | "refused";
         };
         /**
@@ -4035,7 +4068,10 @@ export interface components {
                 program: string;
             }[];
         };
-        /** SubmitOutput */
+        /**
+         * SubmitOutput
+         * @description The outcomes of submitted instructions.
+         */
         ActionInstructionSubmitV1Output: {
             /**
              * Format: uint64
@@ -4184,7 +4220,10 @@ export interface components {
             /** @description The key, in base64. */
             key_base64?: string | null;
         };
-        /** DeleteOutput */
+        /**
+         * DeleteOutput
+         * @description The result of a delete.
+         */
         ActionKvDeleteV1Output: {
             /** @description Whether the key existed. */
             existed: boolean;
@@ -4317,7 +4356,10 @@ export interface components {
                 };
             })[];
         };
-        /** TxnOutput */
+        /**
+         * TxnOutput
+         * @description The result of a transaction.
+         */
         ActionKvTxnV1Output: {
             /**
              * Format: uint64
@@ -4353,14 +4395,18 @@ export interface components {
                          * @description Index of the entry that created the key.
                          */
                         create: number;
+                        /** @description The key. Present if the key is text. */
                         key?: string | null;
+                        /** @description The key in base64. Present if the key is not text. */
                         key_base64?: string | null;
                         /**
                          * Format: uint64
                          * @description Index of the entry that last changed the key.
                          */
                         modify: number;
+                        /** @description The value. Present if the value is text. */
                         value?: string | null;
+                        /** @description The value in base64. Present if the value is not text. */
                         value_base64?: string | null;
                     } | null;
                 };
@@ -4379,7 +4425,10 @@ export interface components {
              */
             to?: number | null;
         };
-        /** Transferred */
+        /**
+         * Transferred
+         * @description The leadership after a transfer.
+         */
         ActionLeaderTransferV1Output: {
             /**
              * Format: uint64
@@ -4584,7 +4633,10 @@ export interface components {
         };
         /** Nothing */
         ActionNodeLeaveV1Input: Record<string, never>;
-        /** Left */
+        /**
+         * Left
+         * @description The end of a membership.
+         */
         ActionNodeLeaveV1Output: {
             /**
              * Format: uint64
@@ -4600,7 +4652,10 @@ export interface components {
             /** @description Name of the plugin. */
             plugin: string;
         };
-        /** PageOutput */
+        /**
+         * PageOutput
+         * @description The address of a plugin's page.
+         */
         ActionPluginPageV1Output: {
             /** @description Path at this node that shows the page once, within a minute, without a token. */
             path: string;
@@ -5071,7 +5126,10 @@ export interface components {
             /** @description The program's id. */
             program: string;
         };
-        /** CallOutput */
+        /**
+         * CallOutput
+         * @description The result of a call.
+         */
         ActionProgramCallV1Output: {
             /** @description Events that the call emitted. */
             events: {
@@ -5145,7 +5203,10 @@ export interface components {
             /** @description The program's id. */
             program: string;
         };
-        /** RemoveOutput */
+        /**
+         * RemoveOutput
+         * @description One round of the removal of a program.
+         */
         ActionProgramRemoveV1Output: {
             /**
              * Format: uint64
@@ -5227,7 +5288,7 @@ export interface components {
             /** @description Version, description and limits of the package. */
             manifest?: {
                 /**
-                 * @description One sentence for people.
+                 * @description One sentence about the package.
                  * @default
                  */
                 description: string;
@@ -5349,6 +5410,33 @@ export interface components {
             index: number;
         };
         /**
+         * SwitchInput
+         * @description A switch of the semantics.
+         */
+        ActionSemanticsRaiseV1Input: {
+            /**
+             * @description Go on without learners that do not answer or cannot run the new number.
+             * @default false
+             */
+            anyway: boolean;
+            /**
+             * Format: uint32
+             * @description The new number. It must be higher than the number in force.
+             */
+            to: number;
+        };
+        /**
+         * Done
+         * @description The output of an action that has nothing else to say.
+         */
+        ActionSemanticsRaiseV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the log entry. A read with the freshness `at-least` this index sees the change.
+             */
+            index: number;
+        };
+        /**
          * CloseInput
          * @description Names a session.
          */
@@ -5383,7 +5471,7 @@ export interface components {
         };
         /**
          * Saved
-         * @description The content of a snapshot.
+         * @description A snapshot that the node wrote.
          */
         ActionSnapshotSaveV1Output: {
             /**
@@ -5408,7 +5496,10 @@ export interface components {
             /** @description The caller's name. */
             name: string;
         };
-        /** Shown */
+        /**
+         * Shown
+         * @description A new token.
+         */
         ActionTokenCreateV1Output: {
             /** @description Public key that the node keeps for it, in hexadecimal: grants go to `key:KEY`. */
             key: string;
@@ -5422,7 +5513,10 @@ export interface components {
             /** @description The caller's name. */
             name: string;
         };
-        /** Revoked */
+        /**
+         * Revoked
+         * @description A token that was revoked.
+         */
         ActionTokenRevokeV1Output: {
             /** @description The caller's name. */
             name: string;
@@ -5845,7 +5939,10 @@ export interface components {
             session?: number | null;
             /** @description The author's signature, in hexadecimal. */
             signature?: string | null;
-            /** @description What it did, in a few words that leave out who signed it: `put /notes/first`. */
+            /**
+             * @description What it did, in a few words that leave out who signed it: `put /notes/first`.
+             * @default
+             */
             summary: string;
             /**
              * Format: uint64
@@ -5959,7 +6056,10 @@ export interface components {
             /** @description The program's id. */
             program: string;
         };
-        /** Description */
+        /**
+         * Description
+         * @description The description that a program gives of itself.
+         */
         QueryActorDescribeV1Output: {
             /**
              * @description The program's description of its messages and states. Programs made with an SDK give an object
@@ -5995,7 +6095,10 @@ export interface components {
              */
             limit?: number | null;
         };
-        /** HistoryPage */
+        /**
+         * HistoryPage
+         * @description A page of an actor's history.
+         */
         QueryActorHistoryV1Output: {
             /** @description Hash chain over all steps. */
             chain: string;
@@ -6011,6 +6114,7 @@ export interface components {
             last: number;
             /** @description Whether there are more steps after this page. */
             more: boolean;
+            /** @description The steps of this page. */
             steps: ({
                 /** @description BLAKE3 of the state after the step. A refused message does not change the state. */
                 after: string;
@@ -6151,7 +6255,10 @@ export interface components {
              */
             limit?: number | null;
         };
-        /** Letters */
+        /**
+         * Letters
+         * @description A page of dead letters.
+         */
         QueryActorLettersV1Output: {
             /**
              * Format: uint64
@@ -6255,7 +6362,10 @@ export interface components {
             /** @description Only the actor with this id, and actors below it. `bank` matches `bank/alice`, not `bankrupt`. */
             under?: string | null;
         };
-        /** ActorPage */
+        /**
+         * ActorPage
+         * @description A page of actors.
+         */
         QueryActorListV1Output: {
             /** @description The actors, sorted by id. */
             actors: {
@@ -6334,7 +6444,10 @@ export interface components {
              */
             limit?: number | null;
         };
-        /** Lines */
+        /**
+         * Lines
+         * @description Lines that a guest logged on this node.
+         */
         QueryActorLogsV1Output: {
             /** @description The lines, oldest first. */
             lines: {
@@ -6381,7 +6494,10 @@ export interface components {
              */
             to?: number | null;
         };
-        /** Replayed */
+        /**
+         * Replayed
+         * @description The result of running an actor's steps again.
+         */
         QueryActorReplayV1Output: {
             /** @description Hash chain over the history. Present if the replay agreed up to the newest step. */
             chain?: string | null;
@@ -6441,7 +6557,10 @@ export interface components {
              */
             step?: number | null;
         };
-        /** StateOutput */
+        /**
+         * StateOutput
+         * @description An actor's state at one step.
+         */
         QueryActorStateV1Output: {
             /** @description BLAKE3 of the state as canonical JSON. */
             hash: string;
@@ -6537,7 +6656,10 @@ export interface components {
              */
             limit?: number | null;
         };
-        /** Subscriptions */
+        /**
+         * Subscriptions
+         * @description A page of subscriptions.
+         */
         QueryActorSubscriptionsV1Output: {
             /**
              * Format: uint64
@@ -6546,6 +6668,7 @@ export interface components {
             index: number;
             /** @description Whether there are more items after this page. */
             more: boolean;
+            /** @description The subscriptions of this page. */
             subscriptions: {
                 /** @description The actor's id. */
                 actor: string;
@@ -6581,7 +6704,10 @@ export interface components {
              */
             limit?: number | null;
         };
-        /** Timers */
+        /**
+         * Timers
+         * @description A page of timers.
+         */
         QueryActorTimersV1Output: {
             /**
              * Format: uint64
@@ -6590,6 +6716,7 @@ export interface components {
             index: number;
             /** @description Whether there are more items after this page. */
             more: boolean;
+            /** @description The timers of this page. */
             timers: {
                 /** @description The actor's id. */
                 actor: string;
@@ -6626,7 +6753,7 @@ export interface components {
         };
         /**
          * UpgradeOutput
-         * @description The actors of a program, and the upgrade that migrates them.
+         * @description The upgrades of a program's actors.
          */
         QueryActorUpgradeV1Output: {
             /**
@@ -7155,6 +7282,7 @@ export interface components {
                 log: {
                     /** @description `debug`, `info`, `warn` or `error`. */
                     level: string;
+                    /** @description The text. */
                     message: string;
                     /**
                      * Format: uint64
@@ -7167,6 +7295,7 @@ export interface components {
                  * @description Its memory.
                  */
                 memory_bytes: number;
+                /** @description Its name. */
                 name: string;
                 /**
                  * Format: uint64
@@ -7547,7 +7676,10 @@ export interface components {
          * @description No input.
          */
         QueryGenesisShowV1Input: Record<string, never>;
-        /** GenesisShown */
+        /**
+         * GenesisShown
+         * @description The document that founded the realm.
+         */
         QueryGenesisShowV1Output: {
             /** @description The genesis, a message in base64. */
             genesis_base64: string;
@@ -7559,8 +7691,12 @@ export interface components {
          * @description No input.
          */
         QueryGrantListV1Input: Record<string, never>;
-        /** Grants */
+        /**
+         * Grants
+         * @description The grants of the realm.
+         */
         QueryGrantListV1Output: {
+            /** @description One item for each grant. */
             grants: {
                 /** @description Whether the grant reserves its path: grants for shorter prefixes do not apply there. */
                 exclusive: boolean;
@@ -7725,7 +7861,7 @@ export interface components {
             functions_total: number;
             /** @description Why the image was refused, or why this node could not compile it. */
             reason?: string | null;
-            /** @description How far an image is. */
+            /** @description How far this node is with the image. */
             state: "absent" | "present" | "compiling" | "ready" | "refused";
         };
         /**
@@ -7791,13 +7927,17 @@ export interface components {
             /** @description The prefix, in base64. */
             prefix_base64?: string | null;
         };
-        /** Page */
+        /**
+         * Page
+         * @description A page of keys.
+         */
         QueryKvListV1Output: {
             /**
              * Format: uint64
              * @description Index of the state that was read.
              */
             index: number;
+            /** @description The keys, in order. */
             items: {
                 /**
                  * Format: uint64
@@ -8250,8 +8390,12 @@ export interface components {
              */
             limit?: number | null;
         };
-        /** Page */
+        /**
+         * Page
+         * @description A page of the log.
+         */
         QueryLogListV1Output: {
+            /** @description The entries, oldest first. */
             entries: {
                 /** @description Who signed it. */
                 author?: string | null;
@@ -8381,7 +8525,10 @@ export interface components {
                 session?: number | null;
                 /** @description The author's signature, in hexadecimal. */
                 signature?: string | null;
-                /** @description What it did, in a few words that leave out who signed it: `put /notes/first`. */
+                /**
+                 * @description What it did, in a few words that leave out who signed it: `put /notes/first`.
+                 * @default
+                 */
                 summary: string;
                 /**
                  * Format: uint64
@@ -8402,6 +8549,7 @@ export interface components {
             /**
              * Format: uint64
              * @description The first entry that was looked at. To read on backwards, pass it as `before`.
+             * @default 0
              */
             from: number;
             /**
@@ -8543,7 +8691,7 @@ export interface components {
                     is: string;
                     /**
                      * Format: uint32
-                     * @description Number of the semantics that it runs.
+                     * @description The highest number of the semantics that its binary runs.
                      */
                     semantics?: number | null;
                     /**
@@ -8607,7 +8755,10 @@ export interface components {
         };
         /** Nothing */
         QueryNameListV1Input: Record<string, never>;
-        /** Names */
+        /**
+         * Names
+         * @description The names that the node knows for keys.
+         */
         QueryNameListV1Output: {
             /** @description Names that this node knows for public keys. A key may have several. */
             names: {
@@ -8867,7 +9018,10 @@ export interface components {
             /** @description The program's id. */
             program: string;
         };
-        /** Description */
+        /**
+         * Description
+         * @description The description that a program gives of itself.
+         */
         QueryProgramDescribeV1Output: {
             /**
              * @description What the version that runs says of itself; `null` if it says nothing. For a contract, an object
@@ -8892,8 +9046,12 @@ export interface components {
          * @description No input.
          */
         QueryProgramListV1Input: Record<string, never>;
-        /** Programs */
+        /**
+         * Programs
+         * @description The programs of the realm.
+         */
         QueryProgramListV1Output: {
+            /** @description One item for each program. */
             programs: {
                 /** @description The image that calls run. */
                 active?: {
@@ -8902,11 +9060,15 @@ export interface components {
                      * @description Index of the entry that last activated the image.
                      */
                     activated_index?: number | null;
-                    /** @description One sentence about the package. */
+                    /**
+                     * @description One sentence about the package.
+                     * @default
+                     */
                     description: string;
                     /**
                      * Format: uint64
                      * @description The most fuel that one call may use. 0: the default limit.
+                     * @default 0
                      */
                     fuel_max: number;
                     /** @description BLAKE3 of the component. */
@@ -8916,6 +9078,7 @@ export interface components {
                     /**
                      * Format: uint64
                      * @description The most linear memory that one call may use, in bytes. 0: the default limit.
+                     * @default 0
                      */
                     memory_bytes_max: number;
                     /** @description Public key of the publisher that signed the image. */
@@ -8925,7 +9088,10 @@ export interface components {
                      * @description Index of the entry that staged the image.
                      */
                     staged_index: number;
-                    /** @description The package's version. */
+                    /**
+                     * @description The package's version.
+                     * @default
+                     */
                     version: string;
                 } | null;
                 /** @description Present while the program is disabled: it refuses calls and queries. */
@@ -8958,11 +9124,15 @@ export interface components {
                      * @description Index of the entry that last activated the image.
                      */
                     activated_index?: number | null;
-                    /** @description One sentence about the package. */
+                    /**
+                     * @description One sentence about the package.
+                     * @default
+                     */
                     description: string;
                     /**
                      * Format: uint64
                      * @description The most fuel that one call may use. 0: the default limit.
+                     * @default 0
                      */
                     fuel_max: number;
                     /** @description BLAKE3 of the component. */
@@ -8972,6 +9142,7 @@ export interface components {
                     /**
                      * Format: uint64
                      * @description The most linear memory that one call may use, in bytes. 0: the default limit.
+                     * @default 0
                      */
                     memory_bytes_max: number;
                     /** @description Public key of the publisher that signed the image. */
@@ -8981,7 +9152,10 @@ export interface components {
                      * @description Index of the entry that staged the image.
                      */
                     staged_index: number;
-                    /** @description The package's version. */
+                    /**
+                     * @description The package's version.
+                     * @default
+                     */
                     version: string;
                 } | null;
                 /** @description Earlier images, newest first. A rollback can activate them again. */
@@ -8991,11 +9165,15 @@ export interface components {
                      * @description Index of the entry that last activated the image.
                      */
                     activated_index?: number | null;
-                    /** @description One sentence about the package. */
+                    /**
+                     * @description One sentence about the package.
+                     * @default
+                     */
                     description: string;
                     /**
                      * Format: uint64
                      * @description The most fuel that one call may use. 0: the default limit.
+                     * @default 0
                      */
                     fuel_max: number;
                     /** @description BLAKE3 of the component. */
@@ -9005,6 +9183,7 @@ export interface components {
                     /**
                      * Format: uint64
                      * @description The most linear memory that one call may use, in bytes. 0: the default limit.
+                     * @default 0
                      */
                     memory_bytes_max: number;
                     /** @description Public key of the publisher that signed the image. */
@@ -9014,7 +9193,10 @@ export interface components {
                      * @description Index of the entry that staged the image.
                      */
                     staged_index: number;
-                    /** @description The package's version. */
+                    /**
+                     * @description The package's version.
+                     * @default
+                     */
                     version: string;
                 }[];
             }[];
@@ -9038,7 +9220,10 @@ export interface components {
             /** @description The program's id. */
             program: string;
         };
-        /** Lines */
+        /**
+         * Lines
+         * @description Lines that a guest logged on this node.
+         */
         QueryProgramLogsV1Output: {
             /** @description The lines, oldest first. */
             lines: {
@@ -9075,7 +9260,10 @@ export interface components {
             /** @description The program's id. */
             program: string;
         };
-        /** Answer */
+        /**
+         * Answer
+         * @description A contract's answer to a query.
+         */
         QueryProgramQueryV1Output: {
             /**
              * Format: uint64
@@ -9107,7 +9295,7 @@ export interface components {
         };
         /**
          * Shown
-         * @description A program of the realm.
+         * @description A program, with the number of its keys.
          */
         QueryProgramShowV1Output: {
             /** @description The image that calls run. */
@@ -9117,11 +9305,15 @@ export interface components {
                  * @description Index of the entry that last activated the image.
                  */
                 activated_index?: number | null;
-                /** @description One sentence about the package. */
+                /**
+                 * @description One sentence about the package.
+                 * @default
+                 */
                 description: string;
                 /**
                  * Format: uint64
                  * @description The most fuel that one call may use. 0: the default limit.
+                 * @default 0
                  */
                 fuel_max: number;
                 /** @description BLAKE3 of the component. */
@@ -9131,6 +9323,7 @@ export interface components {
                 /**
                  * Format: uint64
                  * @description The most linear memory that one call may use, in bytes. 0: the default limit.
+                 * @default 0
                  */
                 memory_bytes_max: number;
                 /** @description Public key of the publisher that signed the image. */
@@ -9140,7 +9333,10 @@ export interface components {
                  * @description Index of the entry that staged the image.
                  */
                 staged_index: number;
-                /** @description The package's version. */
+                /**
+                 * @description The package's version.
+                 * @default
+                 */
                 version: string;
             } | null;
             /** @description Present while the program is disabled: it refuses calls and queries. */
@@ -9183,11 +9379,15 @@ export interface components {
                  * @description Index of the entry that last activated the image.
                  */
                 activated_index?: number | null;
-                /** @description One sentence about the package. */
+                /**
+                 * @description One sentence about the package.
+                 * @default
+                 */
                 description: string;
                 /**
                  * Format: uint64
                  * @description The most fuel that one call may use. 0: the default limit.
+                 * @default 0
                  */
                 fuel_max: number;
                 /** @description BLAKE3 of the component. */
@@ -9197,6 +9397,7 @@ export interface components {
                 /**
                  * Format: uint64
                  * @description The most linear memory that one call may use, in bytes. 0: the default limit.
+                 * @default 0
                  */
                 memory_bytes_max: number;
                 /** @description Public key of the publisher that signed the image. */
@@ -9206,7 +9407,10 @@ export interface components {
                  * @description Index of the entry that staged the image.
                  */
                 staged_index: number;
-                /** @description The package's version. */
+                /**
+                 * @description The package's version.
+                 * @default
+                 */
                 version: string;
             } | null;
             /** @description Earlier images, newest first. A rollback can activate them again. */
@@ -9216,11 +9420,15 @@ export interface components {
                  * @description Index of the entry that last activated the image.
                  */
                 activated_index?: number | null;
-                /** @description One sentence about the package. */
+                /**
+                 * @description One sentence about the package.
+                 * @default
+                 */
                 description: string;
                 /**
                  * Format: uint64
                  * @description The most fuel that one call may use. 0: the default limit.
+                 * @default 0
                  */
                 fuel_max: number;
                 /** @description BLAKE3 of the component. */
@@ -9230,6 +9438,7 @@ export interface components {
                 /**
                  * Format: uint64
                  * @description The most linear memory that one call may use, in bytes. 0: the default limit.
+                 * @default 0
                  */
                 memory_bytes_max: number;
                 /** @description Public key of the publisher that signed the image. */
@@ -9239,7 +9448,10 @@ export interface components {
                  * @description Index of the entry that staged the image.
                  */
                 staged_index: number;
-                /** @description The package's version. */
+                /**
+                 * @description The package's version.
+                 * @default
+                 */
                 version: string;
             }[];
         };
@@ -9271,9 +9483,13 @@ export interface components {
          * @description Values of a series over time. The four lists have one length. A row of nulls marks the beginning of a gap.
          */
         QueryReadingsHistoryV1Output: {
+            /** @description The greatest value of each row. */
             max: (number | null)[];
+            /** @description The mean of each row. */
             mean: (number | null)[];
+            /** @description The least value of each row. */
             min: (number | null)[];
+            /** @description `NODE/PLUGIN/NAME`. */
             series: string;
             /** @description Whether some of the values come from a simulated device. */
             simulated: boolean;
@@ -9282,6 +9498,7 @@ export interface components {
              * @description The time that one value stands for, at most.
              */
             step_us: number;
+            /** @description The time of each row, in microseconds since the Unix epoch. */
             times_us: number[];
             /** @description The unit of all values. */
             unit: string;
@@ -9344,7 +9561,7 @@ export interface components {
                 node: string;
                 /** @description Its plugin. */
                 plugin: string;
-                /** @description Whether a value can be trusted. */
+                /** @description Whether the value can be trusted. */
                 quality: "good" | "uncertain" | "bad";
                 /** @description Why the value cannot be trusted, or why there is none. */
                 reason?: string | null;
@@ -9425,12 +9642,14 @@ export interface components {
             /**
              * Format: uint64
              * @description How far the log's clock is ahead of this machine's clock, in microseconds. 0 if it is not.
+             * @default 0
              */
             clock_ahead_us: number;
             /**
              * Format: uint64
              * @description The log's clock now, in microseconds since the Unix epoch. Timers, grants and invitations follow
              *     it.
+             * @default 0
              */
             clock_us: number;
             /**
@@ -9568,14 +9787,104 @@ export interface components {
          * @description No input.
          */
         QueryRoleListV1Input: Record<string, never>;
-        /** Roles */
+        /**
+         * Roles
+         * @description The roles of all keys.
+         */
         QueryRoleListV1Output: {
+            /** @description One item for each key in each role. */
             members: {
                 /** @description Public key that holds the role. */
                 key: string;
                 /** @description The role. */
                 role: string;
             }[];
+        };
+        /**
+         * SwitchInput
+         * @description A switch of the semantics.
+         */
+        QuerySemanticsCheckV1Input: {
+            /**
+             * @description Go on without learners that do not answer or cannot run the new number.
+             * @default false
+             */
+            anyway: boolean;
+            /**
+             * Format: uint32
+             * @description The new number. It must be higher than the number in force.
+             */
+            to: number;
+        };
+        /**
+         * SwitchChecked
+         * @description A switch that all voters can follow.
+         */
+        QuerySemanticsCheckV1Output: {
+            /**
+             * Format: uint32
+             * @description The number in force.
+             */
+            from: number;
+            /**
+             * Format: uint64
+             * @description The member that leads. The leader saves a snapshot before the switch.
+             */
+            leader?: number | null;
+            /** @description The learners that do not answer or cannot run the new number. */
+            left_behind: number[];
+            /**
+             * Format: uint32
+             * @description The new number.
+             */
+            to: number;
+        };
+        /**
+         * Nothing
+         * @description No input.
+         */
+        QuerySemanticsShowV1Input: Record<string, never>;
+        /**
+         * SemanticsShown
+         * @description The semantics of a realm and of its members.
+         */
+        QuerySemanticsShowV1Output: {
+            /**
+             * Format: uint64
+             * @description The member that leads.
+             */
+            leader?: number | null;
+            /** @description The members, by id. An observer lists none. */
+            members: {
+                /** @description Whether the member answered within 3 seconds. */
+                answers: boolean;
+                /**
+                 * Format: uint64
+                 * @description The member's number.
+                 */
+                id: number;
+                /**
+                 * Format: uint32
+                 * @description The highest number that the member's binary runs. Absent if the member does not answer.
+                 */
+                runs?: number | null;
+                /** @description Version of the member's binary. Absent if the member does not answer. */
+                version?: string | null;
+                /** @description Whether the member votes, or will vote once it has caught up. */
+                votes: boolean;
+            }[];
+            /**
+             * Format: uint32
+             * @description The highest number that the binary of this node runs.
+             */
+            newest: number;
+            /**
+             * Format: uint32
+             * @description The number in force.
+             */
+            semantics: number;
+            /** @description Why the number in force may be out of date on this node. */
+            unsettled?: string | null;
         };
         /**
          * ListInput
@@ -9626,7 +9935,10 @@ export interface components {
         };
         /** Nothing */
         QueryTokenListV1Input: Record<string, never>;
-        /** List */
+        /**
+         * List
+         * @description The tokens that this node takes.
+         */
         QueryTokenListV1Output: {
             /** @description All callers, by name. */
             tokens: {
@@ -9640,9 +9952,15 @@ export interface components {
                  * @description When the last grant of the key ends, in microseconds since 1970, UTC. 0: never. Null: it may do nothing.
                  */
                 ends_us: number | null;
-                /** @description Whether every node took the token, and none does any more. */
+                /**
+                 * @description Whether every node took the token, and none does any more.
+                 * @default false
+                 */
                 has_ended: boolean;
-                /** @description Whether every node of the realm takes the token. Otherwise only this one does. */
+                /**
+                 * @description Whether every node of the realm takes the token. Otherwise only this one does.
+                 * @default false
+                 */
                 is_everywhere: boolean;
                 /** @description Its public key, in hexadecimal. */
                 key: string;

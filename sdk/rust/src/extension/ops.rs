@@ -605,12 +605,12 @@ impl Operation for KvList {
     type Output = KvPage;
 }
 
-/// The output.
+/// A page of keys.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct KvPage {
     /// Index of the state that was read.
     pub index: u64,
-    /// The items.
+    /// The keys, in order.
     pub items: Vec<KvItem>,
     /// Whether there are more keys after this page.
     pub more: bool,
@@ -665,7 +665,7 @@ impl Operation for KvDelete {
     type Output = KvDeleted;
 }
 
-/// The output.
+/// The result of a delete.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct KvDeleted {
     /// Whether the key existed.

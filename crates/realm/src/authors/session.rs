@@ -2,37 +2,28 @@
 
 use super::parcel::Parcel;
 use crate::{door::Origin, realm::Core};
-use althing_protocol::{Batch, Error, Kind, Result, SecretKey, sign, sys, v1};
+use althing_protocol::{Batch, Error, Kind, Result, SecretKey, limits, sign, sys, v1};
 use prost::Message;
 use rand::Rng;
-use std::{ops::Range, sync::Arc};
+use std::{collections::BTreeSet, ops::Range, sync::Arc};
 use tokio::sync::{Mutex, Notify};
 
-/// Times that one envelope is signed anew, because its session or its numbers were gone.
+/// Times that one envelope is signed anew, because its session was gone.
 const REOPEN_MAX: usize = 3;
 /// Times that a number which is taken is looked up again.
 const OPEN_MAX: usize = 3;
 
-/// The sessions of one key. Each is opened at its first use.
+/// The session of one key. It is opened at its first use.
 #[derive(Default)]
-pub(super) struct Signer {
-    usual: Session,
-    /// While the leader prepares a slow envelope, quick ones can push its numbers out of the window. Then it goes
-    /// again in this session.
-    quiet: Session,
-}
-
-#[derive(Default)]
-struct Session(Mutex<Option<Seat>>);
+pub(super) struct Signer(Mutex<Option<Seat>>);
 
 /// A session that is open.
-#[derive(Clone, Copy)]
 struct Seat {
     session: u64,
     /// The next number.
     next: u64,
-    /// Numbers given out whose outcome is not known.
-    outstanding: u64,
+    /// The first number of each envelope whose outcome is not known.
+    outstanding: BTreeSet<u64>,
     /// The highest number that the log decided.
     decided: u64,
 }
@@ -51,28 +42,68 @@ impl Signer {
         passed: Option<Arc<Notify>>,
     ) -> Result<Vec<v1::Outcome>> {
         let origin = Origin::ThisNode { passed };
-        let mut current = &self.usual;
         for _ in 0..REOPEN_MAX {
             let instructions = parcel.instructions();
-            let (session, numbers) = current.take(core, key, instructions.len() as u64).await?;
+            let (session, numbers) = self.take(core, key, instructions.len() as u64).await?;
             let sequence = numbers.start;
             let batch =
                 Batch { realm: core.id, author: key.public(), session, sequence, instructions };
             let result = core.route(sign(key, batch), &origin).await;
             if is_closed(session, &result) {
-                current.0.lock().await.take_if(|open| open.session == session);
+                self.0.lock().await.take_if(|open| open.session == session);
                 continue;
             }
-            current.settle(session, numbers, &result).await;
-            match result {
-                Err(error) if is_overtaken(session, sequence, &error) => current = &self.quiet,
-                result => return result,
-            }
+            self.settle(session, numbers, &result).await;
+            return result;
         }
         Err(Error::unavailable(
             "session of the caller: closed again and again, because too many nodes or programs use the \
              caller's key; give each of them its own key",
         ))
+    }
+
+    /// Takes `count` numbers, opening a session if there is none with room.
+    async fn take(
+        &self,
+        core: &Arc<Core>,
+        key: &SecretKey,
+        count: u64,
+    ) -> Result<(u64, Range<u64>)> {
+        let mut seat = self.0.lock().await;
+        // While the leader prepares a slow envelope, quick ones must not push its numbers out of the window.
+        let has_room = |open: &Seat| {
+            open.outstanding
+                .first()
+                .is_none_or(|oldest| open.next + count <= oldest + limits::SESSION_WINDOW)
+        };
+        let open = match seat.take().filter(has_room) {
+            Some(open) => open,
+            None => {
+                // Boxed: the future of each later call need not carry its size.
+                let session = Box::pin(open(core, key)).await?;
+                Seat { session, next: 1, outstanding: BTreeSet::new(), decided: 0 }
+            }
+        };
+        let open = seat.insert(open);
+        let numbers = open.next..open.next + count;
+        open.next += count;
+        open.outstanding.insert(numbers.start);
+        Ok((open.session, numbers))
+    }
+
+    /// Notes the fate of numbers. The numbers of a refused envelope are free again.
+    async fn settle(&self, session: u64, numbers: Range<u64>, result: &Result<Vec<v1::Outcome>>) {
+        let mut seat = self.0.lock().await;
+        let Some(open) = seat.as_mut().filter(|open| open.session == session) else { return };
+        open.outstanding.remove(&numbers.start);
+        match result {
+            Ok(_) => open.decided = open.decided.max(numbers.end - 1),
+            // The outcome is unknown: the numbers may be decided yet.
+            Err(error) if !is_refusal(error) => *seat = None,
+            Err(_) if open.outstanding.is_empty() => open.next = open.decided + 1,
+            Err(_) if open.next == numbers.end => open.next = numbers.start,
+            Err(_) => {}
+        }
     }
 }
 
@@ -87,53 +118,6 @@ fn is_closed(session: u64, result: &Result<Vec<v1::Outcome>>) -> bool {
             Some(v1::outcome::Result::Failure(failure)) => is_missing(&failure.into()),
             _ => false,
         }),
-    }
-}
-
-fn is_overtaken(session: u64, sequence: u64, error: &Error) -> bool {
-    is_refusal(error)
-        && error.message.starts_with(&format!("sequence {sequence} of session {session}:"))
-}
-
-impl Session {
-    /// Takes `count` numbers, opening a session if there is none.
-    async fn take(
-        &self,
-        core: &Arc<Core>,
-        key: &SecretKey,
-        count: u64,
-    ) -> Result<(u64, Range<u64>)> {
-        let mut seat = self.0.lock().await;
-        let mut open = match *seat {
-            Some(open) => open,
-            // Boxed: the future of each later call need not carry its size.
-            None => Seat {
-                session: Box::pin(open(core, key)).await?,
-                next: 1,
-                outstanding: 0,
-                decided: 0,
-            },
-        };
-        let numbers = open.next..open.next + count;
-        open.next += count;
-        open.outstanding += count;
-        *seat = Some(open);
-        Ok((open.session, numbers))
-    }
-
-    /// Notes the fate of numbers. The numbers of a refused envelope are free again.
-    async fn settle(&self, session: u64, numbers: Range<u64>, result: &Result<Vec<v1::Outcome>>) {
-        let mut seat = self.0.lock().await;
-        let Some(open) = seat.as_mut().filter(|open| open.session == session) else { return };
-        open.outstanding -= numbers.end - numbers.start;
-        match result {
-            Ok(_) => open.decided = open.decided.max(numbers.end - 1),
-            // The outcome is unknown: the numbers may be decided yet.
-            Err(error) if !is_refusal(error) => *seat = None,
-            Err(_) if open.outstanding == 0 => open.next = open.decided + 1,
-            Err(_) if open.next == numbers.end => open.next = numbers.start,
-            Err(_) => {}
-        }
     }
 }
 
@@ -176,5 +160,25 @@ async fn open_once(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
         }
         Some(v1::outcome::Result::Failure(failure)) => Err((&failure).into()),
         None => Err(crate::halt::internal("a session was opened without an outcome")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::testing::{key, realm};
+
+    #[tokio::test]
+    async fn quick_envelopes_move_to_a_new_session_before_a_slow_one_leaves_the_window() {
+        let dir = tempfile::tempdir().unwrap();
+        let (realm, signer) = (realm(dir.path()).await, Signer::default());
+        let take = async |count| signer.take(&realm.core, &key(1), count).await.unwrap();
+        let (of_slow, _) = take(1).await;
+        let (session, numbers) = take(limits::SESSION_WINDOW - 1).await;
+        assert_eq!(session, of_slow);
+        signer.settle(session, numbers, &Ok(Vec::new())).await;
+        assert_ne!(take(1).await.0, of_slow);
+        realm.shutdown().await.unwrap();
     }
 }

@@ -24,6 +24,8 @@ pub struct Handling {
     pub is_prepared: bool,
     /// A node takes the call while its disk is low: the call frees space, or such a call depends on it.
     pub frees_space: bool,
+    /// A call reads and writes one key, so it takes little time.
+    pub has_one_key: bool,
 }
 
 /// A condition outside the state that the leader ensures before it proposes an instruction.

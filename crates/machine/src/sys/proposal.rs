@@ -11,9 +11,9 @@ pub(super) fn handling(method: &str) -> Handling {
         "stage" | "activate" | "rollback" | "enable" | "member_set" | "member_remove"
         | "member_leave" | SWITCH => Handling { is_prepared: true, ..plain },
         // Without a session, an author could not send the calls that free space.
-        "session_open" | "session_close" | "delete" | "remove" => {
-            Handling { frees_space: true, ..plain }
-        }
+        "session_open" | "session_close" | "remove" => Handling { frees_space: true, ..plain },
+        "delete" => Handling { frees_space: true, has_one_key: true, ..plain },
+        "put" | "compare_and_swap" => Handling { has_one_key: true, ..plain },
         _ => plain,
     }
 }

@@ -73,6 +73,17 @@ fn a_footprint_has_the_keys_that_a_call_may_write() {
 }
 
 #[test]
+fn a_transaction_or_a_contract_never_counts_as_a_call_of_one_key() {
+    let world = World::new();
+    let calls = [
+        sys::put("a", "1"),
+        sys::txn(&v1::Txn::default()),
+        v1::Instruction::new("counter", "put", Vec::new()),
+    ];
+    assert_eq!(calls.map(|call| world.machine.handling(&call).has_one_key), [true, false, false]);
+}
+
+#[test]
 fn only_the_door_refuses_a_long_label() {
     let mut world = World::founded_at(1);
     let open = sys::session_open("x".repeat(limits::SESSION_LABEL_BYTES_MAX + 1));

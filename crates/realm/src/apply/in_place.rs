@@ -1,4 +1,4 @@
-//! Applies one small change of keys on the log's own task.
+//! Applies one small change of one key on the log's own task.
 //!
 //! For a lone writer, the way to the apply thread and back takes several times as long as the put. An entry that may
 //! run a guest, or may wait for the flusher, always goes to the thread.
@@ -35,7 +35,7 @@ impl Applier {
         let machine = &self.core.machine;
         // With a footprint, no actor is told of the instruction.
         let runs_no_guest = |instruction: v1::Instruction| {
-            machine.is_native(&instruction.program_id)
+            machine.handling(&instruction).has_one_key
                 && matches!(machine.footprint(&self.tip.view(), &instruction), Ok(Some(_)))
         };
         !may_wait && only_instruction(committed).is_some_and(runs_no_guest)

@@ -42,8 +42,7 @@ pub(crate) async fn run(core: Arc<Core>) {
 
 async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
     let Ok(log) = core.cluster.log() else { return Ok(()) };
-    let standing = log.standing();
-    if !standing.leads {
+    if !log.standing().leads {
         *heir = Heir::default();
         return Ok(());
     }
@@ -52,18 +51,15 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
         tracing::debug!(%error, "members of the log wait");
         return Ok(());
     }
+    // Asking takes seconds, so the facts for the decision are read afterwards.
+    let able = able_candidates(core).await?;
+    let standing = log.standing();
     let mut members = core.machine.members(&core.store.view()).map_err(internal)?;
     members.retain(v1::Member::is_current);
     let (mut progress, me) = (log.progress(), core.cluster.me);
     let last = log.last()?.unwrap_or(0);
-    // An older binary takes entries until it meets a switch of the semantics, and stops there. With a vote,
-    // that node could cost the realm its majority.
-    for member in &members {
-        let is_next = member.is_voter() && !standing.members.voters.contains(&member.id);
-        if is_next
-            && is_near(&progress, member.id, last)
-            && !core.follows_semantics(member.id).await?
-        {
+    for member in members.iter().filter(|member| is_candidate(member, &standing)) {
+        if is_near(&progress, member.id, last) && !able.contains(&member.id) {
             progress.remove(&member.id);
         }
     }
@@ -76,6 +72,28 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
         log.transfer_leader(to).await?;
     }
     Ok(())
+}
+
+fn is_candidate(member: &v1::Member, standing: &Standing) -> bool {
+    member.is_voter() && !standing.members.voters.contains(&member.id)
+}
+
+/// The members that wait for a vote, have caught up, and run the semantics in force. An older binary takes entries
+/// until it meets the switch, and stops there. With a vote, that node could cost the realm its majority.
+async fn able_candidates(core: &Core) -> Result<BTreeSet<u64>> {
+    let log = core.cluster.log()?;
+    let (standing, progress, last) = (log.standing(), log.progress(), log.last()?.unwrap_or(0));
+    let members = core.machine.members(&core.store.view()).map_err(internal)?;
+    let mut able = BTreeSet::new();
+    for member in members {
+        if is_candidate(&member, &standing)
+            && is_near(&progress, member.id, last)
+            && core.follows_semantics(member.id).await?
+        {
+            able.insert(member.id);
+        }
+    }
+    Ok(able)
 }
 
 /// What the log's members are to become.

@@ -43,8 +43,12 @@ fn way_back(dir: &Path) -> PathBuf {
     options(dir, 1).dir.join("snapshots/before-semantics-2.snapshot")
 }
 
+/// A call that is under way holds the files a little longer than the shutdown.
 async fn end(realm: Arc<Realm>) {
     realm.shutdown().await.unwrap();
+    let blobs = Arc::downgrade(realm.blobs());
+    drop(realm);
+    until("the end of the realm", async || blobs.strong_count() == 0).await;
 }
 
 /// Waits until `node` has the chains of `leader`.

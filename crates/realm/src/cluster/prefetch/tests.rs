@@ -100,6 +100,7 @@ impl Bulk for Stalled {
 async fn the_image_that_apply_waits_for_passes_all_other_transfers() {
     let (three, _, old) = deployed().await;
     let (node, active) = (&three.third, Hash::of(&component(2)));
+    until("the end of compiling", async || node.core.images.counts().1 == 0).await;
     // A transfer has the turn and never ends. Both images queue behind it.
     let turn = node.core.cluster.fetching.lock().await;
     for image in [&old, &active] {

@@ -93,7 +93,11 @@ pub async fn three(dir: &Path) -> [Arc<Realm>; 3] {
     let first = found(dir).await;
     let second = join(&first, dir, 2).await;
     let third = join(&first, dir, 3).await;
-    until("three voters", async || first.standing().unwrap().members.voters.len() == 3).await;
+    until("three voters", async || {
+        let members = first.standing().unwrap().members;
+        members.voters.len() == 3 && !members.is_joint && members.is_decided
+    })
+    .await;
     [first, second, third]
 }
 

@@ -113,14 +113,20 @@ fn report(switched: &Switched) -> String {
     let SwitchChecked { from, to, leader, left_behind } = &switched.checked;
     let leader = leader.map_or_else(|| "The leader".to_owned(), |id| format!("Member {id}"));
     let mut lines = vec![match switched.index {
-        None => format!("The realm can switch from semantics {from} to {to}. This was a dry run."),
+        None => format!(
+            "The realm can switch from semantics {from} to {to}. This was a dry run.\n\
+             A realm with several voters cannot undo the switch."
+        ),
         Some(index) => format!(
             "The realm runs semantics {to} since entry {index}.\n\
-             {leader} saved the snapshot before-semantics-{to}."
+             {leader} saved the snapshot before-semantics-{to}. Only a realm with one voter can go back to it."
         ),
     }];
     lines.extend(left_behind.iter().map(|id| {
-        format!("If learner {id} has an older binary, it stops at the switch and loses nothing.")
+        format!(
+            "If learner {id} has an older binary, it stops at the switch and loses nothing. \
+             Start it with the new binary."
+        )
     }));
     lines.join("\n")
 }

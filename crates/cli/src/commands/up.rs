@@ -264,7 +264,8 @@ fn tell_grants(context: &Context, node: &Node) -> Outcome {
     }
     let commands = missing.join("\n  ");
     context.out.say(format!(
-        "\nThis realm lacks grants that capsules or readings need. Its owner gives them with:\n  {commands}"
+        "\nThis realm lacks grants that capsules or readings need. Run this once, on the machine \
+         that made the realm:\n  {commands}"
     ))
 }
 

@@ -86,8 +86,8 @@ fn check_encrypted(reach: &Reach, way: &Way) -> Result<()> {
 fn unknown_token(token: Option<&str>) -> Error {
     Error::denied(match token {
         Some(_) => {
-            "token: is not valid here: it was revoked, or all its grants have ended, or it is of another realm; \
-             `althing token new` makes one"
+            "token: is not valid here: it was revoked, or all its grants have ended, or it is of another realm, \
+             or only the node that made it takes it; `althing token new` makes one"
                 .to_owned()
         }
         None => format!(

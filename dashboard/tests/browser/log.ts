@@ -3,7 +3,6 @@ import { describe, test } from "node:test";
 import type { World } from "../support/world.ts";
 
 const MANY = 600;
-const AT_ONCE = 100;
 const ROWS_MAX = 500;
 
 export function log(world: World): void {
@@ -62,12 +61,8 @@ export function log(world: World): void {
 
     test("a long log is read back in parts, and the page holds few rows", async () => {
       const { home } = world;
-      for (let done = 0; done < MANY; done += AT_ONCE) {
-        const puts = Array.from({ length: AT_ONCE }, (_, at) =>
-          home.put(`/many/${done + at}`, "x"),
-        );
-        await Promise.all(puts);
-      }
+      // Puts that wait together would share an entry.
+      for (let at = 0; at < MANY; at++) await home.put(`/many/${at}`, "x");
       const page = await world.open(home, "#/log");
       const rows = page.locator(".rows li");
       const older = page.getByRole("button", { name: "Older entries" });

@@ -141,7 +141,7 @@ impl Machine {
         })
     }
 
-    /// What the author of an instruction must be granted.
+    /// The grants that the author of an instruction needs.
     ///
     /// # Errors
     /// `invalid` or `not-found`, when a native program refuses method or args.

@@ -45,6 +45,12 @@ impl Events {
         self.bytes = mark.bytes;
     }
 
+    /// Whether so many more events fit, with so many bytes of topics and data.
+    pub(crate) fn has_room(&self, events: usize, bytes: usize) -> bool {
+        self.list.len() + events <= limits::EVENTS_MAX
+            && self.bytes + bytes <= limits::OUTCOME_BYTES_MAX / 2
+    }
+
     /// Adds an event.
     ///
     /// # Errors
@@ -57,15 +63,15 @@ impl Events {
                 limits::TOPIC_BYTES_MAX
             )));
         }
-        let bytes = self.bytes + topic.len() + data.len();
-        if self.list.len() >= limits::EVENTS_MAX || bytes > limits::OUTCOME_BYTES_MAX / 2 {
+        let bytes = topic.len() + data.len();
+        if !self.has_room(1, bytes) {
             return Err(Error::exhausted(format!(
                 "events of the instruction: the limits are {} events and {} bytes",
                 limits::EVENTS_MAX,
                 limits::OUTCOME_BYTES_MAX / 2
             )));
         }
-        self.bytes = bytes;
+        self.bytes += bytes;
         let event =
             v1::Event { program: program.to_owned(), topic: topic.to_owned(), data: data.to_vec() };
         self.list.push(event);

@@ -15,6 +15,8 @@
 //!     | upkeep     work that no instruction asks for: ticks, and the hooks behind instructions
 //!     |-- Native   trait of programs in Rust; `sys` is one, and so is each family of its methods
 //!     |-- actor    another one: actors, their mail and their history
+//!     |-- jobs     a family: the queue, workers, schedules; `calendar` finds their firings
+//!     |-- leases   a family: names that one key holds for a time
 //!     |-- contract a WASM program, its keyspace given by the scope of the instruction; it may call
 //!     |            others, each within its own part of that scope
 //!     `-- explain  the same run with notes: what each instruction asked, was granted and changed
@@ -26,13 +28,17 @@
 mod actor;
 mod apply;
 mod cached;
+mod calendar;
 mod context;
 mod contract;
 mod explain;
+mod family;
 mod genesis;
 mod grants;
 mod halt;
+pub mod jobs;
 mod keyspace;
+pub mod leases;
 mod machine;
 mod members;
 mod native;
@@ -47,6 +53,7 @@ mod upkeep;
 
 pub use actor::{ActorDifference, ActorLetters, ActorPage, ActorReplay, ActorState};
 pub use apply::{Applied, EntryAt, LogLine};
+pub use calendar::Calendar;
 pub use context::Context;
 pub use explain::{
     CalleeExplained, DeliveryExplained, Explained, GrantUsed, HOST_CALLS_EXPLAINED_MAX, HostCall,

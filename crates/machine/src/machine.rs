@@ -58,7 +58,7 @@ pub(crate) enum Verdict {
 }
 
 impl Machine {
-    /// A machine with `sys`, `actor` and the given families of methods of `sys`.
+    /// A machine with `sys`, `actor`, jobs, leases, and the given further families of methods of `sys`.
     ///
     /// # Panics
     /// When the id of a family is taken or malformed, or a family claims the first number of the semantics.

@@ -23,6 +23,13 @@ pub enum Due {
     Never,
 }
 
+impl Due {
+    /// Work for the time `at_us`, seen at `now_us`.
+    pub(crate) fn at(at_us: u64, now_us: u64) -> Self {
+        if at_us <= now_us { Self::Now } else { Self::At(at_us) }
+    }
+}
+
 /// One native program's share of a tick. Once a number is reached, the program begins no further step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {

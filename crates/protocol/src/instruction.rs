@@ -108,7 +108,7 @@ pub mod sys {
     use super::{Message, SYS, v1};
     use crate::PublicKey;
 
-    pub(super) fn instruction(method: &str, args: &impl Message) -> v1::Instruction {
+    pub(crate) fn instruction(method: &str, args: &impl Message) -> v1::Instruction {
         v1::Instruction::new(SYS, method, args.encode_to_vec())
     }
 

@@ -186,3 +186,57 @@ pub const TICK_MIGRATIONS_MAX: usize = 256;
 pub const ACTOR_REPLAY_STEPS_MAX: usize = 1_000;
 /// Levels of a JSON text.
 pub const JSON_DEPTH_MAX: usize = 64;
+
+/// The shortest lease, in microseconds.
+pub const LEASE_US_MIN: u64 = 1_000_000;
+/// The longest lease between two renewals, in microseconds.
+pub const LEASE_US_MAX: u64 = 24 * 3_600_000_000;
+/// Named leases in a realm.
+pub const LEASES_MAX: u64 = 16_384;
+/// Keys that disappear with one lease. Each key becomes an event of one instruction.
+pub const LEASE_KEYS_MAX: usize = 128;
+/// The same, in bytes of keys.
+pub const LEASE_KEYS_BYTES_MAX: usize = 16 << 10;
+/// A name or a note of a lease, job type, worker, group or schedule, and an idempotency key, in bytes.
+pub const NAME_BYTES_MAX: usize = 256;
+
+/// Type, arguments, inputs, places and requirements of a job, in bytes. A claim's outcome carries them.
+pub const JOB_SPEC_BYTES_MAX: usize = 32 << 10;
+/// Inputs of a job, and jobs that it waits for, each.
+pub const JOB_INPUTS_MAX: usize = 256;
+/// Places of a job, and requirements, each.
+pub const JOB_PLACES_MAX: usize = 16;
+/// Attempts of a job.
+pub const JOB_ATTEMPTS_MAX: u32 = 1_000;
+/// The wait between two attempts, in microseconds.
+pub const JOB_BACKOFF_US_MAX: u64 = 6 * 3_600_000_000;
+/// The answer of a job, in bytes.
+pub const JOB_VALUE_BYTES_MAX: usize = 16 << 10;
+/// The printed text that the realm keeps of a job, and that one report carries, in bytes.
+pub const JOB_LOG_BYTES_MAX: usize = 16 << 10;
+/// The checkpoint of a job, in bytes.
+pub const JOB_CHECKPOINT_BYTES_MAX: usize = 256 << 10;
+/// Open jobs in a realm. One author has at most half of this, of the bytes and of the lanes.
+pub const JOBS_OPEN_MAX: u64 = 2_000_000;
+/// The same, in bytes of their specs.
+pub const JOBS_OPEN_BYTES_MAX: u64 = 1 << 30;
+/// Different sets of author, type and requirements among the open jobs. A claim reads them all.
+pub const JOB_LANES_MAX: u64 = 1_024;
+/// Jobs that a realm may keep of each end.
+pub const JOBS_KEPT_MAX: u64 = 1_000_000;
+/// Jobs that one claim takes.
+pub const CLAIM_JOBS_MAX: u32 = 128;
+/// Limits and pauses of the queue, and limits of one claim, each.
+pub const JOB_LIMITS_MAX: usize = 64;
+/// Workers that a realm knows. One key has at most a quarter of them.
+pub const WORKERS_MAX: usize = 256;
+/// The offer of a worker, in bytes.
+pub const WORKER_OFFER_BYTES_MAX: usize = 64 << 10;
+/// A worker repeats its offer this often, in microseconds.
+pub const WORKER_OFFER_EVERY_US: u64 = 120_000_000;
+/// Schedules in a realm.
+pub const SCHEDULES_MAX: usize = 256;
+/// A firing that is later than this is missed, in microseconds.
+pub const SCHEDULE_LATE_US_MAX: u64 = 60_000_000;
+/// Missed firings of one schedule that become jobs in a row.
+pub const SCHEDULE_MISSED_MAX: u32 = 1_000;

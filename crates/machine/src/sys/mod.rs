@@ -7,7 +7,7 @@ mod members;
 mod programs;
 mod proposal;
 mod sessions;
-mod txn;
+pub(crate) mod txn;
 
 use crate::{
     Fault, Handling, Images, Native, Prerequisite,

@@ -7,7 +7,7 @@ use std::cmp::Ordering;
 use v1::{condition::Comparison, condition::Target, op, op_result};
 
 /// Checks the transaction, and says what it touches: conditions read.
-pub(super) fn needs(txn: &v1::Txn) -> Result<Vec<Need>> {
+pub(crate) fn needs(txn: &v1::Txn) -> Result<Vec<Need>> {
     let lists = [txn.conditions.len(), txn.success.len(), txn.failure.len()];
     if lists.iter().any(|len| *len > limits::TXN_OPS_MAX) || lists[1] + lists[2] == 0 {
         return Err(Error::invalid(format!(
@@ -46,7 +46,16 @@ fn need(op: &v1::Op) -> Result<Need> {
     Ok(Need::new(SYS, method).at(key.as_slice()))
 }
 
-pub(super) fn run(call: &mut Call<'_>, txn: v1::Txn) -> Result<v1::TxnResult, Fault> {
+/// The keys that one branch puts.
+pub(crate) fn put_keys(ops: &[v1::Op]) -> Vec<Vec<u8>> {
+    let key = |op: &v1::Op| match &op.op {
+        Some(op::Op::Put(put)) => Some(put.key.clone()),
+        _ => None,
+    };
+    ops.iter().filter_map(key).collect()
+}
+
+pub(crate) fn run(call: &mut Call<'_>, txn: v1::Txn) -> Result<v1::TxnResult, Fault> {
     let mut succeeded = true;
     for condition in &txn.conditions {
         succeeded &= holds(call, condition)?;

@@ -77,7 +77,7 @@ fn set(id: &str, at_us: u64) -> v1::Instruction {
 }
 
 fn noted(world: &World, name: &str) -> Option<String> {
-    let value = world.view().get(&Alarm("jobs").key(name)).unwrap()?;
+    let value = world.view().get(&Alarm("clock").key(name)).unwrap()?;
     Some(String::from_utf8(value.to_vec()).unwrap())
 }
 
@@ -89,9 +89,9 @@ fn rings(world: &mut World) -> Vec<String> {
 
 #[test]
 fn a_family_exists_from_the_entry_after_the_switch() {
-    let mut worlds = [world(1, &["jobs"]), world(1, &[])];
+    let mut worlds = [world(1, &["clock"]), world(1, &[])];
     let [with, without] = worlds.each_mut().map(|world| {
-        let refused = failure(&world.run(&founder(), set("jobs", 0)));
+        let refused = failure(&world.run(&founder(), set("clock", 0)));
         let switch = world.first_envelope(&founder(), vec![sys::semantics(2, false)]);
         output(&world.apply_with_field(&switch, 2));
         (refused, world.view().state_hash().unwrap())
@@ -99,28 +99,35 @@ fn a_family_exists_from_the_entry_after_the_switch() {
     assert_eq!(with, without);
 
     let [mut world, _] = worlds;
-    assert_eq!(output(&world.run(&founder(), set("jobs", 0))), b"2");
+    assert_eq!(output(&world.run(&founder(), set("clock", 0))), b"2");
     assert_eq!(noted(&world, "entry"), Some(world.index.to_string()));
     let unknown = failure(&world.run(&founder(), set("job", 0)));
-    assert!(unknown.message.ends_with("member_leave, semantics, jobs.*"), "{unknown}");
-    let own = failure(&world.run(&founder(), v1::Instruction::new("jobs", "jobs.set", Vec::new())));
-    assert!(own.message.starts_with("program jobs: not in this realm"), "the id stays free: {own}");
+    assert!(
+        unknown.message.ends_with("member_leave, semantics, clock.*, jobs.*, leases.*"),
+        "{unknown}"
+    );
+    let own =
+        failure(&world.run(&founder(), v1::Instruction::new("clock", "clock.set", Vec::new())));
+    assert!(
+        own.message.starts_with("program clock: not in this realm"),
+        "the id stays free: {own}"
+    );
 }
 
 #[test]
 fn a_method_of_a_family_needs_its_grant() {
-    let mut world = world(2, &["jobs", "leases"]);
-    world.grant(grant(&key(2), "sys", "jobs.set", ""));
-    output(&world.run(&key(2), set("jobs", 0)));
-    assert_eq!(failure(&world.run(&key(2), set("leases", 0))).kind, Kind::Denied);
+    let mut world = world(2, &["clock", "timer"]);
+    world.grant(grant(&key(2), "sys", "clock.set", ""));
+    output(&world.run(&key(2), set("clock", 0)));
+    assert_eq!(failure(&world.run(&key(2), set("timer", 0))).kind, Kind::Denied);
 }
 
 #[test]
 fn the_families_with_due_work_share_a_tick() {
-    let mut world = world(2, &["leases", "jobs", "later"]);
+    let mut world = world(2, &["timer", "clock", "later"]);
     let (soon, steps) = (world.now_us + 1_000, limits::TICK_DELIVERIES_MAX);
     let due = |world: &World| world.machine.due(&world.view(), world.now_us).unwrap();
-    for (id, at_us) in [("later", soon + 1), ("leases", soon), ("jobs", soon)] {
+    for (id, at_us) in [("later", soon + 1), ("timer", soon), ("clock", soon)] {
         output(&world.run(&founder(), set(id, at_us)));
     }
     assert_eq!(due(&world), Due::At(soon));
@@ -130,9 +137,9 @@ fn the_families_with_due_work_share_a_tick() {
     assert_eq!(due(&world), Due::Now);
     assert_eq!(
         rings(&mut world),
-        ["jobs", "leases"].map(|id| format!("sys/{id}.rang {}", steps / 2))
+        ["clock", "timer"].map(|id| format!("sys/{id}.rang {}", steps / 2))
     );
-    assert_eq!(noted(&world, "heard").unwrap(), "leases.rang");
+    assert_eq!(noted(&world, "heard").unwrap(), "timer.rang");
     world.now_us += 1;
     assert_eq!(rings(&mut world), [format!("sys/later.rang {steps}")]);
     assert_eq!(due(&world), Due::Never);
@@ -140,14 +147,14 @@ fn the_families_with_due_work_share_a_tick() {
 
 #[test]
 fn a_part_of_a_tick_fails_alone() {
-    let mut world = world(2, &["broken", "jobs"]);
-    for id in ["broken", "jobs"] {
+    let mut world = world(2, &["broken", "clock"]);
+    for id in ["broken", "clock"] {
         output(&world.run(&founder(), set(id, 0)));
     }
     let tick = world.tick();
     assert_eq!(failure(&tick.result.outcomes[0]).message, "no bell");
     assert_eq!(tick.writes.get(&Alarm("broken").key("at")), None);
-    assert_eq!(tick.writes.get(&Alarm("jobs").key("at")), Some(None));
+    assert_eq!(tick.writes.get(&Alarm("clock").key("at")), Some(None));
 }
 
 #[test]

@@ -9,6 +9,7 @@
     clippy::disallowed_methods
 )]
 
+mod calendar;
 #[path = "../common/mod.rs"]
 mod common;
 mod contracts;
@@ -17,6 +18,7 @@ mod families;
 mod grants;
 #[path = "../../../sandbox/tests/common/mod.rs"]
 mod guests;
+mod jobs;
 mod kv;
 mod members;
 mod migration;

@@ -1,0 +1,92 @@
+//! When a schedule fires: a cron expression in a time zone.
+//!
+//! Firings decide outcomes, so the zone is a POSIX rule from the state and never a table of this
+//! machine. Times in this module are seconds since 1970, either real (`at`) or as the zone's wall
+//! clock shows them (`wall`). A `u64` of microseconds is less than 2^45 seconds, so no sum overflows.
+
+mod cron;
+mod date;
+mod field;
+mod zone;
+
+use althing_protocol::limits::NAME_BYTES_MAX;
+use althing_protocol::{Error, Result};
+
+use cron::Cron;
+use zone::{OFFSET_SECONDS_MAX, Zone};
+
+const SECOND_US: u64 = 1_000_000;
+/// Enough to list every value of every field.
+const CRON_BYTES_MAX: usize = 1 << 10;
+/// The search ends here. The rarest day, 29 February on one weekday, returns within 40 years.
+const HORIZON_SECONDS: i64 = 41 * 366 * date::DAY;
+
+/// The times at which a schedule fires.
+///
+/// If a field of the time begins with `*`, or if every hour matches, the schedule follows real time:
+/// it fires whenever the wall clock matches. Any other schedule has fixed times. A fixed time that
+/// the clock skips fires right after the gap. A fixed time that the clock repeats fires only once.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Calendar {
+    cron: Cron,
+    zone: Zone,
+}
+
+impl Calendar {
+    /// Reads an expression like `30 2 * * mon-fri` and a rule like `CET-1CEST,M3.5.0,M10.5.0/3`.
+    ///
+    /// # Errors
+    /// `invalid` if either text is malformed, or if the expression names no day that exists.
+    pub fn parse(cron: &str, zone: &str) -> Result<Self> {
+        Ok(Self {
+            cron: read("cron expression", cron, CRON_BYTES_MAX, Cron::parse)?,
+            zone: read("time zone", zone, NAME_BYTES_MAX, Zone::parse)?,
+        })
+    }
+
+    /// The first firing that is strictly later than `us`. Both are microseconds since 1970.
+    pub fn next_after(&self, us: u64) -> Option<u64> {
+        let now = i64::try_from(us / SECOND_US).ok()?;
+        let horizon = now + HORIZON_SECONDS;
+        let at = if self.cron.follows_real_time {
+            self.next_match(now + 1, horizon)?
+        } else {
+            let wall = self.cron.first_from(self.zone.highest_wall(now) + 1, horizon)?;
+            self.zone.first_reaching(wall)
+        };
+        u64::try_from(at).ok()?.checked_mul(SECOND_US)
+    }
+
+    /// The first time from `at` on at which the wall clock matches.
+    fn next_match(&self, mut at: i64, horizon: i64) -> Option<i64> {
+        loop {
+            let span = self.zone.span(at);
+            let found = self.cron.first_from(at + span.offset, horizon)? - span.offset;
+            if found < span.end {
+                return Some(found);
+            }
+            // Close to `at`, a clock that goes back may show a match again. Further on, no offset
+            // brings a match much nearer than `found`, so the search leaps there.
+            let slack = 2 * OFFSET_SECONDS_MAX;
+            at = if span.end <= at + slack { span.end } else { span.end.max(found - slack) };
+        }
+    }
+}
+
+/// The value, or the reason and the remedy.
+type Parsed<T> = std::result::Result<T, String>;
+
+fn read<T>(thing: &str, text: &str, bytes_max: usize, parse: fn(&str) -> Parsed<T>) -> Result<T> {
+    if text.len() > bytes_max {
+        return Err(Error::invalid(format!("{thing}: longer than {bytes_max} bytes; shorten it")));
+    }
+    // Errors quote the text, and they reach terminals.
+    let text = text.trim_ascii().replace('\t', " ");
+    if let Some(odd) = text.chars().find(|c| !matches!(c, ' '..='~')) {
+        return Err(Error::invalid(format!(
+            "{thing}: contains U+{:04X}; use printable ASCII only",
+            u32::from(odd)
+        )));
+    }
+    parse(&text).map_err(|reason| Error::invalid(format!("{thing} `{text}`: {reason}")))
+}

@@ -1,0 +1,67 @@
+//! Names that are due at a time.
+
+use super::{Editor, rows};
+use crate::{Due, Fault, Halt};
+use althing_state::View;
+use std::ops::Bound;
+
+const FLOOR: &[u8] = b"alarms";
+
+/// The alarms of one family.
+pub(crate) struct Alarms {
+    /// time (8 bytes, big-endian) ‖ name -> nothing.
+    pub(crate) space: &'static str,
+    /// The keyspace of the [floor](rows::first).
+    pub(crate) meta: &'static str,
+}
+
+fn key(at_us: u64, name: &[u8]) -> Vec<u8> {
+    [&at_us.to_be_bytes(), name].concat()
+}
+
+impl Alarms {
+    pub(crate) fn set(
+        &self,
+        editor: &mut Editor<'_>,
+        at_us: u64,
+        name: &[u8],
+    ) -> Result<(), Fault> {
+        let key = key(at_us, name);
+        if editor.get::<Vec<u8>>(self.meta, FLOOR)?.is_none_or(|floor| key < floor) {
+            editor.put(self.meta, FLOOR, &key)?;
+        }
+        editor.put(self.space, &key, &())
+    }
+
+    pub(crate) fn clear(
+        &self,
+        editor: &mut Editor<'_>,
+        at_us: u64,
+        name: &[u8],
+    ) -> Result<(), Fault> {
+        editor.delete(self.space, &key(at_us, name))
+    }
+
+    /// Reads only the floor. If that alarm was cleared, one tick does nothing but raise the floor.
+    pub(crate) fn due(&self, view: &View, now_us: u64) -> Result<Due, Halt> {
+        Ok(match rows::get::<Vec<u8>>(view, self.meta, FLOOR)? {
+            Some(floor) => Due::at(rows::number(&floor, 0)?, now_us),
+            None => Due::Never,
+        })
+    }
+
+    /// The name of the earliest alarm, if that alarm is due. The alarm stays until it is cleared.
+    pub(crate) fn ringing(&self, editor: &mut Editor<'_>) -> Result<Option<Vec<u8>>, Fault> {
+        let Some(floor) = editor.get::<Vec<u8>>(self.meta, FLOOR)? else { return Ok(None) };
+        if rows::number(&floor, 0)? > editor.now_us {
+            return Ok(None);
+        }
+        let Some(mut first) = rows::first(editor.scope, self.space, b"", Bound::Included(&floor))?
+        else {
+            editor.delete(self.meta, FLOOR)?;
+            return Ok(None);
+        };
+        editor.put(self.meta, FLOOR, &first)?;
+        Ok((rows::number(&first, 0)? <= editor.now_us).then(|| first.split_off(size_of::<u64>())))
+    }
+}

@@ -1,0 +1,134 @@
+//! The parts that `jobs` and `leases` share: rows, alarms, and one way to change the state.
+
+mod alarms;
+pub(crate) mod rows;
+
+pub(crate) use alarms::Alarms;
+
+use crate::{Budget, Call, Fault, GrantTable, Halt, Tick, context::Events, grants::GrantCache};
+use althing_protocol::{Error, Result, SYS, limits};
+use althing_state::{Key, Scope};
+use prost::Message;
+use std::sync::Arc;
+
+/// The state at one moment. A job or a lease ends in the same way in an instruction and in a tick.
+pub(crate) struct Editor<'a> {
+    pub(crate) scope: &'a mut Scope,
+    pub(crate) index: u64,
+    pub(crate) now_us: u64,
+    pub(crate) seed: [u8; 32],
+    events: &'a mut Events,
+    grants: &'a GrantCache,
+}
+
+impl Call<'_> {
+    pub(crate) fn editor(&mut self) -> Editor<'_> {
+        Editor {
+            scope: self.scope,
+            index: self.context.index,
+            now_us: self.context.timestamp_us,
+            seed: self.context.seed,
+            events: self.events,
+            grants: &self.guests.contracts.grants,
+        }
+    }
+}
+
+impl Tick<'_> {
+    /// Repeats `step` until the step finds no work, or the budget is used up.
+    pub(crate) fn repeat(
+        &mut self,
+        step: impl Fn(&mut Editor<'_>) -> Result<bool, Fault>,
+    ) -> Result<(), Fault> {
+        let Budget { steps, bytes, .. } = self.budget;
+        let bytes_max = self.upkeep.scope.writes().bytes() + bytes;
+        let mut editor = Editor {
+            scope: self.upkeep.scope,
+            index: self.upkeep.index,
+            now_us: self.upkeep.timestamp_us,
+            seed: self.seed,
+            events: &mut self.events,
+            grants: &self.upkeep.contracts.grants,
+        };
+        for _ in 0..steps {
+            if !step(&mut editor)? || editor.scope.writes().bytes() >= bytes_max {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Editor<'_> {
+    pub(crate) fn get<M: Message + Default>(
+        &self,
+        space: &str,
+        key: &[u8],
+    ) -> Result<Option<M>, Halt> {
+        rows::get(self.scope, space, key)
+    }
+
+    /// The message `()` makes an empty row.
+    pub(crate) fn put(&mut self, space: &str, key: &[u8], row: &impl Message) -> Result<(), Fault> {
+        Ok(self.scope.put(Key::new(space, key), row.encode_to_vec())?)
+    }
+
+    pub(crate) fn delete(&mut self, space: &str, key: &[u8]) -> Result<(), Fault> {
+        Ok(self.scope.delete(Key::new(space, key))?)
+    }
+
+    /// Changes a row, and gives the new row. An absent row begins as the default.
+    pub(crate) fn update<M: Message + Default>(
+        &mut self,
+        space: &str,
+        key: &[u8],
+        change: impl FnOnce(&mut M),
+    ) -> Result<M, Fault> {
+        let mut row = self.get(space, key)?.unwrap_or_default();
+        change(&mut row);
+        self.put(space, key, &row)?;
+        Ok(row)
+    }
+
+    pub(crate) fn grants(&self) -> Result<Arc<GrantTable>, Halt> {
+        self.grants.get(self.scope)
+    }
+
+    pub(crate) fn emit(&mut self, topic: &str, data: &[u8]) -> Result<(), Fault> {
+        Ok(self.events.emit(SYS, topic, data)?)
+    }
+
+    /// A tick must ask before each step, because a tick that fails stays due.
+    pub(crate) fn can_emit(&self, events: usize, bytes: usize) -> bool {
+        self.events.has_room(events, bytes)
+    }
+}
+
+/// The topic and the JSON of an event that has one name and some numbers, in bytes at most.
+pub(crate) fn event_bytes(name_bytes: usize) -> usize {
+    // JSON doubles a quote or a backslash. A name has no control characters.
+    96 + 2 * name_bytes
+}
+
+/// Checks a name that may be empty. Keys of rows rely on names without a zero byte.
+pub(crate) fn check_note(what: &str, text: &str) -> Result<()> {
+    check_size(what, text.len(), "bytes", limits::NAME_BYTES_MAX)?;
+    if text.contains(char::is_control) {
+        return Err(Error::invalid(format!("{what}: has a control character; leave it out")));
+    }
+    Ok(())
+}
+
+pub(crate) fn check_name(what: &str, name: &str) -> Result<()> {
+    if name.is_empty() {
+        return Err(Error::invalid(format!("{what}: is empty; give one")));
+    }
+    check_note(what, name)
+}
+
+pub(crate) fn check_size(what: &str, size: usize, unit: &str, max: usize) -> Result<()> {
+    if size > max {
+        return Err(Error::invalid(format!("{what}: {size} {unit}; use at most {max}")));
+    }
+    Ok(())
+}

@@ -1,0 +1,76 @@
+//! Rows of the state whose values are messages.
+
+use crate::{Halt, grants::decode_stored};
+use althing_state::{Key, Page, Range, Scope, StateError, Value, View};
+use prost::Message;
+use std::ops::Bound;
+
+/// A view or a scope.
+pub(crate) trait Rows {
+    fn row(&self, key: &Key) -> Result<Option<Value>, StateError>;
+    fn page(&self, space: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError>;
+}
+
+impl Rows for View {
+    fn row(&self, key: &Key) -> Result<Option<Value>, StateError> {
+        self.get(key)
+    }
+
+    fn page(&self, space: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError> {
+        self.range(space, range, limit, usize::MAX)
+    }
+}
+
+impl Rows for Scope {
+    fn row(&self, key: &Key) -> Result<Option<Value>, StateError> {
+        self.get(key)
+    }
+
+    fn page(&self, space: &str, range: Range<'_>, limit: usize) -> Result<Page, StateError> {
+        self.range(space, range, limit, usize::MAX)
+    }
+}
+
+pub(crate) fn get<M: Message + Default>(
+    rows: &dyn Rows,
+    space: &str,
+    key: &[u8],
+) -> Result<Option<M>, Halt> {
+    rows.row(&Key::new(space, key))?.map(|row| decode_stored(space, &row)).transpose()
+}
+
+/// Rows with their keys.
+pub(crate) fn list<M: Message + Default>(
+    rows: &dyn Rows,
+    space: &str,
+    range: Range<'_>,
+    limit: usize,
+) -> Result<Vec<(Vec<u8>, M)>, Halt> {
+    let pairs = rows.page(space, range, limit)?.pairs.into_iter();
+    pairs.map(|(key, row)| Ok((key, decode_stored(space, &row)?))).collect()
+}
+
+/// The lowest key with `prefix`, from `start` on.
+///
+/// Until the next flush, a scan steps over each deleted row. A queue deletes at its front, so each queue here
+/// keeps a *floor* below which it has no row, and starts there.
+pub(crate) fn first(
+    rows: &dyn Rows,
+    space: &str,
+    prefix: &[u8],
+    start: Bound<&[u8]>,
+) -> Result<Option<Vec<u8>>, Halt> {
+    let mut page = rows.page(space, Range { start, ..Range::of_prefix(prefix) }, 1)?;
+    Ok(page.pairs.pop().map(|(key, _)| key))
+}
+
+/// The big-endian number that begins at byte `at` of a key.
+pub(crate) fn number(key: &[u8], at: usize) -> Result<u64, Halt> {
+    let bytes = key.get(at..).and_then(<[u8]>::first_chunk);
+    bytes.map(|bytes| u64::from_be_bytes(*bytes)).ok_or_else(|| missing("the number in a key"))
+}
+
+/// One row names another row that does not exist.
+pub(crate) fn missing(what: &str) -> Halt {
+    Halt::new(format!("state: {what} is missing; stop the node and run `althing repair`"))
+}

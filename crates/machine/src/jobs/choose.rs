@@ -1,0 +1,239 @@
+//! The jobs that a claim gets. Queries run the same code to say why a job waits.
+
+use super::{
+    Books,
+    books::{AUTHOR, READY, key_of, spec_of},
+    filing::is_overdue,
+    lanes,
+};
+use crate::{
+    GrantTable, Halt,
+    family::{event_bytes, rows},
+    keyspace,
+};
+use althing_protocol::{Need, PublicKey, SYS, jobs, v1};
+use prost::Message;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Bound,
+};
+
+/// A claim passes over this number of jobs of a lane that its worker cannot take. Then it leaves the lane.
+pub const PASSED_JOBS_MAX: usize = 256;
+/// The same for all lanes together, in bytes. Beyond it, a claim leaves a lane at its first such job.
+const PASSED_BYTES_MAX: usize = 1 << 20;
+/// The jobs of one claim with their events, in bytes. The largest job fits, and so does the outcome.
+const CLAIMED_BYTES_MAX: usize = 48 << 10;
+/// A claim adds this to a job beside the worker's name, in bytes at most.
+const LEASE_BYTES: usize = 112;
+
+/// Why a worker cannot take a job.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Misfit {
+    /// The worker has no such command, and cannot run the type as a task.
+    Type,
+    /// The labels of the worker do not meet this requirement.
+    Label(v1::JobRequirement),
+    /// The key of the worker lacks this grant.
+    Grant(Need),
+}
+
+/// Why no worker gets a job now.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Brake {
+    /// The jobs of this selector are paused.
+    Paused(String),
+    /// This limit is reached.
+    Limit(v1::JobLimit),
+    /// Another job of this schedule runs.
+    Serial(String),
+}
+
+/// The pauses and limits of a realm, with the jobs that run.
+#[derive(Clone, Debug)]
+pub struct Brakes {
+    paused: Vec<String>,
+    /// Each limit with the number of its running jobs.
+    limits: Vec<(v1::JobLimit, u64)>,
+    running_schedules: BTreeSet<String>,
+}
+
+impl Brakes {
+    /// The brakes of [`Books::rules`] and [`Books::lanes`].
+    pub fn new(rules: v1::JobRules, lanes: &[(Vec<u8>, v1::JobLane)]) -> Self {
+        let limits = rules.limits.into_iter().map(|limit| (limit, 0)).collect();
+        let mut brakes = Self { paused: rules.paused, limits, running_schedules: BTreeSet::new() };
+        for (_, lane) in lanes.iter().filter(|(_, lane)| lane.running > 0) {
+            brakes.count(lane, lane.running);
+        }
+        brakes
+    }
+
+    /// The brake that holds the queued jobs of `lane` back.
+    pub fn brake(&self, lane: &v1::JobLane) -> Option<Brake> {
+        if let Some(selector) = self.paused.iter().find(|selector| selects(selector, lane)) {
+            return Some(Brake::Paused(selector.clone()));
+        }
+        let mut reached =
+            self.limits.iter().filter(|(limit, running)| *running >= u64::from(limit.jobs_max));
+        if let Some((limit, _)) = reached.find(|(limit, _)| selects(&limit.selector, lane)) {
+            return Some(Brake::Limit(limit.clone()));
+        }
+        self.running_schedules.get(&lane.serial).cloned().map(Brake::Serial)
+    }
+
+    fn count(&mut self, lane: &v1::JobLane, jobs: u64) {
+        for (_, running) in
+            self.limits.iter_mut().filter(|(limit, _)| selects(&limit.selector, lane))
+        {
+            *running += jobs;
+        }
+        if !lane.serial.is_empty() {
+            self.running_schedules.insert(lane.serial.clone());
+        }
+    }
+}
+
+fn selects(selector: &str, lane: &v1::JobLane) -> bool {
+    jobs::selects(selector, &lane.job_type, &lane.requires)
+}
+
+/// A lane, and the job of it that the claim looks at next.
+struct Front {
+    key: Vec<u8>,
+    lane: v1::JobLane,
+    author: PublicKey,
+    /// The key of the job in [`READY`].
+    next: Vec<u8>,
+    passed: usize,
+}
+
+/// The lanes that may still have a job for a claim.
+#[derive(Default)]
+struct Fronts {
+    fronts: Vec<Front>,
+    turns: BTreeMap<PublicKey, u64>,
+}
+
+impl Fronts {
+    fn add(&mut self, books: Books<'_>, key: Vec<u8>, lane: v1::JobLane) -> Result<(), Halt> {
+        let author = key_of(&key)?;
+        let row: v1::JobAuthor = rows::get(books.0, AUTHOR, &author.0)?.unwrap_or_default();
+        self.turns.insert(author, row.turn);
+        let next = rows::first(books.0, READY, &key, Bound::Included(&lane.floor))?;
+        self.fronts.extend(next.map(|next| Front { key, lane, author, next, passed: 0 }));
+        Ok(())
+    }
+
+    /// The highest priority wins, then the author who has waited longest, then the oldest job.
+    fn take_best(&mut self) -> Option<Front> {
+        let (at, _) = self.fronts.iter().enumerate().min_by_key(|(_, front)| {
+            let (rank, id) = front.next[front.key.len()..].split_at(size_of::<u32>());
+            (rank, self.turns.get(&front.author), id)
+        })?;
+        Some(self.fronts.swap_remove(at))
+    }
+
+    /// Puts a lane back with its next job.
+    fn advance(&mut self, books: Books<'_>, front: Front) -> Result<(), Halt> {
+        let next = rows::first(books.0, READY, &front.key, Bound::Excluded(&front.next))?;
+        self.fronts.extend(next.map(|next| Front { next, ..front }));
+        Ok(())
+    }
+}
+
+impl Books<'_> {
+    /// Why `worker` cannot take a job with `spec`. None if the worker fits.
+    pub fn misfit(
+        self,
+        grants: &GrantTable,
+        worker: &v1::JobWorker,
+        spec: &v1::JobSpec,
+        now_us: u64,
+    ) -> Result<Option<Misfit>, Halt> {
+        let Some(offer) = &worker.offer else { return Ok(Some(Misfit::Type)) };
+        let is_command = offer.types.iter().any(|one| one.name == spec.job_type);
+        let package = (!is_command).then(|| jobs::package_path(&spec.job_type));
+        if let Some(path) = &package
+            && (!offer.runs_tasks || self.0.row(&keyspace::kv(path.as_bytes()))?.is_none())
+        {
+            return Ok(Some(Misfit::Type));
+        }
+        if let Some(unmet) = spec.requires.iter().find(|one| !worker.meets(one)) {
+            return Ok(Some(Misfit::Label(unmet.clone())));
+        }
+        let key = key_of(&worker.key)?;
+        let lacking = |method: &str, path: &str| {
+            Some(Need::new(SYS, method).at(path)).filter(|need| !grants.allows(&key, need, now_us))
+        };
+        // A grant for `/out/` does not reach `/out`, but reaches each file in that place.
+        let to_write =
+            |place: &String| lacking("put", &format!("{place}/")).and(lacking("put", place));
+        let lacks = lacking(jobs::CLAIM, "")
+            .or_else(|| spec.places.iter().find_map(to_write))
+            .or_else(|| package.iter().chain(&spec.inputs).find_map(|path| lacking("get", path)));
+        Ok(lacks.map(Misfit::Grant))
+    }
+
+    /// The jobs that `claim` would get at `now_us`, in their order.
+    pub fn choose(
+        self,
+        grants: &GrantTable,
+        worker: &v1::JobWorker,
+        claim: &v1::JobClaim,
+        now_us: u64,
+    ) -> Result<Vec<v1::Job>, Halt> {
+        let fits =
+            |spec: &_| self.misfit(grants, worker, spec, now_us).map(|misfit| misfit.is_none());
+        let lanes = self.lanes()?;
+        let mut brakes = Brakes::new(self.rules()?, &lanes);
+        brakes.limits.extend(claim.room.iter().map(|limit| (limit.clone(), 0)));
+        let mut fronts = Fronts::default();
+        for (key, lane) in lanes {
+            if lane.queued > 0 && fits(&common_spec(&lane))? {
+                fronts.add(self, key, lane)?;
+            }
+        }
+        let turn = lanes::claims(&self.totals()?);
+        let (mut chosen, mut bytes, mut passed_bytes) = (Vec::new(), 0, 0);
+        let mut has_suspect = claim.has_suspect;
+        while chosen.len() < claim.jobs_max as usize
+            && let Some(mut front) = fronts.take_best()
+        {
+            if brakes.brake(&front.lane).is_some() {
+                continue;
+            }
+            let job = self.indexed(&front.next)?;
+            if is_overdue(&job, now_us)
+                || (has_suspect && job.is_suspect())
+                || !fits(spec_of(&job)?)?
+            {
+                front.passed += 1;
+                passed_bytes += job.encoded_len();
+                if front.passed < PASSED_JOBS_MAX && passed_bytes < PASSED_BYTES_MAX {
+                    fronts.advance(self, front)?;
+                }
+                continue;
+            }
+            bytes += job.encoded_len()
+                + LEASE_BYTES
+                + claim.worker.len()
+                + event_bytes(front.lane.job_type.len());
+            if bytes > CLAIMED_BYTES_MAX {
+                break;
+            }
+            has_suspect |= job.is_suspect();
+            chosen.push(job);
+            brakes.count(&front.lane, 1);
+            fronts.turns.insert(front.author, turn + chosen.len() as u64);
+            fronts.advance(self, front)?;
+        }
+        Ok(chosen)
+    }
+}
+
+/// The part of a spec that all jobs of a lane share.
+fn common_spec(lane: &v1::JobLane) -> v1::JobSpec {
+    let v1::JobLane { job_type, requires, places, .. } = lane.clone();
+    v1::JobSpec { job_type, requires, places, ..Default::default() }
+}

@@ -1,0 +1,162 @@
+//! The calls of an author: request, cancel, retry.
+
+use super::{
+    books::{BY_KEY, spec_of},
+    filing, lanes,
+};
+use crate::{Fault, family::Editor};
+use althing_protocol::{Error, Need, PublicKey, SYS, jobs, v1};
+use std::{collections::BTreeSet, mem};
+use v1::{JobState, job_moment::Moment};
+
+pub(super) fn request(
+    editor: &mut Editor<'_>,
+    author: &PublicKey,
+    args: v1::JobRequest,
+) -> Result<v1::JobStatus, Fault> {
+    let v1::JobRequest { spec, idempotency_key, after, start, group } = args;
+    let (author, start_us) = (author.0.to_vec(), time_of(start, editor.now_us));
+    let job =
+        v1::Job { author, spec, idempotency_key, group, after, start_us, ..Default::default() };
+    if !job.idempotency_key.is_empty()
+        && let Some(id) = editor.get(BY_KEY, &filing::idempotency_key(&job))?
+    {
+        return repeated(&find(editor, id)?, &job);
+    }
+    add(editor, job)
+}
+
+/// Puts a new job in line. If the queue is full, nothing is written.
+pub(super) fn add(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<v1::JobStatus, Fault> {
+    job.deadline_us = time_of(spec_of(&job)?.deadline, editor.now_us.max(job.start_us));
+    if filing::is_overdue(&job, job.start_us) {
+        return Err(Error::invalid(
+            "deadline of the job: is not after its start; give a later deadline",
+        )
+        .into());
+    }
+    lanes::join(editor, &mut job)?;
+    filing::register(editor, &mut job)?;
+    follow(editor, &mut job)?;
+    filing::into_line(editor, &mut job)
+}
+
+/// If a key came with other work, the earlier job would be a silent wrong answer.
+fn repeated(earlier: &v1::Job, asked: &v1::Job) -> Result<v1::JobStatus, Fault> {
+    fn work(spec: &v1::JobSpec) -> impl PartialEq {
+        (&spec.job_type, &spec.arguments, &spec.inputs, &spec.places, &spec.folder)
+    }
+    if work(spec_of(earlier)?) == work(spec_of(asked)?) {
+        return Ok(v1::JobStatus { id: earlier.id, state: earlier.state, existed: true });
+    }
+    Err(Error::conflict(format!(
+        "idempotency key {}: belongs to job {}, which does other work; use another key",
+        earlier.idempotency_key, earlier.id
+    ))
+    .into())
+}
+
+/// Leaves only open jobs in `after`, and marks them.
+fn follow(editor: &mut Editor<'_>, job: &mut v1::Job) -> Result<(), Fault> {
+    for id in BTreeSet::from_iter(mem::take(&mut job.after)) {
+        let earlier = find(editor, id)?;
+        match earlier.state() {
+            JobState::Done => {}
+            JobState::Dead | JobState::Cancelled => {
+                let remedy = format!("no job can wait for it before `althing job retry {id}`");
+                return Err(wrong_state(&earlier, &remedy));
+            }
+            _ => {
+                job.after.push(id);
+                if !earlier.has_followers {
+                    filing::amend(editor, earlier, |earlier| earlier.has_followers = true)?;
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn cancel(
+    editor: &mut Editor<'_>,
+    author: &PublicKey,
+    id: u64,
+) -> Result<v1::JobStatus, Fault> {
+    let mut job = find(editor, id)?;
+    check_owner(editor, author, &job.author)?;
+    match job.state() {
+        JobState::Done => Err(wrong_state(&job, "its result stays")),
+        JobState::Cancelled => Ok(v1::JobStatus { id, state: job.state, existed: false }),
+        // A cancel also dismisses a dead letter.
+        _ => {
+            filing::out(editor, &job)?;
+            filing::into(editor, &mut job, JobState::Cancelled)
+        }
+    }
+}
+
+pub(super) fn retry(
+    editor: &mut Editor<'_>,
+    author: &PublicKey,
+    id: u64,
+) -> Result<v1::JobStatus, Fault> {
+    let mut job = find(editor, id)?;
+    check_owner(editor, author, &job.author)?;
+    // A retry asks for the work anew, so it needs the grants of a request.
+    check_grants(editor, author, &spec_of(&job)?.needs())?;
+    if !matches!(job.state(), JobState::Delayed | JobState::Dead | JobState::Cancelled) {
+        return Err(wrong_state(&job, "a retry is for dead, cancelled and delayed jobs"));
+    }
+    filing::out(editor, &job)?;
+    job.start_us = 0;
+    if !job.state().is_open() {
+        let deadline_us = time_of(spec_of(&job)?.deadline, editor.now_us);
+        job.deadline_us = if deadline_us > editor.now_us { deadline_us } else { 0 };
+        (job.attempt, job.lost, job.told, job.error, job.advance) = Default::default();
+        lanes::join(editor, &mut job)?;
+        follow(editor, &mut job)?;
+    }
+    filing::into_line(editor, &mut job)
+}
+
+pub(super) fn find(editor: &Editor<'_>, id: u64) -> Result<v1::Job, Fault> {
+    Ok(editor.books().job(id)?.ok_or_else(|| {
+        Error::not_found(format!(
+            "job {id}: does not exist, or is no longer kept; see `althing job list`"
+        ))
+    })?)
+}
+
+/// A job or a schedule of another key needs one more grant.
+pub(super) fn check_owner(
+    editor: &Editor<'_>,
+    author: &PublicKey,
+    owner: &[u8],
+) -> Result<(), Fault> {
+    if author.0 == owner {
+        return Ok(());
+    }
+    check_grants(editor, author, &[Need::new(SYS, jobs::MANAGE)])
+}
+
+pub(super) fn check_grants(
+    editor: &Editor<'_>,
+    author: &PublicKey,
+    needs: &[Need],
+) -> Result<(), Fault> {
+    let grants = editor.grants()?;
+    Ok(needs.iter().try_for_each(|need| grants.allow(author, need, editor.now_us))?)
+}
+
+fn wrong_state(job: &v1::Job, remedy: &str) -> Fault {
+    Error::conflict(format!("job {}: is {}; {remedy}", job.id, job.state().word())).into()
+}
+
+/// 0 stands for no moment.
+fn time_of(moment: Option<v1::JobMoment>, now_us: u64) -> u64 {
+    match moment.and_then(|moment| moment.moment) {
+        Some(Moment::AtUs(at_us)) => at_us.max(1),
+        Some(Moment::InUs(in_us)) => now_us.saturating_add(in_us),
+        None => 0,
+    }
+}

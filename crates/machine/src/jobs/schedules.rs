@@ -1,0 +1,136 @@
+//! Schedules: requests that the log's clock makes in the name of an author.
+
+use super::{
+    args::schedule_needs,
+    books::{ALARMS, SCHEDULE, key_of},
+    requests,
+};
+use crate::{
+    Calendar, Fault,
+    family::{Editor, rows},
+};
+use althing_protocol::{Error, PublicKey, limits, v1};
+use v1::job_schedule::{Missed, Overlap};
+
+pub(super) fn set(
+    editor: &mut Editor<'_>,
+    author: &PublicKey,
+    schedule: v1::JobSchedule,
+) -> Result<v1::JobScheduled, Fault> {
+    let name = schedule.name.clone();
+    let former = take(editor, author, &name)?;
+    if former.is_none() && editor.books().schedules()?.len() >= limits::SCHEDULES_MAX {
+        let max = limits::SCHEDULES_MAX;
+        return Err(Error::exhausted(format!(
+            "schedule {name}: a realm may have {max}; remove another schedule"
+        ))
+        .into());
+    }
+    let former = former.unwrap_or_default();
+    let next_us = match former.schedule {
+        // A script that sets its schedule at each start must not lose the firings that are due.
+        Some(old) if old.cron == schedule.cron && old.zone == schedule.zone => former.next_us,
+        _ => Calendar::parse(&schedule.cron, &schedule.zone)?.next_after(editor.now_us),
+    };
+    if next_us.is_none() {
+        return Err(Error::invalid(format!(
+            "schedule {name}: never fires; check its days and months"
+        ))
+        .into());
+    }
+    let row = v1::JobScheduled {
+        schedule: Some(schedule),
+        author: author.0.to_vec(),
+        next_us,
+        last_job: former.last_job,
+        ..Default::default()
+    };
+    save(editor, name.as_bytes(), &row)?;
+    Ok(row)
+}
+
+pub(super) fn remove(editor: &mut Editor<'_>, author: &PublicKey, name: &str) -> Result<(), Fault> {
+    take(editor, author, name)?.map(drop).ok_or_else(|| {
+        Error::not_found(format!(
+            "schedule {name}: does not exist; see `althing job schedule list`"
+        ))
+        .into()
+    })
+}
+
+fn take(
+    editor: &mut Editor<'_>,
+    author: &PublicKey,
+    name: &str,
+) -> Result<Option<v1::JobScheduled>, Fault> {
+    let Some(row) = editor.get::<v1::JobScheduled>(SCHEDULE, name.as_bytes())? else {
+        return Ok(None);
+    };
+    requests::check_owner(editor, author, &row.author)?;
+    ALARMS.clear(editor, row.next_us(), name.as_bytes())?;
+    editor.delete(SCHEDULE, name.as_bytes())?;
+    Ok(Some(row))
+}
+
+fn save(editor: &mut Editor<'_>, name: &[u8], row: &v1::JobScheduled) -> Result<(), Fault> {
+    if let Some(next_us) = row.next_us {
+        ALARMS.set(editor, next_us, name)?;
+    }
+    editor.put(SCHEDULE, name, row)
+}
+
+/// Deals with the earliest firing that is due. A refusal is noted in the schedule, and never fails the tick.
+pub(super) fn fire(editor: &mut Editor<'_>, name: &[u8]) -> Result<(), Fault> {
+    let mut row: v1::JobScheduled = editor.get(SCHEDULE, name)?.unwrap_or_default();
+    let schedule = row.schedule.clone().ok_or_else(|| rows::missing("the schedule of an alarm"))?;
+    let firing_us = row.next_us();
+    ALARMS.clear(editor, firing_us, name)?;
+    let missed_before_us = editor.now_us.saturating_sub(limits::SCHEDULE_LATE_US_MAX);
+    let missed = (firing_us <= missed_before_us).then(|| schedule.missed());
+    let calendar = Calendar::parse(&schedule.cron, &schedule.zone)?;
+    let following_us = calendar.next_after(firing_us);
+    // Firings that are made up come in one burst. `skip` would drop all but the first, so they queue.
+    let is_made_up = schedule.missed() == Missed::All && (missed.is_some() || row.made_up > 0);
+    (row.skipped, row.is_refused) = Default::default();
+    if missed == Some(Missed::None) {
+        row.skipped = "the firing was missed".to_owned();
+    } else if schedule.overlap() == Overlap::Skip
+        && !is_made_up
+        && editor.books().job(row.last_job)?.is_some_and(|job| job.state().is_open())
+    {
+        row.skipped = format!("job {} had not ended", row.last_job);
+    } else {
+        match Fault::outcome(request(editor, &row, &schedule))? {
+            Ok(job) => row.last_job = job.id,
+            Err(error) => (row.skipped, row.is_refused) = (error.message, true),
+        }
+    }
+    let is_behind = following_us.is_some_and(|us| us <= editor.now_us);
+    let goes_on = schedule.missed() == Missed::All
+        && is_behind
+        && row.made_up + 1 < limits::SCHEDULE_MISSED_MAX;
+    row.made_up = if goes_on { row.made_up + 1 } else { 0 };
+    row.next_us = match missed {
+        _ if goes_on => following_us,
+        Some(Missed::None) => calendar.next_after(missed_before_us),
+        _ => calendar.next_after(editor.now_us),
+    };
+    save(editor, name, &row)
+}
+
+fn request(
+    editor: &mut Editor<'_>,
+    row: &v1::JobScheduled,
+    schedule: &v1::JobSchedule,
+) -> Result<v1::JobStatus, Fault> {
+    requests::check_grants(editor, &key_of(&row.author)?, &schedule_needs(schedule))?;
+    let job = v1::Job {
+        author: row.author.clone(),
+        spec: schedule.spec.clone(),
+        schedule: schedule.name.clone(),
+        firing_us: row.next_us(),
+        is_serial: schedule.overlap() != Overlap::Allow,
+        ..Default::default()
+    };
+    requests::add(editor, job)
+}

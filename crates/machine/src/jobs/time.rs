@@ -1,0 +1,124 @@
+//! The work of ticks: alarms of jobs and schedules, and old jobs.
+
+use super::{
+    Books, attempts,
+    books::{ALARMS, BY_STATE, FOLLOWER, META, TOTALS},
+    filing, schedules,
+};
+use crate::{
+    Due, Fault, Halt,
+    family::{Editor, event_bytes, rows},
+};
+use althing_protocol::{limits, v1};
+use althing_state::View;
+use std::ops::Bound;
+use v1::JobState;
+
+/// Old jobs wait this long for their tick, so that one tick deletes many. In microseconds.
+const SWEEP_WAIT_US: u64 = 1_000_000;
+/// If this number of jobs is beyond the realm's number, the tick does not wait.
+const SWEEP_JOBS: u64 = 128;
+
+pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
+    let books = Books::of(view);
+    let (totals, rules) = (books.totals()?, books.rules()?);
+    let after = |us: u64| Due::at(us.saturating_add(SWEEP_WAIT_US), now_us);
+    let sweeps = shelves(&totals, &rules).map(|shelf| match shelf.excess {
+        0 => after(shelf.oldest_us.saturating_add(rules.keep_us)),
+        1..SWEEP_JOBS => after(totals.changed_us),
+        _ => Due::Now,
+    });
+    Ok(sweeps.fold(ALARMS.due(view, now_us)?, Due::min))
+}
+
+/// Does one piece of due work, which emits at most one event. False if the tick is over.
+pub(super) fn step(editor: &mut Editor<'_>) -> Result<bool, Fault> {
+    if !editor.can_emit(1, event_bytes(limits::NAME_BYTES_MAX)) {
+        return Ok(false);
+    }
+    match ALARMS.ringing(editor)?.as_deref() {
+        Some([0, id @ ..]) => wake(editor, editor.books().indexed(id)?)?,
+        Some(name) => schedules::fire(editor, name)?,
+        // Alarms come first, so a job stays until its followers know its end.
+        None => return sweep(editor),
+    }
+    Ok(true)
+}
+
+fn wake(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<(), Fault> {
+    if !job.state().is_open() {
+        return tell_follower(editor, job);
+    }
+    if job.state() == JobState::Running && !filing::is_overdue(&job, editor.now_us) {
+        return attempts::lose(editor, job).map(drop);
+    }
+    filing::out(editor, &job)?;
+    filing::into_line(editor, &mut job).map(drop)
+}
+
+/// Moves one job that waits for `ended`. The alarm of `ended` rings until no such job is left.
+fn tell_follower(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
+    let floor = filing::follower_key(ended.id, ended.told);
+    let Some(key) =
+        rows::first(editor.scope, FOLLOWER, &ended.id.to_be_bytes(), Bound::Included(&floor))?
+    else {
+        return filing::amend(editor, ended, |job| job.has_followers = false);
+    };
+    let mut follower = editor.books().indexed(&key)?;
+    filing::amend(editor, ended.clone(), |job| job.told = follower.id)?;
+    if ended.state() != JobState::Done {
+        filing::out(editor, &follower)?;
+        follower.error =
+            format!("the job waited for job {}, which is {}", ended.id, ended.state().word());
+        return filing::into(editor, &mut follower, JobState::Dead).map(drop);
+    }
+    if follower.after.len() > 1 {
+        editor.delete(FOLLOWER, &key)?;
+        return filing::amend(editor, follower, |job| job.after.retain(|id| *id != ended.id));
+    }
+    filing::out(editor, &follower)?;
+    follower.after.clear();
+    filing::into_line(editor, &mut follower).map(drop)
+}
+
+/// The kept jobs of one end. Each end has its own number, so successes never push a dead letter out.
+struct Shelf {
+    state: JobState,
+    /// The [floor](rows::first) of the shelf.
+    oldest_us: u64,
+    /// Jobs beyond the realm's number.
+    excess: u64,
+}
+
+fn shelves(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item = Shelf> {
+    JobState::ENDS.into_iter().filter_map(|state| {
+        let count = totals.counts.as_ref()?.of(state);
+        let oldest_us = *totals.oldest_us.get(state as usize)?;
+        (count > 0).then_some(Shelf {
+            state,
+            oldest_us,
+            excess: count.saturating_sub(rules.keep_jobs),
+        })
+    })
+}
+
+/// Deletes one old job, or raises the floor of a shelf.
+fn sweep(editor: &mut Editor<'_>) -> Result<bool, Fault> {
+    let (mut totals, rules, now_us) =
+        (editor.books().totals()?, editor.books().rules()?, editor.now_us);
+    let is_old = |ended_us: u64| ended_us.saturating_add(rules.keep_us) <= now_us;
+    let Some(shelf) =
+        shelves(&totals, &rules).find(|shelf| shelf.excess > 0 || is_old(shelf.oldest_us))
+    else {
+        return Ok(false);
+    };
+    let floor = filing::state_key(shelf.state, shelf.oldest_us, 0);
+    let first = rows::first(editor.scope, BY_STATE, &[shelf.state as u8], Bound::Included(&floor))?;
+    let job = editor.books().indexed(&first.ok_or_else(|| rows::missing("a counted job"))?)?;
+    *filing::slot(&mut totals.oldest_us, shelf.state) = job.changed_us;
+    editor.put(META, TOTALS, &totals)?;
+    if shelf.excess > 0 || is_old(job.changed_us) {
+        filing::forget(editor, &job)?;
+    }
+    Ok(true)
+}

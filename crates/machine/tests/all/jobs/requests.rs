@@ -1,0 +1,122 @@
+//! Requests, their times, and how long the realm keeps them.
+
+use super::*;
+use v1::job_fail::Cause;
+
+#[test]
+fn an_author_reads_nothing_through_a_worker_and_cancels_only_own_jobs() {
+    let mut world = house();
+    let reading = asking(v1::JobSpec { inputs: vec!["/secret".into()], ..work() });
+    world.refuses(&phone(), jobs::request(&reading), "sys/get");
+    world.ask_many(&founder(), &reading, 1);
+    world.refuses(&phone(), jobs::cancel(1), "sys/jobs.manage");
+    world.grant(grant(&phone(), "sys", jobs::MANAGE, ""));
+    output(&world.run(&phone(), jobs::cancel(1)));
+    world.refuses(&phone(), jobs::retry(1), "sys/get");
+}
+
+#[test]
+fn rubbish_is_refused_by_name() {
+    let mut world = house();
+    for (spec, words) in [
+        (v1::JobSpec::of("rm -rf"), "is no name"),
+        (to("out"), "is no path"),
+        (v1::JobSpec { folder: "../up".into(), ..work() }, "folder"),
+        (v1::JobSpec { arguments: "[1]".into(), ..work() }, "JSON object"),
+        (v1::JobSpec { arguments: " ".repeat(40_000), ..work() }, "at most 32768"),
+        (v1::JobSpec { attempts: 0, ..work() }, "attempts"),
+    ] {
+        world.refuses(&phone(), jobs::request(&asking(spec)), words);
+    }
+}
+
+#[test]
+fn an_idempotency_key_lasts_as_long_as_its_job() {
+    let mut world = house();
+    let keyed = |spec| v1::JobRequest { idempotency_key: "k".into(), ..asking(spec) };
+    assert_eq!([world.ask(&keyed(work())), world.ask(&keyed(work()))], [1, 1]);
+    world.refuses(&phone(), jobs::request(&keyed(to("/other"))), "does other work");
+    output(&world.run(&phone(), jobs::cancel(1)));
+    world.pass(6 * DAY);
+    assert_eq!(world.ask(&keyed(work())), 1);
+    world.pass(2 * DAY);
+    assert_eq!(world.ask(&keyed(work())), 2);
+}
+
+#[test]
+fn successes_push_no_dead_letter_out_and_a_group_keeps_counting() {
+    let mut world = house();
+    world.configure(&v1::JobRulesChange { keep_jobs: Some(2), ..Default::default() });
+    world.ask_many(&phone(), &v1::JobRequest { group: "g".into(), ..asking(work()) }, 6);
+    let attempts = world.claim(&desktop(), 6);
+    output(&world.run(&desktop(), failing(attempts[0], Cause::Permanent)));
+    attempts[1..].iter().for_each(|held| world.finish(*held));
+    world.pass(SECOND);
+    let view = world.view();
+    let kept: Vec<_> = (1..=6).filter(|id| Books::of(&view).job(*id).unwrap().is_some()).collect();
+    assert_eq!(kept, [1, 5, 6]);
+    assert_eq!(Books::of(&view).group("g").unwrap().unwrap().counts.unwrap().of(JobState::Done), 5);
+}
+
+#[test]
+fn a_full_queue_refuses_one_author_only() {
+    let mut world = house();
+    world.configure(&v1::JobRulesChange { queue_jobs: Some(2), ..Default::default() });
+    world.ask_many(&phone(), &asking(work()), 2);
+    world.refuses(&phone(), jobs::request(&asking(work())), "queue: is full");
+    world.ask_many(&founder(), &asking(work()), 1);
+    output(&world.run(&phone(), jobs::cancel(1)));
+    assert_eq!(world.ask(&asking(work())), 4);
+}
+
+#[test]
+fn a_job_that_is_due_later_than_any_lease_runs_once() {
+    let mut world = house();
+    world.ask(&v1::JobRequest {
+        start: within(3 * DAY),
+        ..asking(v1::JobSpec { deadline: within(DAY), ..work() })
+    });
+    for expected in [0, 0, 1, 0, 0] {
+        world.pass(DAY);
+        let attempts = world.claim(&desktop(), 9);
+        assert_eq!(attempts.len(), expected);
+        attempts.into_iter().for_each(|held| world.finish(held));
+    }
+}
+
+#[test]
+fn a_deadline_holds_before_its_tick() {
+    let mut world = house();
+    world.ask_many(&phone(), &asking(v1::JobSpec { deadline: within(SECOND), ..work() }), 2);
+    let held = world.claim(&desktop(), 1)[0];
+    world.now_us += SECOND;
+    world.refuses(&desktop(), result(held, &[]), "deadline");
+    assert_eq!(world.claim(&desktop(), 1), []);
+    assert_eq!(world.pass(0), ["jobs.dead"; 2]);
+}
+
+#[test]
+fn more_followers_than_a_tick_moves_learn_the_end_of_a_job_that_is_not_kept() {
+    let mut world = house();
+    world.configure(&v1::JobRulesChange { keep_jobs: Some(0), ..Default::default() });
+    world.ask_many(&phone(), &asking(work()), 2);
+    world.ask_many(&phone(), &v1::JobRequest { after: vec![2, 1, 2], ..asking(work()) }, 300);
+    for (held, queued) in world.claim(&desktop(), 9).into_iter().zip([0, 300]) {
+        world.finish(held);
+        world.pass(SECOND);
+        assert_eq!(world.jobs_in(JobState::Queued), queued);
+    }
+}
+
+#[test]
+fn followers_of_a_cancelled_job_die_and_can_be_retried_after_it() {
+    let mut world = house();
+    for after in [vec![], vec![1], vec![2]] {
+        world.ask(&v1::JobRequest { after, ..asking(work()) });
+    }
+    output(&world.run(&phone(), jobs::cancel(1)));
+    assert_eq!(world.pass(0), ["jobs.dead"; 2]);
+    world.refuses(&phone(), jobs::retry(2), "althing job retry 1");
+    (1..=3).for_each(|id| drop(output(&world.run(&phone(), jobs::retry(id)))));
+    assert_eq!(world.jobs_in(JobState::Blocked), 2);
+}

@@ -1,0 +1,68 @@
+//! Firings that are missed, overlap, or lack a grant.
+
+use super::*;
+use althing_protocol::{limits, sys};
+use v1::job_schedule::{Missed, Overlap};
+
+const HOUR: u64 = 3_600 * SECOND;
+
+fn hourly(missed: Missed, overlap: Overlap) -> v1::Instruction {
+    jobs::schedule(&v1::JobSchedule {
+        name: "tidy".into(),
+        cron: "0 * * * *".into(),
+        zone: "UTC0".into(),
+        zone_name: String::new(),
+        missed: missed.into(),
+        overlap: overlap.into(),
+        spec: Some(work()),
+    })
+}
+
+#[test]
+fn a_hundred_firings_are_missed_and_a_restart_sets_the_schedule_again() {
+    for (missed, jobs) in [(Missed::None, 0), (Missed::One, 1), (Missed::All, 100)] {
+        let mut world = house();
+        output(&world.run(&founder(), hourly(missed, Overlap::Skip)));
+        world.now_us += 100 * HOUR + HOUR / 2;
+        output(&world.run(&founder(), hourly(missed, Overlap::Skip)));
+        assert_eq!(world.pass(0).len(), jobs);
+        output(&world.run(&founder(), hourly(missed, Overlap::Allow)));
+        assert_eq!((world.pass(0).len(), world.pass(HOUR / 2).len()), (0, 1));
+    }
+}
+
+#[test]
+fn a_clock_that_goes_a_year_ahead_and_back_fires_nothing_twice() {
+    let mut world = house();
+    output(&world.run(&founder(), hourly(Missed::All, Overlap::Allow)));
+    assert_eq!(world.pass(365 * DAY).len(), limits::SCHEDULE_MISSED_MAX as usize);
+    world.now_us -= 365 * DAY;
+    assert_eq!(world.pass(2 * HOUR).len(), 0);
+    let held = world.claim(&desktop(), 1)[0];
+    world.finish(held);
+}
+
+#[test]
+fn overlap_decides_how_many_jobs_are_made_and_run() {
+    for (overlap, made, run) in
+        [(Overlap::Skip, 1, 1), (Overlap::Queue, 3, 1), (Overlap::Allow, 3, 3)]
+    {
+        let mut world = house();
+        output(&world.run(&founder(), hourly(Missed::One, overlap)));
+        assert_eq!((0..3).flat_map(|_| world.pass(HOUR)).count(), made);
+        assert_eq!(world.claim(&desktop(), 2).len() + world.claim(&laptop(), 2).len(), run);
+    }
+}
+
+#[test]
+fn a_schedule_acts_only_while_its_author_may() {
+    let mut world = house();
+    let granted = world.grant(grant(&phone(), "sys", jobs::SCHEDULE, ""));
+    output(&world.run(&phone(), hourly(Missed::One, Overlap::Allow)));
+    world.grant(grant(&laptop(), "sys", jobs::SCHEDULE, ""));
+    world.refuses(&laptop(), jobs::unschedule("tidy"), "sys/jobs.manage");
+    output(&world.run(&founder(), sys::revoke(granted)));
+    assert_eq!(world.pass(HOUR).len(), 0);
+    let row = Books::of(&world.view()).schedules().unwrap().remove(0);
+    assert!(row.is_refused && row.skipped.contains("sys/jobs.schedule"), "{row:?}");
+}

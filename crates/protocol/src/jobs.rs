@@ -1,0 +1,199 @@
+//! Builders of the instructions `sys/jobs.*`, their grants, and the rules that machine and workers share.
+
+use crate::{Need, SYS, limits, sys::instruction, v1};
+use data_encoding::HEXLOWER;
+use std::{borrow::Cow, fmt};
+use v1::{JobState, job_requirement::Test};
+
+/// The grant for requests. Its paths are the job type and each place.
+pub const REQUEST: &str = "jobs.request";
+/// The one grant for all methods of a worker.
+pub const CLAIM: &str = "jobs.claim";
+/// The grant to cancel one's own jobs.
+pub const CANCEL: &str = "jobs.cancel";
+/// The grant to retry one's own jobs.
+pub const RETRY: &str = "jobs.retry";
+/// The grant to set and remove one's own schedules. Its path is the name of the schedule.
+pub const SCHEDULE: &str = "jobs.schedule";
+/// The grant for the rules of the queue, and for jobs and schedules of other authors.
+pub const MANAGE: &str = "jobs.manage";
+/// The grant for all queries.
+pub const READ: &str = "jobs.read";
+
+/// The task NAME is installed if the key `TASKS/NAME` exists.
+pub const TASKS: &str = "/.althing/tasks";
+
+/// Asks for a job.
+pub fn request(args: &v1::JobRequest) -> v1::Instruction {
+    instruction(REQUEST, args)
+}
+
+/// Describes a worker of the author.
+pub fn offer(args: &v1::JobOffer) -> v1::Instruction {
+    instruction("jobs.offer", args)
+}
+
+/// Takes the next jobs that fit a worker.
+pub fn claim(args: &v1::JobClaim) -> v1::Instruction {
+    instruction(CLAIM, args)
+}
+
+/// Moves the end of a job's lease ahead.
+pub fn renew(args: &v1::JobHeld) -> v1::Instruction {
+    instruction("jobs.renew", args)
+}
+
+/// Reports on an attempt, and renews its lease.
+pub fn progress(args: &v1::JobProgress) -> v1::Instruction {
+    instruction("jobs.progress", args)
+}
+
+/// Writes the result of a job and ends the job, both or neither.
+pub fn complete(args: &v1::JobComplete) -> v1::Instruction {
+    instruction("jobs.complete", args)
+}
+
+/// Ends an attempt without a result.
+pub fn fail(args: &v1::JobFail) -> v1::Instruction {
+    instruction("jobs.fail", args)
+}
+
+/// Ends an open job.
+pub fn cancel(id: u64) -> v1::Instruction {
+    instruction(CANCEL, &v1::JobId { id })
+}
+
+/// Gives a dead or cancelled job all its attempts again. Ends the wait of a delayed job.
+pub fn retry(id: u64) -> v1::Instruction {
+    instruction(RETRY, &v1::JobId { id })
+}
+
+/// Changes the rules of the queue.
+pub fn configure(args: &v1::JobRulesChange) -> v1::Instruction {
+    instruction("jobs.configure", args)
+}
+
+/// Sets a schedule, or replaces the schedule of that name.
+pub fn schedule(args: &v1::JobSchedule) -> v1::Instruction {
+    instruction(SCHEDULE, args)
+}
+
+/// Removes a schedule. Its jobs stay.
+pub fn unschedule(name: impl Into<String>) -> v1::Instruction {
+    instruction("jobs.unschedule", &v1::JobScheduleName { name: name.into() })
+}
+
+/// The path of the package that a worker runs if `job_type` is none of its host commands.
+pub fn package_path(job_type: &str) -> String {
+    if job_type.starts_with('/') { job_type.to_owned() } else { format!("{TASKS}/{job_type}") }
+}
+
+/// Whether the selector of a limit or a pause means jobs of this type with these requirements.
+pub fn selects(selector: &str, job_type: &str, requires: &[v1::JobRequirement]) -> bool {
+    match selector.split_once('=') {
+        Some(("type", name)) => name == job_type,
+        Some((label, value)) => requires.iter().any(|one| {
+            one.label == label && matches!(&one.test, Some(Test::Equals(own)) if own == value)
+        }),
+        None => selector == "*" || requires.iter().any(|one| one.label == selector),
+    }
+}
+
+impl v1::JobSpec {
+    /// A job of this type with the usual attempts and back-off.
+    pub fn of(job_type: impl Into<String>) -> Self {
+        Self { job_type: job_type.into(), attempts: 3, backoff_us: 10_000_000, ..Self::default() }
+    }
+
+    /// The grants of the author. A worker must not read for an author who may not read.
+    pub fn needs(&self) -> Vec<Need> {
+        let at = |method, path: &String| Need::new(SYS, method).at(path.as_str());
+        let mut needs = vec![at(REQUEST, &self.job_type)];
+        needs.extend(self.places.iter().map(|place| at(REQUEST, place)));
+        needs.extend(self.inputs.iter().map(|input| at("get", input)));
+        // No owner has chosen such a package, so the author decides each byte of the result.
+        if self.job_type.starts_with('/') {
+            needs.push(at("get", &self.job_type));
+            needs.extend(self.places.iter().map(|place| at("put", place)));
+        }
+        needs
+    }
+}
+
+impl v1::Job {
+    /// Whether the job may be the reason why its workers fell silent.
+    pub fn is_suspect(&self) -> bool {
+        self.lost >= 2
+    }
+}
+
+impl v1::JobWorker {
+    /// The value of a label. The labels `worker` and `key` are the name and the key of the worker.
+    pub fn label(&self, name: &str) -> Option<Cow<'_, str>> {
+        let offer = self.offer.as_ref()?;
+        Some(match name {
+            "key" => HEXLOWER.encode(&self.key).into(),
+            "worker" => offer.name.as_str().into(),
+            _ => offer.labels.iter().find(|label| label.name == name)?.value.as_str().into(),
+        })
+    }
+
+    /// Whether the labels of the worker meet `requirement`.
+    pub fn meets(&self, requirement: &v1::JobRequirement) -> bool {
+        match (self.label(&requirement.label), &requirement.test) {
+            (Some(value), Some(Test::Equals(wanted))) => value == *wanted,
+            (Some(value), Some(Test::AtLeast(least))) => {
+                value.parse().is_ok_and(|number: u64| number >= *least)
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether the worker has stopped, or has missed two offers.
+    pub fn is_away(&self, now_us: u64) -> bool {
+        self.offer.as_ref().is_none_or(|offer| offer.slots == 0)
+            || now_us.saturating_sub(self.offered_us) > limits::WORKER_OFFER_EVERY_US * 5 / 2
+    }
+}
+
+impl fmt::Display for v1::JobRequirement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.test {
+            Some(Test::Equals(value)) => write!(f, "{}={value}", self.label),
+            Some(Test::AtLeast(least)) => write!(f, "{}>={least}", self.label),
+            None => f.write_str(&self.label),
+        }
+    }
+}
+
+impl JobState {
+    /// The states of a job that has not ended.
+    pub const OPEN: [Self; 4] = [Self::Queued, Self::Delayed, Self::Blocked, Self::Running];
+    /// The three ends of a job.
+    pub const ENDS: [Self; 3] = [Self::Done, Self::Dead, Self::Cancelled];
+
+    /// Whether a job in this state has not ended.
+    pub fn is_open(self) -> bool {
+        Self::OPEN.contains(&self)
+    }
+
+    /// The word for the state. When a job enters the state, `sys` emits the event `jobs.WORD`.
+    pub fn word(self) -> &'static str {
+        match self {
+            Self::Queued => "queued",
+            Self::Delayed => "delayed",
+            Self::Blocked => "blocked",
+            Self::Running => "running",
+            Self::Done => "done",
+            Self::Dead => "dead",
+            Self::Cancelled => "cancelled",
+        }
+    }
+}
+
+impl v1::JobCounts {
+    /// The number for `state`.
+    pub fn of(&self, state: JobState) -> u64 {
+        self.by_state.get(state as usize).copied().unwrap_or(0)
+    }
+}

@@ -1,0 +1,69 @@
+//! Builders of the instructions `sys/leases.*`, and the rules of a lease.
+
+use crate::{Error, Need, PublicKey, Result, SYS, limits, sys::instruction, v1};
+
+/// The one grant for all methods. Its path is the name of the lease.
+pub const HOLD: &str = "leases.hold";
+/// The grant for the list of leases.
+pub const READ: &str = "leases.read";
+/// The event for each key that disappears with its lease. The data is the holder's 64 hex digits, a space
+/// and the key.
+pub const KEY_DELETED: &str = "leases.key_deleted";
+
+/// The grant for the lease `name`.
+pub fn need(name: &str) -> Need {
+    Need::new(SYS, HOLD).at(name)
+}
+
+/// Takes a name that nobody holds.
+pub fn acquire(args: &v1::LeaseAcquire) -> v1::Instruction {
+    instruction("leases.acquire", args)
+}
+
+/// Moves the end of a lease ahead.
+pub fn renew(args: &v1::LeaseHeld) -> v1::Instruction {
+    instruction("leases.renew", args)
+}
+
+/// Ends a lease now.
+pub fn release(args: &v1::LeaseHeld) -> v1::Instruction {
+    instruction("leases.release", args)
+}
+
+/// Runs a transaction only while the author holds a lease.
+pub fn txn(args: &v1::LeaseTxn) -> v1::Instruction {
+    instruction("leases.txn", args)
+}
+
+/// # Errors
+/// `invalid`, if no lease may last `ttl_us`.
+pub fn check_ttl(ttl_us: u64) -> Result<()> {
+    if (limits::LEASE_US_MIN..=limits::LEASE_US_MAX).contains(&ttl_us) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!("ttl of the lease: {} ms, wants 1 s to 24 h", ttl_us / 1_000)))
+}
+
+impl v1::Lease {
+    /// The lease that the entry `index` gives at `now_us`.
+    pub fn new(holder: &PublicKey, index: u64, now_us: u64, ttl_us: u64) -> Self {
+        let ends_us = now_us.saturating_add(ttl_us);
+        Self { holder: holder.0.to_vec(), fence: index, ttl_us, ends_us }
+    }
+
+    /// Moves the end ahead of `now_us`.
+    pub fn renew(&mut self, now_us: u64) {
+        self.ends_us = now_us.saturating_add(self.ttl_us);
+    }
+
+    /// Why `key` does not hold this lease with `fence` at `now_us`. None if the key holds it.
+    pub fn objection(&self, key: &PublicKey, fence: u64, now_us: u64) -> Option<String> {
+        if fence != self.fence {
+            Some(format!("the lease has the fence {}, not {fence}", self.fence))
+        } else if self.holder != key.0 {
+            Some("another key holds the lease".to_owned())
+        } else {
+            (self.ends_us <= now_us).then(|| "the lease has run out".to_owned())
+        }
+    }
+}

@@ -1,10 +1,19 @@
 //! What every command has: the global flags, where to print, and the node to talk to.
 
-use crate::{answer, output::Output, values};
+use crate::{
+    answer,
+    commands::outbox,
+    exit::{Outcome, Stop},
+    output::Output,
+    values,
+};
 use althing_capsules::{Concluded, Unsigned};
-use althing_client::{Client, Endpoint, Keystore, Options, Token};
+use althing_client::{
+    Client, Endpoint, Keystore, Options, Token,
+    outbox::{Destination, Outbox},
+};
 use althing_operations::{Freshness, sys::TxnOutput};
-use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey};
+use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey};
 use clap::Args;
 use etcetera::BaseStrategy as _;
 use serde::de::DeserializeOwned;
@@ -43,6 +52,9 @@ pub(crate) struct Globals {
         global = true,
         env = "ALTHING_KEY", value_name = "NAME", hide_env_values = true, help_heading = NODE)]
     pub key: Option<String>,
+    /// Sign the command into the outbox of --key, without a connection; see `althing outbox`
+    #[arg(long, global = true, help_heading = NODE)]
+    pub later: bool,
     /// How fresh a read is: linearizable (the default), local, or at-least=INDEX
     #[arg(long, global = true, value_name = "FRESHNESS", default_value_t, hide_default_value = true, help_heading = NODE)]
     pub read: Freshness,
@@ -123,7 +135,63 @@ impl Context {
         })
     }
 
-    /// Connects to the node.
+    /// The outbox of the key that signs.
+    pub(crate) fn outbox(&self) -> Result<Outbox> {
+        let name = self.globals.key.as_deref().ok_or_else(|| {
+            Error::invalid(
+                "outbox: belongs to a key, and no key is named; add --key NAME (see `althing key list`)",
+            )
+        })?;
+        Outbox::of(&self.keystore()?, name)
+    }
+
+    /// With `--later`, signs a replicated action into the outbox and ends the command.
+    pub(crate) fn defer(&self, operation: &str, input: &Value) -> Outcome {
+        if self.globals.later { outbox::later::keep(self, operation, input) } else { Ok(()) }
+    }
+
+    /// Runs the one replicated action of a command, unless [`Self::defer`] takes the action.
+    pub(crate) async fn act<T: DeserializeOwned>(
+        &self,
+        operation: &str,
+        input: Value,
+    ) -> Result<T, Stop> {
+        self.defer(operation, &input)?;
+        Ok(self.remote().await?.ask(operation, input).await?)
+    }
+
+    /// Refuses `--later` for a `thing` that needs an answer of the node.
+    pub(crate) fn refuse_later(&self, thing: &str) -> Result<()> {
+        if !self.globals.later {
+            return Ok(());
+        }
+        Err(Error::invalid(format!(
+            "--later: {thing} needs an answer of the node, so the command cannot wait in the outbox; \
+             leave out --later"
+        )))
+    }
+
+    /// The realm that [`Self::remote`] would reach. Needs no connection.
+    pub(crate) fn destination(&self) -> Result<Destination> {
+        if let Some(token) = self.globals.token_file.as_deref().map(token).transpose()? {
+            if let Some(realm) = token.read()?.realm() {
+                return Ok(Destination::Realm(realm));
+            }
+            if let Some(url) = &self.globals.url {
+                return Ok(Destination::Url(Endpoint::new(url, token).url));
+            }
+        }
+        let data = self.data()?;
+        realm_in(&data).map(Destination::Realm).ok_or_else(|| {
+            Error::not_found(format!(
+                "data directory {}: holds no realm to sign for; name the realm with --data DIR or \
+                 --token-file FILE",
+                data.display()
+            ))
+        })
+    }
+
+    /// Connects to the node. With `--key`, flushes the key's outbox.
     ///
     /// # Errors
     /// `unavailable`, when none runs there.
@@ -131,7 +199,21 @@ impl Context {
         self.connect(ANSWER_WAIT).await
     }
 
+    /// Connects to the node, for the command that flushes the outbox itself.
+    pub(crate) async fn unflushed_remote(&self) -> Result<Remote> {
+        self.dial(ANSWER_WAIT).await
+    }
+
     async fn connect(&self, answer_timeout: Duration) -> Result<Remote> {
+        let remote = self.dial(answer_timeout).await?;
+        if remote.signs() {
+            outbox::flush_first(self, &remote.client).await?;
+        }
+        Ok(remote)
+    }
+
+    async fn dial(&self, answer_timeout: Duration) -> Result<Remote> {
+        self.refuse_later("this form of the command")?;
         let session_file = match &self.globals.key {
             Some(name) => Some(self.keystore()?.session_file(name)?),
             None => None,
@@ -150,7 +232,7 @@ impl Context {
 
     /// The nodes to ask, one after the other: the one that the user names, the one on this machine, or those that
     /// the token names.
-    fn endpoints(&self) -> Result<Vec<Endpoint>> {
+    pub(crate) fn endpoints(&self) -> Result<Vec<Endpoint>> {
         if let (None, Some(path)) = (&self.globals.url, &self.globals.token_file) {
             let token = token(path)?;
             let named = Endpoint::of_token(&token)?;
@@ -172,9 +254,8 @@ impl Context {
     /// Whether a node of the token's realm runs on this machine.
     fn is_here(&self, token: &Token) -> Result<bool> {
         let data = self.data()?;
-        let id = std::fs::read_to_string(data.join("realm/id")).unwrap_or_default();
-        let realm = token.read()?.realm().map(|realm| realm.to_string());
-        Ok(realm.is_some_and(|realm| id.contains(&realm)) && Endpoint::discover(&data).is_ok())
+        let realm = token.read()?.realm();
+        Ok(realm.is_some() && realm == realm_in(&data) && Endpoint::discover(&data).is_ok())
     }
 
     /// Connects to the node, for a question that takes it long.
@@ -192,6 +273,11 @@ impl Context {
     pub(crate) fn endpoint(&self) -> Result<Endpoint> {
         Ok(self.endpoints()?.remove(0))
     }
+}
+
+/// The realm that a data directory holds.
+fn realm_in(data: &Path) -> Option<RealmId> {
+    std::fs::read_to_string(data.join("realm/id")).ok()?.lines().nth(1)?.parse().ok()
 }
 
 fn token(path: &Path) -> Result<Token> {

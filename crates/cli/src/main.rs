@@ -27,6 +27,8 @@ use std::process::ExitCode;
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 fn main() -> ExitCode {
+    althing_jobs::serve_if_helper();
     althing_ocr::serve_if_worker();
+    commands::lock::serve_if_guard();
     cli::main()
 }

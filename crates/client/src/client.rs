@@ -76,7 +76,7 @@ pub struct Client {
     kept: Option<KeptSession>,
     has_given_up: AtomicBool,
     /// What a client can sign itself.
-    actions: Registry,
+    pub(crate) actions: Registry,
 }
 
 impl fmt::Debug for Client {
@@ -179,7 +179,8 @@ impl Client {
         let refused = |kind| matches!(&tried.answer, Err(error) if error.kind == kind);
         // An earlier command that was cut off may have used the number.
         let is_taken = refused(Kind::Conflict) && session.is_resumed;
-        let is_closed = refused(Kind::NotFound) && !self.is_open(&session).await?;
+        let is_closed =
+            refused(Kind::NotFound) && !self.is_open(&session.author, session.number).await?;
         if !tried.is_refused || !(is_taken || is_closed) {
             return tried.answer;
         }
@@ -213,7 +214,7 @@ impl Client {
     }
 
     /// Sends the same envelope until the node decides.
-    async fn send(&self, envelope: &v1::Envelope) -> Tried<Vec<v1::Outcome>> {
+    pub(crate) async fn send(&self, envelope: &v1::Envelope) -> Tried<Vec<v1::Outcome>> {
         let attempt = || async {
             let mut stub = self.stub.clone();
             let reply = self.answer(stub.submit(envelope.clone())).await?;
@@ -223,6 +224,23 @@ impl Client {
             }
         };
         retry(self.options.retry, is_passing, attempt).await
+    }
+
+    /// Opens a session in which the caller numbers and signs. Gives the realm and the session's number.
+    ///
+    /// # Errors
+    /// `denied` when the key holds no grant in the realm.
+    pub async fn new_session(&self, label: &str) -> Result<(RealmId, u64)> {
+        let session = self.open_session(self.key()?, label).await?;
+        Ok((session.realm, session.number))
+    }
+
+    /// Submits an envelope that the caller signed. The caller may send it again, to any node.
+    ///
+    /// # Errors
+    /// As [`Self::submit`].
+    pub async fn submit_envelope(&self, envelope: &v1::Envelope) -> Result<Vec<v1::Outcome>> {
+        self.send(envelope).await.answer
     }
 
     /// Opens a stream with a session of its own, for many batches in flight.
@@ -314,7 +332,7 @@ impl Client {
         }
     }
 
-    fn key(&self) -> Result<&SecretKey> {
+    pub(crate) fn key(&self) -> Result<&SecretKey> {
         self.key.as_ref().ok_or_else(|| {
             Error::invalid(
                 "client: has no key to sign with; connect with a key, or call an operation",
@@ -323,7 +341,7 @@ impl Client {
     }
 
     /// The session of single submits. Opened once, however many ask for it at the same time.
-    async fn session(&self, key: &SecretKey) -> Result<Arc<Session>> {
+    pub(crate) async fn session(&self, key: &SecretKey) -> Result<Arc<Session>> {
         let mut slot = self.session.lock().await;
         if let Some(session) = slot.as_ref().filter(|session| !session.has_gap()) {
             return Ok(Arc::clone(session));
@@ -354,7 +372,7 @@ impl Client {
     }
 
     /// Drops `session` unless somebody else has replaced it.
-    async fn forget(&self, session: &Session) {
+    pub(crate) async fn forget(&self, session: &Session) {
         let mut slot = self.session.lock().await;
         if slot.as_ref().is_some_and(|current| current.number == session.number) {
             *slot = None;
@@ -382,9 +400,9 @@ impl Client {
         Err(last.unwrap_or_else(|| Error::conflict("session: could not be opened")))
     }
 
-    async fn is_open(&self, session: &Session) -> Result<bool> {
-        let open = self.sessions(&session.author).await?.sessions;
-        Ok(open.iter().any(|open| open.session == session.number))
+    pub(crate) async fn is_open(&self, author: &PublicKey, session: u64) -> Result<bool> {
+        let open = self.sessions(author).await?.sessions;
+        Ok(open.iter().any(|open| open.session == session))
     }
 
     async fn sessions(&self, author: &PublicKey) -> Result<session::ListOutput> {
@@ -395,7 +413,7 @@ impl Client {
             .map_err(|e| Error::internal(format!("answer to {}: {e}", session::LIST)))
     }
 
-    async fn realm(&self) -> Result<RealmId> {
+    pub(crate) async fn realm(&self) -> Result<RealmId> {
         const STATUS: &str = "query:realm.status.v1";
         let status = self.call_remote(STATUS, &json!({}), Freshness::Local, is_passing).await?;
         status["realm"]

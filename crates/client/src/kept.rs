@@ -17,6 +17,11 @@ const HEADER: &str = "althing session v1";
 /// The file, in bytes.
 const FILE_BYTES_MAX: u64 = 1 << 10;
 
+/// The number of the session in `realm`, even while another process uses the session.
+pub(crate) fn peek(path: &Path, realm: &RealmId) -> Option<u64> {
+    KeptSession(File::open(path).ok()?).number(realm)
+}
+
 /// The file with the number, held by one process at a time.
 #[derive(Debug)]
 pub(crate) struct KeptSession(File);

@@ -259,7 +259,7 @@ fn damaged(path: &Path, reason: &str) -> Error {
     ))
 }
 
-fn failed(path: &Path, error: &io::Error) -> Error {
+pub(crate) fn failed(path: &Path, error: &io::Error) -> Error {
     let message = format!("{}: {error}", path.display());
     match error.kind() {
         io::ErrorKind::PermissionDenied => Error::denied(message),

@@ -10,6 +10,7 @@ mod endpoint;
 mod http;
 mod kept;
 mod keystore;
+pub mod outbox;
 mod retry;
 mod secure;
 mod session;

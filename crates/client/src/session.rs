@@ -123,6 +123,11 @@ impl Session {
         self.window().has_gap
     }
 
+    /// The sequence number that is taken next.
+    pub(crate) fn next(&self) -> u64 {
+        self.window().next
+    }
+
     /// The next `count` numbers, if the window has room.
     pub(crate) fn try_take(self: &Arc<Self>, count: usize) -> Option<Numbers> {
         let sequence = self.window().take(count as u64)?;

@@ -38,10 +38,9 @@ pub(crate) enum Command {
 }
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
-    let remote = context.remote().await?;
     match command {
         Command::List => {
-            let list = remote.client.operations().await?;
+            let list = context.remote().await?.client.operations().await?;
             context.out.show(&json!({ "operations": list }), || {
                 let row = |operation: &Descriptor| {
                     vec![operation.name.clone(), operation.summary.clone()]
@@ -50,7 +49,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             })
         }
         Command::Describe { name } => {
-            let list = remote.client.operations().await?;
+            let list = context.remote().await?.client.operations().await?;
             let own = name.replacen(".input.v", ".v", 1);
             let found = list.iter().find(|operation| operation.name == own).ok_or_else(|| {
                 Error::not_found(format!(
@@ -61,7 +60,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         }
         Command::Call { name, input } => {
             let input = input.read_json(2 * limits::ENVELOPE_BYTES_MAX)?;
-            let output = remote.call(&name, input).await?;
+            let output: Value = context.act(&name, input).await?;
             context.out.show(&output, || shown(&output))
         }
     }

@@ -99,11 +99,12 @@ impl Method {
 }
 
 pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
+    const CALL: &str = "action:program.call.v1";
     let input = args.method.input()?;
+    context.defer(CALL, &input)?;
     let remote = context.remote().await?;
     arguments::check(&remote, By::Call, &input).await?;
-    let Answer::<CallOutput> { output: called, json } =
-        remote.ask("action:program.call.v1", input).await?;
+    let Answer::<CallOutput> { output: called, json } = remote.ask(CALL, input).await?;
     given(context, &json, called.output, called.output_base64)?;
     if context.verbose() {
         let pairs = [("index", called.index.to_string()), ("fuel", output::number(called.fuel))];

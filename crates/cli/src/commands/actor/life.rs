@@ -51,8 +51,7 @@ pub(crate) struct Remove {
 
 pub(super) async fn spawn(context: &Context, args: Spawn) -> Outcome {
     let input = json!({ "actor": args.actor, "program": args.program });
-    let output: Answer<InfoOutput> =
-        context.remote().await?.ask("action:actor.spawn.v1", input).await?;
+    let output: Answer<InfoOutput> = context.act("action:actor.spawn.v1", input).await?;
     context.out.show(&output, || {
         let entry = output.index;
         format!("{}: an actor of {}, from entry {entry}", args.actor, args.program)
@@ -61,8 +60,7 @@ pub(super) async fn spawn(context: &Context, args: Spawn) -> Outcome {
 
 pub(super) async fn stop(context: &Context, args: Stop) -> Outcome {
     let input = json!({ "actor": args.actor });
-    let output: Answer<InfoOutput> =
-        context.remote().await?.ask("action:actor.stop.v1", input).await?;
+    let output: Answer<InfoOutput> = context.act("action:actor.stop.v1", input).await?;
     context.out.show(&output, || {
         format!("{}: takes no more messages, from entry {}", args.actor, output.index)
     })

@@ -59,15 +59,13 @@ impl Message {
 
 pub(super) async fn send(context: &Context, args: Send) -> Outcome {
     let input = args.message.input()?;
-    let output: Answer<WaitingOutput> =
-        context.remote().await?.ask("action:actor.send.v1", input).await?;
+    let output: Answer<WaitingOutput> = context.act("action:actor.send.v1", input).await?;
     context.out.show(&output, || format!("{}: sent, entry {}", args.message.actor, output.index))
 }
 
 pub(super) async fn request(context: &Context, args: Request) -> Outcome {
     let input = args.message.input()?;
-    let output: Answer<ReplyOutput> =
-        context.remote().await?.ask("action:actor.request.v1", input).await?;
+    let output: Answer<ReplyOutput> = context.act("action:actor.request.v1", input).await?;
     context.out.show(&output, || match &output.state {
         Some(state) => shown(state),
         None => format!(

@@ -11,7 +11,7 @@ use crate::{
 use althing_node::outputs::actors;
 use althing_operations::{actor::ShownTimer, sys::Done};
 use althing_protocol::{Error, Result};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 /// Characters of a message on a line.
@@ -106,7 +106,7 @@ pub(super) async fn send_at(context: &Context, args: SendAt) -> Outcome {
         "actor": args.actor, "timer": args.timer, "at_us": at_us,
         "message": message(&args.message)?,
     });
-    let output = context.remote().await?.call("action:actor.send_at.v1", input).await?;
+    let output: Value = context.act("action:actor.send_at.v1", input).await?;
     context.out.show(&output, || {
         format!("{}: timer {} at {}", args.actor, args.timer, output::time(at_us))
     })
@@ -121,7 +121,7 @@ pub(super) async fn send_every(context: &Context, args: SendEvery) -> Outcome {
     if let Some(first) = args.first {
         input["first_us"] = us(first)?.into();
     }
-    let output = context.remote().await?.call("action:actor.send_every.v1", input).await?;
+    let output: Value = context.act("action:actor.send_every.v1", input).await?;
     context.out.show(&output, || {
         let period = humantime::format_duration(args.period);
         format!("{}: timer {} every {period}", args.actor, args.timer)
@@ -130,7 +130,7 @@ pub(super) async fn send_every(context: &Context, args: SendEvery) -> Outcome {
 
 pub(super) async fn cancel(context: &Context, args: Cancel) -> Outcome {
     let input = json!({ "actor": args.actor, "timer": args.timer });
-    let output: Answer<Done> = context.remote().await?.ask("action:actor.cancel.v1", input).await?;
+    let output: Answer<Done> = context.act("action:actor.cancel.v1", input).await?;
     context.out.show(&output, || {
         let entry = output.index;
         format!("{}: timer {} ended, entry {entry}", args.actor, args.timer)

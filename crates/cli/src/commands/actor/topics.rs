@@ -88,8 +88,7 @@ impl Topic {
 
 pub(super) async fn subscribe(context: &Context, args: Subscribe) -> Outcome {
     let topic = args.topic;
-    let output: Answer<Done> =
-        context.remote().await?.ask("action:actor.subscribe.v1", topic.input()).await?;
+    let output: Answer<Done> = context.act("action:actor.subscribe.v1", topic.input()).await?;
     context.out.show(&output, || {
         let entry = output.index;
         format!("{}: subscribed to {}, from entry {entry}", topic.actor, topic.named())
@@ -98,8 +97,7 @@ pub(super) async fn subscribe(context: &Context, args: Subscribe) -> Outcome {
 
 pub(super) async fn unsubscribe(context: &Context, args: Unsubscribe) -> Outcome {
     let topic = args.topic;
-    let output: Answer<Done> =
-        context.remote().await?.ask("action:actor.unsubscribe.v1", topic.input()).await?;
+    let output: Answer<Done> = context.act("action:actor.unsubscribe.v1", topic.input()).await?;
     context.out.show(&output, || {
         let entry = output.index;
         format!("{}: no longer subscribed to {}, from entry {entry}", topic.actor, topic.named())

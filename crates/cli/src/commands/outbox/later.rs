@@ -1,0 +1,97 @@
+//! `--later`: the commands that take the flag, and their way into the outbox.
+
+use crate::{
+    cli::Cli,
+    context::Context,
+    exit::{Outcome, Stop},
+    output::preview,
+};
+use althing_client::shell_word;
+use althing_protocol::{Error, Result};
+use clap::CommandFactory as _;
+use serde_json::{Value, json};
+
+/// The commands that are one replicated action. Each calls [`Context::act`] or [`Context::defer`].
+const COMMANDS: &[&str] = &[
+    "kv put",
+    "kv del",
+    "kv txn",
+    "call",
+    "ops call",
+    "job submit",
+    "job cancel",
+    "job retry",
+    "actor spawn",
+    "actor send",
+    "actor request",
+    "actor stop",
+    "actor send-at",
+    "actor send-every",
+    "actor cancel",
+    "actor subscribe",
+    "actor unsubscribe",
+];
+
+/// Characters of the command line that the outbox keeps as a title.
+const TITLE_WIDTH: usize = 100;
+
+/// Refuses `--later` for all other commands, before such a command does anything.
+pub(crate) fn check(context: &Context) -> Result<()> {
+    if !context.globals.later {
+        return Ok(());
+    }
+    let matches = Cli::command().get_matches();
+    let path = std::iter::successors(matches.subcommand(), |(_, below)| below.subcommand());
+    let name = Vec::from_iter(path.map(|(name, _)| name)).join(" ");
+    if COMMANDS.contains(&name.as_str()) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "--later: `althing {name}` cannot wait in the outbox, and did not run; leave out --later. \
+         These commands can wait: {}",
+        COMMANDS.join(", ")
+    )))
+}
+
+/// Signs an action into the outbox, and ends the command.
+pub(crate) fn keep(context: &Context, operation: &str, input: &Value) -> Outcome {
+    let outbox = context.outbox()?;
+    let name = outbox.name();
+    let key = context.keystore()?.load(name)?;
+    let words = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned());
+    let id = outbox.push(&key, &context.destination()?, &title(words), operation, input.clone())?;
+    let document = json!({ "outbox": name, "command": id, "state": "waiting" });
+    context.out.show(&document, || format!("command {id} waits in the outbox of {name}"))?;
+    Err(Stop::Deferred)
+}
+
+/// The command line without the global flags.
+fn title(mut words: impl Iterator<Item = String>) -> String {
+    let cli = Cli::command();
+    let mut kept = Vec::new();
+    while let Some(word) = words.next() {
+        let long = word.strip_prefix("--").and_then(|flag| flag.split('=').next());
+        match long.and_then(|long| cli.get_arguments().find(|flag| flag.get_long() == Some(long))) {
+            Some(flag) if flag.get_action().takes_values() && !word.contains('=') => {
+                drop(words.next())
+            }
+            Some(_) => {}
+            None => kept.push(shell_word(&word)),
+        }
+    }
+    preview(kept.join(" ").as_bytes(), TITLE_WIDTH)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_listed_commands_exist() {
+        let cli = Cli::command();
+        for name in COMMANDS {
+            let found = name.split(' ').try_fold(&cli, |above, word| above.find_subcommand(word));
+            assert!(found.is_some(), "{name}");
+        }
+    }
+}

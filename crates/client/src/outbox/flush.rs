@@ -1,0 +1,276 @@
+//! Sends the commands of an outbox. Only one command is in flight, because no command may run after
+//! a refusal.
+
+use super::{
+    Command, Outbox, State,
+    folder::{Front, Place},
+    record::Seat,
+};
+use crate::{Client, retry::Tried, session::Fate};
+use althing_protocol::{Batch, Error, Kind, Result, v1, verify};
+use futures::{FutureExt, future::BoxFuture};
+use serde_json::Value;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How often a flush looks whether the flush of another process has ended.
+const LOCK_POLL: Duration = Duration::from_millis(20);
+
+/// A command that a flush has passed.
+#[derive(Debug)]
+pub struct Report<'a> {
+    /// The command's number.
+    pub id: u64,
+    /// The command.
+    pub command: &'a Command,
+    /// The output of its action. None if the outcome is unknown.
+    pub output: Option<&'a Value>,
+}
+
+/// The counts of a flush that came to its end.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Flushed {
+    /// Commands that took effect and left the outbox.
+    pub done: u64,
+    /// Commands that stay with [`State::Unknown`].
+    pub unknown: u64,
+    /// Commands that stay for other realms.
+    pub elsewhere: u64,
+}
+
+impl Outbox {
+    /// Sends the commands for the realm of `client`, in order. Call it before `client` signs anything
+    /// else: a sent command may own the next sequence number of the key's session.
+    ///
+    /// # Errors
+    /// Names the first command that is refused, damaged or without an answer. That command and all
+    /// later commands stay. `conflict` when another process flushes for longer than an answer may take.
+    pub fn flush<'a>(
+        &'a self,
+        client: &'a Client,
+        report: &'a mut (dyn FnMut(Report<'_>) + Send),
+    ) -> BoxFuture<'a, Result<Flushed>> {
+        async move {
+            let all = self.folder.places()?;
+            if all.is_empty() {
+                return Ok(Flushed::default());
+            }
+            let realm = client.realm().await?;
+            let own = Vec::from_iter(all.iter().filter(|place| place.realm == realm).copied());
+            let counts =
+                Flushed { elsewhere: (all.len() - own.len()) as u64, ..Flushed::default() };
+            if own.is_empty() {
+                return Ok(counts);
+            }
+            let front = self.lock_front(client.options.answer_timeout).await?;
+            let flush = Flush { outbox: self, client, front };
+            let counts = flush.all(own, counts, report).await;
+            self.folder.sync().and(counts)
+        }
+        .boxed()
+    }
+
+    /// Opens the key's session unless it is open, and notes the session for [`Self::push`].
+    ///
+    /// # Errors
+    /// `denied` when the key holds no grant in the realm.
+    pub fn open_session<'a>(&'a self, client: &'a Client) -> BoxFuture<'a, Result<()>> {
+        async move {
+            let session = client.session(client.key()?).await?;
+            let tail = self.folder.lock_tail()?;
+            let mut head = tail.head()?;
+            let url = &client.endpoint.url;
+            head.remember(Seat::new(&session.realm, url, session.number, session.next()));
+            tail.set_head(&head)
+        }
+        .boxed()
+    }
+
+    async fn lock_front(&self, patience: Duration) -> Result<Front<'_>> {
+        let begun = Instant::now();
+        loop {
+            match self.folder.try_lock_front()? {
+                Some(front) => return Ok(front),
+                None if begun.elapsed() > patience => return Err(self.busy()),
+                None => tokio::time::sleep(LOCK_POLL).await,
+            }
+        }
+    }
+
+    /// The error of a flush that stops at a command. The reason comes last, because a denial ends
+    /// with a command to paste.
+    fn stopped(&self, id: u64, command: Option<&Command>, error: &Error) -> Error {
+        let (flush, drop) = (self.hint("flush"), self.hint(&format!("drop {id}")));
+        let advice = match command.map(Command::state) {
+            Some(State::Refused) => {
+                format!("was refused; remove the cause and run {flush}, or run {drop}")
+            }
+            Some(State::Waiting) => format!("was not sent; run {flush} again, or run {drop}"),
+            Some(State::Sent | State::Unknown) => {
+                format!("has no outcome yet; run {flush} again, or run {drop}")
+            }
+            Some(State::Partial) => format!("took effect only in part; to go on, run {drop}"),
+            None => format!("cannot be read; to go on, run {drop}"),
+        };
+        let title = command.map(|command| format!(" ({})", command.title)).unwrap_or_default();
+        let message = format!(
+            "outbox of {}: command {id}{title} {advice}. No later command was sent. The reason: {}",
+            self.name, error.message
+        );
+        Error { message, ..*error }
+    }
+}
+
+/// The answer to an envelope.
+enum Verdict {
+    /// The command took effect, and gave this output.
+    Done(Value),
+    /// The session is closed, or the sequence number is used up. The envelope can no longer run.
+    Unseated { error: Error, may_have_run: bool },
+    /// The command stays in this state.
+    Stays(State, Error),
+}
+
+struct Flush<'a> {
+    outbox: &'a Outbox,
+    client: &'a Client,
+    front: Front<'a>,
+}
+
+impl Flush<'_> {
+    async fn all(
+        &self,
+        places: Vec<Place>,
+        mut counts: Flushed,
+        report: &mut (dyn FnMut(Report<'_>) + Send),
+    ) -> Result<Flushed> {
+        let outbox = self.outbox;
+        for place in places {
+            let id = place.id;
+            let found = outbox.folder.read(place).map_err(|e| outbox.stopped(id, None, &e))?;
+            // The process that had the lock before may have sent the command.
+            let Some(mut command) = found else { continue };
+            let output = self.one(place, &mut command).await;
+            let output = output.map_err(|e| outbox.stopped(id, Some(&command), &e))?;
+            // The report comes before the deletion, so that a crash loses no output.
+            report(Report { id, command: &command, output: output.as_ref() });
+            if output.is_some() {
+                self.front.remove(place)?;
+                counts.done += 1;
+            } else {
+                counts.unknown += 1;
+            }
+        }
+        Ok(counts)
+    }
+
+    /// The output of a command. None if its outcome is unknown for good.
+    async fn one(&self, place: Place, command: &mut Command) -> Result<Option<Value>> {
+        let verdict = match command.state() {
+            State::Unknown => return Ok(None),
+            State::Partial => {
+                return Err(Error::from(&command.failure.clone().unwrap_or_default()));
+            }
+            State::Sent => {
+                let tried = self.client.send(&command.envelope).await;
+                // A refusal now says nothing about the try of the earlier flush.
+                self.judge(command, Tried { is_refused: false, ..tried }).await?
+            }
+            State::Waiting | State::Refused => match self.send_fresh(place, command).await? {
+                Verdict::Unseated { may_have_run: false, .. } => {
+                    self.mark(place, command, State::Waiting, None)?;
+                    self.send_fresh(place, command).await?
+                }
+                verdict => verdict,
+            },
+        };
+        let (state, error) = match verdict {
+            Verdict::Done(output) => return Ok(Some(output)),
+            Verdict::Unseated { error, may_have_run: true } => (State::Unknown, error),
+            Verdict::Unseated { error, may_have_run: false } => (State::Waiting, error),
+            Verdict::Stays(state, error) => (state, error),
+        };
+        self.mark(place, command, state, Some(&error))?;
+        if state == State::Unknown { Ok(None) } else { Err(error) }
+    }
+
+    /// Sends a command that has surely taken no effect, with the next numbers of the session.
+    async fn send_fresh(&self, place: Place, command: &mut Command) -> Result<Verdict> {
+        let key = self.client.key()?;
+        let batch = Batch::decode(&command.envelope)?;
+        // A new signature must not vouch for more than the old signature did.
+        if batch.realm != place.realm || verify(&command.envelope, &key.public()).is_err() {
+            return Err(Error::denied("the key did not sign this command for this realm"));
+        }
+        let session = self.client.session(key).await?;
+        let numbers = session.take(batch.instructions.len()).await;
+        if (batch.session, batch.sequence) != (session.number, numbers.sequence) {
+            command.envelope = session.sign(key, numbers.sequence, batch.instructions);
+        }
+        self.mark(place, command, State::Sent, None)?;
+        let tried = self.client.send(&command.envelope).await;
+        numbers.settle(match &tried.answer {
+            Ok(_) => Fate::Decided,
+            Err(_) if tried.is_refused => Fate::Refused,
+            Err(_) => Fate::Unknown,
+        });
+        let verdict = self.judge(command, tried).await?;
+        if matches!(verdict, Verdict::Unseated { .. }) {
+            self.client.forget(&session).await;
+        }
+        Ok(verdict)
+    }
+
+    async fn judge(&self, command: &Command, tried: Tried<Vec<v1::Outcome>>) -> Result<Verdict> {
+        let (state, error) = match tried.answer {
+            Ok(outcomes) => match failures(&outcomes)[..] {
+                [] => {
+                    let action = self.client.actions.resolve(&command.operation)?;
+                    return action.render(&outcomes).map(Verdict::Done);
+                }
+                [first, ref others @ ..] if others.len() + 1 < outcomes.len() => {
+                    let Error { kind, message, .. } = first.into();
+                    let message =
+                        format!("see `althing log show {}`: {message}", outcomes[0].index);
+                    return Ok(Verdict::Stays(State::Partial, Error::new(kind, message)));
+                }
+                [first, ..] => (State::Refused, first.into()),
+            },
+            Err(error) if tried.is_refused => (State::Refused, error),
+            Err(error) => (State::Sent, error),
+        };
+        let Batch { author, session, .. } = Batch::decode(&command.envelope)?;
+        let is_unseated = match error.kind {
+            Kind::NotFound => !self.client.is_open(&author, session).await?,
+            // Only the text tells this conflict from a conflict of the instruction. The text is an
+            // outcome, so no release changes it.
+            Kind::Conflict => {
+                error.message.contains(&format!("session {session}: already decided"))
+            }
+            _ => false,
+        };
+        Ok(match is_unseated {
+            true => Verdict::Unseated { error, may_have_run: !tried.is_refused },
+            false => Verdict::Stays(state, error),
+        })
+    }
+
+    fn mark(
+        &self,
+        place: Place,
+        command: &mut Command,
+        state: State,
+        error: Option<&Error>,
+    ) -> Result<()> {
+        command.set_state(state);
+        command.failure = error.map(v1::Failure::from);
+        self.front.replace(place, command)
+    }
+}
+
+fn failures(outcomes: &[v1::Outcome]) -> Vec<&v1::Failure> {
+    Vec::from_iter(outcomes.iter().filter_map(|outcome| match &outcome.result {
+        Some(v1::outcome::Result::Failure(failure)) => Some(failure),
+        _ => None,
+    }))
+}

@@ -1,0 +1,274 @@
+//! Commands that a key signed without a connection, until a node has answered them.
+//!
+//! `folder.rs` has the files and their locks, `record.rs` their bytes. `flush.rs` sends the commands.
+//!
+//! One rule makes each command take effect at most once. Before an envelope leaves the machine, its
+//! file says [`State::Sent`]. From then on only the same envelope is sent, until the realm has decided
+//! it. All other commands may be signed anew, with any session and sequence number.
+
+mod flush;
+mod folder;
+mod record;
+
+pub use flush::{Flushed, Report};
+pub use record::{Command, State};
+
+use crate::{Keystore, client::check_envelope, kept};
+use althing_operations::{Registry, actions};
+use althing_protocol::{Batch, Error, RealmId, Result, SecretKey, sign};
+use folder::{Folder, Place};
+use record::{Head, Seat};
+use serde_json::Value;
+use std::{collections::BTreeSet, path::PathBuf};
+
+/// Commands in the outbox of one key.
+const COMMANDS_MAX: u64 = 100_000;
+/// The files of these commands together, in bytes.
+const BYTES_MAX: u64 = 1 << 30;
+/// A longer title is cut.
+const TITLE_BYTES_MAX: usize = 256;
+
+/// The outbox of one key. Several processes may use it at once. All methods block on the disk.
+#[derive(Debug)]
+pub struct Outbox {
+    name: String,
+    folder: Folder,
+    session_file: PathBuf,
+}
+
+/// The realm that a command is for, as far as a machine knows without a connection.
+#[derive(Clone, Debug)]
+pub enum Destination {
+    /// The realm with this id.
+    Realm(RealmId),
+    /// The realm that [`Outbox::open_session`] last found at this address.
+    Url(String),
+}
+
+/// A file of the outbox.
+#[derive(Debug)]
+pub struct Listed {
+    /// The command's number. Later commands have higher numbers.
+    pub id: u64,
+    /// The only realm that gets the command.
+    pub realm: RealmId,
+    /// The command, or the reason why its file cannot be read.
+    pub command: Result<Command>,
+}
+
+impl Outbox {
+    /// The outbox of the key `name`. Makes no file.
+    ///
+    /// # Errors
+    /// `invalid` when `name` is no name for a key.
+    pub fn of(keys: &Keystore, name: &str) -> Result<Self> {
+        let folder = Folder::at(keys.path(name)?.with_extension("outbox"));
+        Ok(Self { name: name.to_owned(), folder, session_file: keys.session_file(name)? })
+    }
+
+    /// The name of the key.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Signs a replicated action and keeps it on disk. `title` names the command for people. Gives
+    /// the command's number.
+    ///
+    /// # Errors
+    /// `invalid` for bad input, and for an operation that needs a node; `not-found` when the key has
+    /// opened no session in the realm; `exhausted` when the outbox is full.
+    pub fn push(
+        &self,
+        key: &SecretKey,
+        to: &Destination,
+        title: &str,
+        operation: &str,
+        input: Value,
+    ) -> Result<u64> {
+        let actions = Registry::new(actions()).map_err(|e| Error::internal(e.to_string()))?;
+        let action = actions.resolve(operation).map_err(|_| {
+            Error::invalid(format!(
+                "operation {operation:?}: is no action that a key can sign without a node; check \
+                 the name, or leave out --later"
+            ))
+        })?;
+        let instructions = action.plan(input)?;
+        let tail = self.folder.lock_tail()?;
+        let mut head = tail.head()?;
+        let mut seat = self.seat(&head, to)?;
+        let realm = RealmId::try_from(seat.realm.as_slice())?;
+        let (author, session, sequence) = (key.public(), seat.session, seat.sequence);
+        seat.sequence += instructions.len() as u64;
+        head.remember(seat);
+        let envelope = sign(key, Batch { realm, author, session, sequence, instructions });
+        check_envelope(&envelope)?;
+        let title = &title[..title.floor_char_boundary(TITLE_BYTES_MAX)];
+        let bytes = record::encode(&Command::new(title, operation, envelope));
+
+        let size = bytes.len() as u64;
+        let is_full = |head: &Head| head.commands >= COMMANDS_MAX || head.bytes + size > BYTES_MAX;
+        if is_full(&head) || self.folder.has(Place { id: head.last_id + 1, realm }) {
+            tail.recount(&mut head)?;
+        }
+        if is_full(&head) {
+            return Err(self.full(&head));
+        }
+        tail.append(head, realm, &bytes)
+    }
+
+    fn full(&self, head: &Head) -> Error {
+        Error::exhausted(format!(
+            "outbox of {}: is full with {} commands of {} bytes, the limits are {COMMANDS_MAX} and \
+             {BYTES_MAX}; send the commands with {}",
+            self.name,
+            head.commands,
+            head.bytes,
+            self.hint("flush")
+        ))
+    }
+
+    /// The session and the sequence number for the next command.
+    fn seat(&self, head: &Head, to: &Destination) -> Result<Seat> {
+        let found = match to {
+            Destination::Url(url) => head.seats.iter().find(|seat| seat.url == *url).cloned(),
+            Destination::Realm(realm) => {
+                let noted = head.seats.iter().find(|seat| seat.realm == realm.0).cloned();
+                // Only the realm knows how far online commands have counted. A flush asks it.
+                noted.or_else(|| {
+                    Some(Seat::new(realm, "", kept::peek(&self.session_file, realm)?, 1))
+                })
+            }
+        };
+        found.ok_or_else(|| {
+            let place = match to {
+                Destination::Realm(realm) => format!("in realm {realm}"),
+                Destination::Url(url) => format!("at {url}"),
+            };
+            Error::not_found(format!(
+                "key {}: has no session {place}, and --later signs in a session; while the node is \
+                 reachable, open one with {}",
+                self.name,
+                self.hint("flush")
+            ))
+        })
+    }
+
+    /// The commands for all realms, oldest first. The iterator reads one file at a time.
+    ///
+    /// # Errors
+    /// When the folder cannot be read.
+    pub fn list(&self) -> Result<impl Iterator<Item = Listed>> {
+        Ok(self.folder.places()?.into_iter().filter_map(|place| {
+            let command = self.folder.read(place).transpose()?;
+            Some(Listed { id: place.id, realm: place.realm, command })
+        }))
+    }
+
+    /// Deletes commands. Gives the numbers of those commands that may have taken effect.
+    ///
+    /// # Errors
+    /// `not-found` when one of `ids` is not in the outbox; `conflict` while another process sends
+    /// the commands. Both delete nothing.
+    pub fn remove(&self, ids: &BTreeSet<u64>) -> Result<Vec<u64>> {
+        let front = self.folder.try_lock_front()?.ok_or_else(|| self.busy())?;
+        let mut places = self.folder.places()?;
+        places.retain(|place| ids.contains(&place.id));
+        let is_missing = |id: &&u64| places.binary_search_by_key(*id, |place| place.id).is_err();
+        if let Some(id) = ids.iter().find(is_missing) {
+            return Err(Error::not_found(format!(
+                "command {id}: is not in the outbox of {}; see {}",
+                self.name,
+                self.hint("list")
+            )));
+        }
+        let mut doubtful = Vec::new();
+        // Newest first: after a crash, no command is left that needs a deleted one.
+        for place in places.into_iter().rev() {
+            let state = self.folder.read(place).ok().flatten().map(|command| command.state());
+            if !matches!(state, Some(State::Waiting | State::Refused)) {
+                doubtful.push(place.id);
+            }
+            front.remove(place)?;
+        }
+        self.folder.sync()?;
+        doubtful.reverse();
+        Ok(doubtful)
+    }
+
+    fn busy(&self) -> Error {
+        Error::conflict(format!(
+            "outbox of {}: another process sends its commands; try again when that process has ended",
+            self.name
+        ))
+    }
+
+    /// A subcommand of `althing outbox` for this key, to paste.
+    pub fn hint(&self, subcommand: &str) -> String {
+        format!("`althing --key {} outbox {subcommand}`", self.name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use althing_protocol::Kind;
+    use serde_json::json;
+    use std::fs;
+
+    const REALM: RealmId = RealmId([7; 32]);
+
+    /// An outbox whose head is lost, and the path of the file of a command.
+    fn outbox(home: &tempfile::TempDir) -> (Outbox, impl Fn(u64) -> PathBuf) {
+        let keys = Keystore::open(home.path().join("keys")).unwrap();
+        kept::KeptSession::take(&keys.session_file("phone").unwrap()).unwrap().keep(&REALM, 256);
+        let dir = home.path().join("keys/phone.outbox");
+        fs::create_dir(&dir).unwrap();
+        (Outbox::of(&keys, "phone").unwrap(), move |id| dir.join(format!("{id}.{REALM}")))
+    }
+
+    fn push(outbox: &Outbox) -> Result<u64> {
+        let (key, input) = (SecretKey::from_seed(&[1; 32]), json!({"key": "/a", "value": "1"}));
+        outbox.push(&key, &Destination::Realm(REALM), &"€".repeat(99), "action:kv.put.v1", input)
+    }
+
+    #[test]
+    fn too_many_commands_are_refused_until_one_leaves() {
+        let home = tempfile::tempdir().unwrap();
+        let (outbox, path) = outbox(&home);
+        // A link is much cheaper than a file, but a file has a limited number of links.
+        for id in 1..COMMANDS_MAX {
+            match (id - 1) % 1_000 {
+                0 => fs::write(path(id), "").unwrap(),
+                back => fs::hard_link(path(id - back), path(id)).unwrap(),
+            }
+        }
+        assert_eq!(push(&outbox), Ok(COMMANDS_MAX));
+        assert_eq!(push(&outbox).unwrap_err().kind, Kind::Exhausted);
+        fs::remove_file(path(5)).unwrap();
+        assert_eq!(push(&outbox), Ok(COMMANDS_MAX + 1));
+    }
+
+    #[test]
+    fn too_many_bytes_are_refused_until_some_leave() {
+        let home = tempfile::tempdir().unwrap();
+        let (outbox, path) = outbox(&home);
+        fs::File::create(path(1)).unwrap().set_len(BYTES_MAX - 700).unwrap();
+        assert_eq!(push(&outbox), Ok(2));
+        assert_eq!(push(&outbox).unwrap_err().kind, Kind::Exhausted);
+        assert_eq!(outbox.remove(&[1].into()), Ok(vec![1]));
+        assert_eq!(push(&outbox), Ok(3));
+    }
+
+    #[test]
+    fn an_old_head_overwrites_no_command() {
+        let home = tempfile::tempdir().unwrap();
+        let (outbox, path) = outbox(&home);
+        let head = path(0).with_file_name("head");
+        push(&outbox).unwrap();
+        let old = fs::read(&head).unwrap();
+        push(&outbox).unwrap();
+        fs::write(head, old).unwrap();
+        assert_eq!(push(&outbox), Ok(3));
+    }
+}

@@ -1,0 +1,166 @@
+//! The bytes of the outbox's files: the line `althing outbox v1`, the CRC-32 of the rest in little
+//! endian, and one message of Protocol Buffers.
+
+use althing_protocol::{RealmId, limits, v1};
+use prost::Message;
+use std::time::UNIX_EPOCH;
+
+const HEADER: &[u8] = b"althing outbox v1\n";
+/// An envelope, with room for the other fields.
+pub(super) const FILE_BYTES_MAX: u64 = limits::ENVELOPE_BYTES_MAX as u64 + (64 << 10);
+/// Pairs of realm and address that an outbox remembers.
+const SEATS_MAX: usize = 64;
+
+/// How far a command has come. A command that is done leaves the outbox.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
+#[repr(i32)]
+pub enum State {
+    /// The command was never sent.
+    Waiting = 0,
+    /// The command may have reached the log. The next flush sends the same envelope.
+    Sent = 1,
+    /// The realm refused the command, and nothing changed. The next flush tries again.
+    Refused = 2,
+    /// Only some of the command's instructions took effect. Each flush stops here.
+    Partial = 3,
+    /// The command was sent, and the realm no longer has its outcome. No flush sends it again.
+    Unknown = 4,
+}
+
+impl State {
+    /// The word for people and scripts.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Waiting => "waiting",
+            Self::Sent => "sent",
+            Self::Refused => "refused",
+            Self::Partial => "partial",
+            Self::Unknown => "unknown",
+        }
+    }
+}
+
+/// A command in the outbox.
+#[derive(Clone, PartialEq, Message)]
+pub struct Command {
+    /// Names the command for people.
+    #[prost(string, tag = "1")]
+    pub title: String,
+    /// The action that made the instructions, and that reads their outcomes.
+    #[prost(string, tag = "2")]
+    pub operation: String,
+    /// When the key first signed the command, on this machine's clock.
+    #[prost(uint64, tag = "3")]
+    pub signed_us: u64,
+    #[prost(message, required, tag = "4")]
+    pub(super) envelope: v1::Envelope,
+    #[prost(enumeration = "State", tag = "5")]
+    state: i32,
+    /// The error of the last flush.
+    #[prost(message, optional, tag = "6")]
+    pub failure: Option<v1::Failure>,
+}
+
+impl Command {
+    pub(super) fn new(title: &str, operation: &str, envelope: v1::Envelope) -> Self {
+        let signed_us = UNIX_EPOCH.elapsed().map_or(0, |since| since.as_micros() as u64);
+        let (title, operation) = (title.to_owned(), operation.to_owned());
+        Self { title, operation, signed_us, envelope, ..Self::default() }
+    }
+}
+
+/// All that a new command needs, so that adding a command reads no other command.
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Head {
+    #[prost(uint64, tag = "1")]
+    pub(super) last_id: u64,
+    /// An upper bound, like `bytes`: commands that leave are not subtracted. So no crash makes the
+    /// bound too low. At a limit, the files are counted anew.
+    #[prost(uint64, tag = "2")]
+    pub(super) commands: u64,
+    #[prost(uint64, tag = "3")]
+    pub(super) bytes: u64,
+    /// The seat that was used last comes first.
+    #[prost(message, repeated, tag = "4")]
+    pub(super) seats: Vec<Seat>,
+}
+
+impl Head {
+    pub(super) fn remember(&mut self, seat: Seat) {
+        self.seats.retain(|old| old.realm != seat.realm || old.url != seat.url);
+        // The address may have belonged to another realm.
+        self.seats.iter_mut().filter(|old| old.url == seat.url).for_each(|old| old.url.clear());
+        self.seats.insert(0, seat);
+        self.seats.truncate(SEATS_MAX);
+    }
+}
+
+/// The key's session in a realm, and the next sequence number as far as the outbox knows.
+#[derive(Clone, PartialEq, Message)]
+pub(super) struct Seat {
+    #[prost(bytes = "vec", tag = "1")]
+    pub(super) realm: Vec<u8>,
+    /// The address of a node of the realm, or empty.
+    #[prost(string, tag = "2")]
+    pub(super) url: String,
+    #[prost(uint64, tag = "3")]
+    pub(super) session: u64,
+    #[prost(uint64, tag = "4")]
+    pub(super) sequence: u64,
+}
+
+impl Seat {
+    pub(super) fn new(realm: &RealmId, url: &str, session: u64, sequence: u64) -> Self {
+        Self { realm: realm.0.to_vec(), url: url.to_owned(), session, sequence }
+    }
+}
+
+pub(super) fn encode(message: &impl Message) -> Vec<u8> {
+    let body = message.encode_to_vec();
+    [HEADER, &crc32fast::hash(&body).to_le_bytes(), &body].concat()
+}
+
+/// The message in a file, or the fault of the file.
+pub(super) fn decode<M: Message + Default>(bytes: &[u8]) -> Result<M, &'static str> {
+    let rest = bytes.strip_prefix(HEADER).ok_or("its first line is not `althing outbox v1`")?;
+    // Four zeros would pass as the checksum of an empty message.
+    let parts = rest.split_first_chunk().filter(|(_, body)| !body.is_empty());
+    let (checksum, body) = parts.ok_or("it is cut short")?;
+    if crc32fast::hash(body).to_le_bytes() != *checksum {
+        return Err("its checksum is wrong");
+    }
+    M::decode(body).map_err(|_| "its fields are malformed")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::{prelude::*, sample::Index, test_runner::RngSeed};
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..Default::default() })]
+
+        #[test]
+        fn a_file_is_read_as_written_or_not_at_all(
+            body in any::<Vec<u8>>(), at in any::<Index>(), flipped in 1..=255u8,
+        ) {
+            let mut command = Command::new("put", "action", v1::Envelope { body, signature: vec![] });
+            command.set_state(State::Sent);
+            let mut bytes = encode(&command);
+            prop_assert_eq!(decode(&bytes), Ok(command));
+            let at = at.index(bytes.len());
+            prop_assert!(decode::<Command>(&bytes[..at]).is_err());
+            bytes[at] ^= flipped;
+            prop_assert!(decode::<Command>(&bytes).is_err());
+        }
+    }
+
+    #[test]
+    fn an_address_names_one_realm_and_old_seats_go() {
+        let mut head = Head::default();
+        (0..100).for_each(|n| head.remember(Seat::new(&RealmId([n; 32]), "here", 1, 1)));
+        assert_eq!(head.seats.len(), SEATS_MAX);
+        head.seats.retain(|seat| seat.url == "here");
+        assert_eq!(head.seats, [Seat::new(&RealmId([99; 32]), "here", 1, 1)]);
+    }
+}

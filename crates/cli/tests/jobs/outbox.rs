@@ -253,3 +253,12 @@ fn damage_costs_only_the_damaged_command() {
     house.says("--key phone outbox drop 2");
     assert_eq!(house.says("--key phone kv get /n"), "3");
 }
+
+#[test]
+fn the_list_steers_no_terminal_and_its_remedy_can_be_pasted() {
+    let house = house();
+    house.user.says(&["--key", "phone", "--later", "kv", "put", "/it's", "\x1b[2J"]);
+    house.ends(FLUSH, 4, r"--prefix $'/it\x27s'");
+    let list = house.says("--key phone outbox list");
+    assert!(list.contains(r"--prefix $'/it\x27s'") && !list.contains('\x1b'), "{list}");
+}

@@ -5,7 +5,7 @@ pub(crate) mod later;
 use super::confirm;
 use crate::{
     context::Context,
-    exit::{Outcome, Stop},
+    exit::{self, Outcome, Stop},
     output::{self, counted, printable, short, table},
 };
 use althing_client::{
@@ -91,7 +91,7 @@ impl From<Listed> for Row {
                 title: Some(command.title),
                 operation: Some(command.operation),
                 signed_us: Some(command.signed_us),
-                reason: command.failure.map(|failure| failure.message),
+                reason: command.failure.as_ref().map(|failure| exit::text(&failure.into())),
                 ..row
             },
             Err(error) => Self { state: "damaged", reason: Some(error.message), ..row },

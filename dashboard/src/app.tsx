@@ -4,7 +4,7 @@ import { forgetAnswers } from "./answer.ts";
 import { Away, isDenied } from "./api.ts";
 import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
-import { Navigation, OF_CAPSULES, OF_RECEIPTS } from "./components/navigation.tsx";
+import { Navigation, OF_CAPSULES, OF_JOBS, OF_RECEIPTS } from "./components/navigation.tsx";
 import { Old } from "./components/old.tsx";
 import { Warned } from "./components/warned.tsx";
 import { house, link } from "./live.ts";
@@ -18,6 +18,9 @@ import { ExtensionPage } from "./pages/extension.tsx";
 import { ExtensionsPage } from "./pages/extensions.tsx";
 import { FolderPage } from "./pages/folder.tsx";
 import { HousePage } from "./pages/house.tsx";
+import { JobPage } from "./pages/job.tsx";
+import { JobGroupPage } from "./pages/job-group.tsx";
+import { JobsPage } from "./pages/jobs.tsx";
 import { LogPage } from "./pages/log.tsx";
 import { MissingPage } from "./pages/missing.tsx";
 import { PluginPage } from "./pages/plugin.tsx";
@@ -56,9 +59,9 @@ function Signed() {
   const here = useCell(route);
   const content = useRef<HTMLElement>(null);
   const connection = useCell(link);
-  // A token for one folder gets no news. Its capsules are not old: each new try for news asks for them again.
-  const isOfFiles = [...OF_CAPSULES, ...OF_RECEIPTS].includes(here.page);
-  const isOld = connection.state === "away" && !(isDenied(connection.error) && isOfFiles);
+  // A token for one folder or for jobs gets no news. Its answers are not old: each new try for news asks for them again.
+  const needsNoNews = [...OF_JOBS, ...OF_CAPSULES, ...OF_RECEIPTS].includes(here.page);
+  const isOld = connection.state === "away" && !(isDenied(connection.error) && needsNoNews);
   return (
     <>
       <button type="button" class="skip" onClick={() => content.current?.focus()}>
@@ -126,6 +129,12 @@ function Page({ here }: { here: Route }) {
       return <ExtensionsPage />;
     case "extension":
       return <ExtensionPage name={here.name} />;
+    case "jobs":
+      return <JobsPage />;
+    case "job":
+      return <JobPage id={here.id} />;
+    case "job-group":
+      return <JobGroupPage name={here.name} />;
     case "log":
       return <LogPage />;
     case "entry":

@@ -229,8 +229,12 @@ function actorOf({ program, args }: Instruction): string[] {
 
 function isUpkeep({ program, method, args }: Instruction): boolean {
   if (program !== "sys") return false;
+  if (/^(jobs|leases)\./.test(method)) return ROUTINE.includes(method);
   return method.startsWith("session_") || method === "member_report" || isMeasuring(args);
 }
+
+/** Workers and holders of leases repeat these methods all the time. */
+const ROUTINE = ["leases.renew", "jobs.offer", "jobs.claim", "jobs.renew", "jobs.progress"];
 
 /** Machines write readings and their own progress every few seconds. Other pages show these. */
 const MEASURED = /^\/(readings(-history)?|\.althing\/nodes\/(results|extensions))\//;

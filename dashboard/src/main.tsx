@@ -9,6 +9,7 @@ import "./style/sensors.css";
 import "./style/capsules.css";
 import "./style/extensions.css";
 import "./style/receipts.css";
+import "./style/jobs.css";
 
 // First of all the token leaves the address.
 startSession();

@@ -9,8 +9,9 @@ export type Route =
     }
   | { page: "folder"; folder: string; after: string | null }
   | { page: "capsule" | "receipt"; path: string }
-  | { page: "receipts" | "extensions" }
-  | { page: "extension"; name: string }
+  | { page: "receipts" | "extensions" | "jobs" }
+  | { page: "job"; id: number }
+  | { page: "extension" | "job-group"; name: string }
   | { page: "series"; series: string }
   | { page: "plugin"; plugin: string }
   | { page: "program"; program: string }
@@ -29,6 +30,9 @@ export const to = {
   log: "#/log",
   receipts: "#/receipts",
   extensions: "#/extensions",
+  jobs: "#/jobs",
+  job: (id: number) => `#/jobs/${id}`,
+  jobGroup: (name: string) => `#/jobs/groups/${encodeURIComponent(name)}`,
   /** A file outside the folder of receipts opens as a capsule. */
   receipt: (path: string) => `#${path.startsWith("/receipts/") ? "" : "/capsules"}${pathOf(path)}`,
   extension: (name: string) => `#/extensions/${encodeURIComponent(name)}`,
@@ -91,10 +95,18 @@ export function parse(hash: string): Route {
   if (page === "receipts")
     return name === "" ? { page } : { page: "receipt", path: `/${page}/${name}` };
   if (page === "actors" && name !== "") return { page: "actor", actor: name };
+  if (page === "jobs") return inJobs(name);
   if (page === "capsules") return inCapsules(rest.join("/"));
   if ((page === "log" || page === "policies" || page === "store") && name === "") return { page };
   if (page === "log" && /^\d{1,15}$/.test(name)) return { page: "entry", index: Number(name) };
   return { page: "missing" };
+}
+
+function inJobs(rest: string): Route {
+  if (rest === "") return { page: "jobs" };
+  if (/^\d{1,15}$/.test(rest)) return { page: "job", id: Number(rest) };
+  const name = /^groups\/(.+)$/s.exec(rest)?.[1];
+  return name === undefined ? { page: "missing" } : { page: "job-group", name };
 }
 
 function inCapsules(rest: string): Route {

@@ -5,6 +5,7 @@ import { type Route, to } from "../route.ts";
 import { plain } from "../words.ts";
 
 export const OF_CAPSULES: Route["page"][] = ["folder", "capsule", "policies", "store"];
+export const OF_JOBS: Route["page"][] = ["jobs", "job", "job-group"];
 export const OF_RECEIPTS: Route["page"][] = ["receipts", "receipt"];
 
 /** A phone has room for five names. It shows the rare parts behind "More". */
@@ -14,6 +15,7 @@ const PARTS: { name: string; href: string; pages: Route["page"][]; isRare?: true
   { name: "Devices", href: to.devices, pages: ["devices", "plugin"], isRare: true },
   { name: "Capsules", href: to.capsule("/"), pages: OF_CAPSULES },
   { name: "Receipts", href: to.receipts, pages: OF_RECEIPTS },
+  { name: "Jobs", href: to.jobs, pages: OF_JOBS, isRare: true },
   { name: "Programs", href: to.programs, pages: ["programs", "program", "actor"], isRare: true },
   { name: "Extensions", href: to.extensions, pages: ["extensions", "extension"], isRare: true },
   { name: "Log", href: to.log, pages: ["log", "entry"], isRare: true },

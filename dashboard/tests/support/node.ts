@@ -2,7 +2,7 @@
 
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
@@ -69,6 +69,23 @@ export class Machine {
   async observe(member: Machine): Promise<void> {
     const { token } = await member.run<{ token: string }>("invite", "--role", "observer");
     await this.start(["observe", token, "--listen", "127.0.0.1:0"]);
+  }
+
+  /** Runs `althing worker` with these settings and a token of `member`. */
+  async work(member: Machine, token: string, settings: string): Promise<void> {
+    const [secret, file] = [join(this.home, "token"), join(this.home, "worker.toml")];
+    writeFileSync(secret, token, { mode: 0o600 });
+    writeFileSync(file, settings);
+    await this.start([
+      "--url",
+      member.address,
+      "--token-file",
+      secret,
+      "worker",
+      file,
+      "--dir",
+      this.data,
+    ]);
   }
 
   /** Pulls the plug. */

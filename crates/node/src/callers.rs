@@ -241,7 +241,7 @@ fn check_name(name: &str) -> Result<()> {
     )))
 }
 
-fn new_token() -> Zeroizing<String> {
+pub(crate) fn new_token() -> Zeroizing<String> {
     let mut random = Zeroizing::new([0; 32]);
     rand::rng().fill_bytes(random.as_mut_slice());
     Zeroizing::new(format!(

@@ -10,6 +10,9 @@ use std::path::{Path, PathBuf};
 /// The file a fresh data directory gets: every key, its default, and what it does.
 pub(crate) const DEFAULT_FILE: &str = include_str!("host.toml");
 
+/// Stays a comment until the owner wants a worker, also because older binaries refuse the section.
+const WORKER_OFF: &str = "# [worker]";
+
 /// A section with its defaults: the struct is the section, a field is a key.
 macro_rules! section {
     ($(#[$doc:meta])* $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty = $default:expr),* $(,)? }) => {
@@ -214,6 +217,8 @@ section! {
         /// `[plugins.NAME]`
         #[serde(skip_serializing_if = "BTreeMap::is_empty")]
         plugins: BTreeMap<String, Plugin> = BTreeMap::new(),
+        /// `[worker]`; without it, the node runs no jobs.
+        worker: Option<althing_jobs::Settings> = None,
     }
 }
 
@@ -263,6 +268,22 @@ impl Config {
         let settings = overrides.apply(&path, &text)?;
         settings.check()?;
         Ok(Self { dir, settings, meet: Vec::new() })
+    }
+
+    /// Reads the section `[worker]` for a worker without a node.
+    ///
+    /// # Errors
+    /// As [`load`](Self::load); `invalid` when a file lacks the section.
+    pub fn of_worker(overrides: &Overrides) -> Result<althing_jobs::Settings> {
+        let Some(path) = &overrides.file else {
+            return Ok(overrides.apply(Path::new(""), "")?.worker.unwrap_or_default());
+        };
+        let Settings { worker, node, .. } = overrides.apply(path, &read(path, true)?)?;
+        let worker = worker.ok_or_else(|| {
+            Error::invalid(format!("configuration {}: has no [worker]; add it", path.display()))
+        })?;
+        let labels = node.labels.into_iter().chain(worker.labels).collect();
+        Ok(althing_jobs::Settings { labels, ..worker })
     }
 }
 
@@ -323,7 +344,7 @@ impl Key {
 
 /// Every key there is, as the defaults have them.
 fn known_keys() -> Result<Vec<Key>> {
-    let defaults = toml::Table::try_from(Settings::default())
+    let defaults = toml::Table::try_from(Settings::with_all_sections())
         .map_err(|error| Error::internal(format!("default settings: {error}")))?;
     let mut keys = Vec::new();
     for (section, value) in &defaults {
@@ -361,6 +382,10 @@ fn set(table: &mut toml::Table, key: &Key, value: &str, origin: &str) -> Result<
 }
 
 impl Settings {
+    fn with_all_sections() -> Self {
+        Self { worker: Some(Default::default()), ..Self::default() }
+    }
+
     /// Checks what types alone do not say.
     pub(crate) fn check(&self) -> Result<()> {
         self.http.check()?;
@@ -374,6 +399,7 @@ impl Settings {
         crate::admission::check_subjects(&self.limits.subjects)?;
         self.peers.address()?;
         crate::labels::check(&self.node.labels)?;
+        self.worker.iter().try_for_each(althing_jobs::Settings::check)?;
         let positive = [
             ("capsules.chains_max", self.capsules.chains_max),
             ("http.connections_max", self.http.connections_max),
@@ -401,7 +427,9 @@ pub(crate) fn file_with(set: &[(String, String)]) -> Result<String> {
     overrides.apply(Path::new("host.toml"), DEFAULT_FILE)?.check()?;
     let mut section = String::new();
     let mut text = String::new();
+    let works = set.iter().any(|(name, _)| name.starts_with("worker."));
     for line in DEFAULT_FILE.lines() {
+        let line = if works && line == WORKER_OFF { "[worker]" } else { line };
         if let Some(name) = line.strip_prefix('[').and_then(|line| line.strip_suffix(']')) {
             section = name.to_owned();
         }

@@ -9,6 +9,8 @@ const FOUND: [&str; 4] = ["arch", "cores", "memory", "os"];
 pub(crate) const HOST: &str = "host";
 /// The public key of this machine's caller `local`, so that other nodes can name it.
 pub(crate) const LOCAL: &str = "local";
+/// The public key of this machine's worker, for the same reason.
+pub(crate) const WORKER_KEY: &str = "worker_key";
 
 /// `HOST:PORT` at which clients on other machines reach this node by HTTPS.
 pub(crate) const HTTPS: &str = "https";
@@ -23,42 +25,52 @@ pub(crate) fn check(told: &BTreeMap<String, String>) -> Result<()> {
         )));
     }
     let named = |e: Error| Error::invalid(format!("node.labels: {}", e.message));
-    check_labels(&all(told, None, None, true)).map_err(named)
+    check_labels(&all(told, &[], None, true)).map_err(named)
 }
 
-/// The labels by name: those that this node is `told`, and those that it finds out. `local` is the key of
-/// its caller of that name, `https` its address for clients. `keeps` offers a copy of the capsules.
+/// The labels by name: those that this node is `told`, and those that it finds out. `keys` are its
+/// keys by label, `https` its address for clients. `keeps` offers a copy of the capsules.
 pub(crate) fn all(
     told: &BTreeMap<String, String>,
-    local: Option<PublicKey>,
+    keys: &[(&str, Option<PublicKey>)],
     https: Option<&str>,
     keeps: bool,
 ) -> Vec<v1::Label> {
     let mut labels = told.clone();
-    let mut add = |name: &str, value: String| labels.insert(name.to_owned(), value);
-    add("arch", std::env::consts::ARCH.to_owned());
-    add("os", std::env::consts::OS.to_owned());
-    if let Ok(cores) = thread::available_parallelism() {
-        add("cores", cores.to_string());
-    }
-    if let Some(mib) = memory_mib() {
-        add("memory", mib.to_string());
-    }
+    labels.extend(found());
     // Names come last and yield: they are a help, and no label that a person gave may be lost to them.
-    let local = local.map(|key| key.to_string());
+    let keys = keys.iter().map(|(name, key)| (*name, key.map(|key| key.to_string())));
     let capsules = if keeps { althing_capsules::KEEPS } else { althing_capsules::PASSES };
-    let found = [
-        (althing_capsules::LABEL, Some(capsules.to_owned())),
-        (HOST, host_name()),
-        (LOCAL, local),
-        (HTTPS, https.map(str::to_owned)),
-    ];
-    for (name, value) in found {
+    let first = [(althing_capsules::LABEL, Some(capsules.to_owned())), (HOST, host_name())];
+    for (name, value) in first.into_iter().chain(keys).chain([(HTTPS, https.map(str::to_owned))]) {
         if let Some(value) = value.filter(|_| labels.len() < limits::LABELS_MAX) {
             labels.entry(name.to_owned()).or_insert(value);
         }
     }
     labels.into_iter().map(|(name, value)| v1::Label { name, value }).collect()
+}
+
+fn found() -> impl Iterator<Item = (String, String)> {
+    let cores = thread::available_parallelism().ok();
+    let found = [
+        ("arch", Some(std::env::consts::ARCH.to_owned())),
+        ("cores", cores.map(|cores| cores.to_string())),
+        ("memory", memory_mib().map(|mib| mib.to_string())),
+        ("os", Some(std::env::consts::OS.to_owned())),
+    ];
+    found.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?)))
+}
+
+/// The labels that this machine has without a node.
+pub fn machine_labels() -> BTreeMap<String, String> {
+    found().chain(host_name().map(|name| (HOST.to_owned(), name))).collect()
+}
+
+/// The name of this machine: the label `name` or `host` in `told`, else the host name.
+pub fn machine_name(told: &BTreeMap<String, String>) -> String {
+    let mut names = ["name", HOST].into_iter().filter_map(|label| Some(told.get(label)?.trim()));
+    let name = names.find(|name| !name.is_empty()).map(str::to_owned);
+    name.or_else(host_name).unwrap_or_else(|| "machine".into())
 }
 
 /// The host name of this machine.
@@ -86,7 +98,7 @@ mod tests {
     fn labels_are_those_of_the_machine_and_those_it_is_told() {
         let told = BTreeMap::from([("gpu".to_owned(), "yes".to_owned())]);
         check(&told).unwrap();
-        let all = all(&told, None, None, true);
+        let all = all(&told, &[], None, true);
         let value = |name: &str| all.iter().find(|label| label.name == name).unwrap().value.clone();
         assert_eq!((value("gpu"), value("arch")), ("yes".into(), std::env::consts::ARCH.into()));
         assert!(value("cores").parse::<u64>().unwrap() > 0);
@@ -94,10 +106,10 @@ mod tests {
             assert!(value("memory").parse::<u64>().unwrap() > 16);
         }
         let named =
-            self::all(&BTreeMap::from([("host".to_owned(), "attic".to_owned())]), None, None, true);
+            self::all(&BTreeMap::from([("host".to_owned(), "attic".to_owned())]), &[], None, true);
         assert!(named.iter().any(|label| (&*label.name, &*label.value) == ("host", "attic")));
         let many = (0..12).map(|n| (format!("l{n}"), String::new())).collect();
-        assert_eq!(self::all(&many, None, None, true).len(), limits::LABELS_MAX);
+        assert_eq!(self::all(&many, &[], None, true).len(), limits::LABELS_MAX);
         assert!(all.is_sorted_by(|a, b| a.name < b.name));
     }
 

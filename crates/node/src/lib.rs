@@ -22,6 +22,7 @@ mod feed;
 mod host;
 mod house;
 mod init;
+mod job_types;
 mod join;
 mod labels;
 mod membership;
@@ -40,6 +41,7 @@ mod server;
 mod tokens;
 mod visitors;
 mod watch;
+mod worker;
 
 pub use althing_realm::Elsewhere;
 pub use callers::LOCAL;
@@ -49,6 +51,7 @@ pub use config::{
 };
 pub use init::{InitOptions, Initialised, init, init_at};
 pub use join::{JoinOptions, Joined, join};
+pub use labels::{machine_labels, machine_name};
 pub use node::Node;
 pub use observer::{ObserveOptions, observe};
 pub use repair::repair;

@@ -4,7 +4,7 @@
 //! apart by their numbers.
 
 use crate::callers::Callers;
-use crate::labels::{self, HOST, LOCAL};
+use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
 use crate::visitors;
 use althing_operations::text::on_one_line;
 use althing_operations::{GrantNeeded, Need, Operation};
@@ -87,7 +87,16 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
         is: "extension".into(),
     });
     let tokens = tokens.chain(everywhere).chain(extensions);
-    Ok(Names { names: tokens.chain(machines).chain([founder]).chain(locals).collect() })
+    let workers = members.iter().filter_map(|member| worker_of(member, &called));
+    let names = tokens.chain(machines).chain([founder]).chain(locals).chain(workers);
+    Ok(Names { names: names.collect() })
+}
+
+/// The worker of a node with `[worker]`, whose key the node tells in a label.
+fn worker_of(member: &MemberShown, called: &BTreeMap<u64, String>) -> Option<Named> {
+    let key: PublicKey = member.labels.get(WORKER_KEY)?.parse().ok()?;
+    let name = format!("worker@{}", called.get(&member.id)?);
+    Some(Named { key: key.to_string(), name, is: "token".into() })
 }
 
 /// The callers `local` of other machines, whose keys these machines tell in a label.

@@ -12,6 +12,7 @@ use crate::server::{
     self,
     waiting::{self, Room},
 };
+use crate::worker::{self, Working};
 use althing_capsules::Capsules;
 use althing_client::Keystore;
 use althing_extensions::Extensions;
@@ -43,6 +44,7 @@ struct Running {
     server: JoinHandle<()>,
     /// The tasks of an observer.
     observing: Option<JoinSet<()>>,
+    working: Option<Working>,
     /// Let go of last: what is on disk is ours until then.
     _lock: Lock,
 }
@@ -71,6 +73,7 @@ impl Node {
         let s3 = OptionFuture::from(settings.s3.listen.0.map(|listen| bind(listen, "s3.listen")));
         let (s3, s3_address) = s3.await.transpose()?.unzip();
         let reach = Reach::open(&dir, &settings, address, secret.clone())?;
+        let worker = worker::prepare(&dir, &settings, &url_here(address))?;
         let mut options = Options { meet, ..realm_options(&dir, &settings, reach.address())? };
         let observer = Observer::load(&dir)?;
         if observer.is_some() {
@@ -110,7 +113,8 @@ impl Node {
         host.extensions.start(Arc::<Host>::downgrade(&host));
         tracing::info!(%address, realm = %host.realm.id(), "listening");
         let server = tokio::spawn(server::run(listener, s3, Arc::clone(&host)));
-        let running = Mutex::new(Some(Running { server, observing, _lock: lock }));
+        let working = worker.map(|one| Working::start(one, host.realm.clone(), key.to_string()));
+        let running = Mutex::new(Some(Running { server, observing, working, _lock: lock }));
         Ok(Self { address, s3_address, key, dir, host, running })
     }
 
@@ -187,6 +191,7 @@ impl Node {
     pub async fn shutdown(&self) -> Result<()> {
         let running = self.running.lock().unwrap_or_else(PoisonError::into_inner).take();
         let Some(mut running) = running else { return Ok(()) };
+        OptionFuture::from(running.working.map(Working::stop)).await;
         self.host.stopping.cancel();
         let served = running.server.await;
         if let Some(observing) = &mut running.observing {
@@ -282,11 +287,13 @@ pub(crate) fn realm_options(
     // A node that has no such caller yet gets one when it starts, and tells its key at the next start.
     let callers = Keystore::open(data_dir::callers(dir));
     let local = callers.and_then(|keys| keys.show(crate::callers::LOCAL)).ok();
+    let worker = settings.worker.as_ref().map(|_| worker::key(dir)).transpose()?;
+    let keys = [(labels::LOCAL, local), (labels::WORKER_KEY, worker.map(|key| key.public()))];
     let identity = Identity {
         key: Keystore::open(dir)?.load(data_dir::NODE_KEY)?,
         listen: settings.peers.listen.0,
         address: settings.peers.address()?,
-        labels: labels::all(&settings.node.labels, local, https, settings.capsules.keep),
+        labels: labels::all(&settings.node.labels, &keys, https, settings.capsules.keep),
     };
     Ok(Options {
         identity: Some(identity),

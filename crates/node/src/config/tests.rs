@@ -24,13 +24,13 @@ fn the_commented_file_says_the_defaults() {
     let uncommented: String = DEFAULT_FILE
         .lines()
         .map(|line| match line.strip_prefix("# ") {
-            Some(setting) if setting.contains(" = ") => setting,
+            Some(setting) if setting.contains(" = ") || line == WORKER_OFF => setting,
             _ => line,
         })
         .flat_map(|line| [line, "\n"])
         .collect();
     let table: toml::Table = toml::from_str(&uncommented).unwrap();
-    assert_eq!(table, toml::Table::try_from(Settings::default()).unwrap());
+    assert_eq!(table, toml::Table::try_from(Settings::with_all_sections()).unwrap());
 }
 
 #[test]
@@ -131,6 +131,7 @@ fn what_was_given_when_it_was_made_stays_in_the_file() {
         ("peers.listen", "127.0.0.1:3"),
         ("node.labels", "{gpu = \"yes\"}"),
         ("limits.burst", "512"),
+        ("worker.slots", "2"),
     ];
     let text = set(&given).unwrap();
     assert_eq!(text.lines().count(), DEFAULT_FILE.lines().count());

@@ -1,0 +1,132 @@
+//! `althing worker`.
+
+use super::up::Signals;
+use crate::{
+    context::Context,
+    exit::Outcome,
+    output::{printable_lines, short},
+    values,
+};
+use althing_client::Endpoint;
+use althing_jobs::{Settings, Standing, Worker};
+use althing_node::{Config, Overrides, machine_labels, machine_name};
+use althing_protocol::{AccessToken, Error, Hash, PublicKey, Result, SecretKey};
+use etcetera::BaseStrategy as _;
+use serde_json::json;
+use std::{path::PathBuf, time::Duration};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+/// Run jobs on this machine until Ctrl-C; needs a token, and no node here
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+A node runs jobs itself if its configuration has the section [worker].
+
+Examples:
+  althing token new attic --role worker --out attic.token
+  althing --token-file attic.token worker --label gpu=yes
+  althing --token-file attic.token worker worker.toml --slots 2")]
+pub(crate) struct Args {
+    /// A file with the section [worker] and its commands [default: --config, else tasks only]
+    file: Option<PathBuf>,
+    /// Name of the worker [default: the host name]
+    #[arg(long)]
+    name: Option<String>,
+    /// Jobs at once [default: the number of cores]
+    #[arg(long, value_name = "N")]
+    slots: Option<u32>,
+    /// A label that jobs can require; may be repeated
+    #[arg(long, value_name = "NAME=VALUE", value_parser = label)]
+    label: Vec<(String, String)>,
+    /// If the worker is silent for this long, its jobs go back to the queue [default: 30s]
+    #[arg(long, value_name = "DURATION", value_parser = seconds)]
+    lease: Option<u64>,
+    /// Directory for the files of jobs [default: below althing/workers in the user's cache]
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let mut signals = Signals::new()?;
+    let settings = settings(context, &args)?;
+    let (endpoints, secret) = access(context)?;
+    let (name, key) = (settings.name.clone(), secret.public());
+    let dir = args.dir.map_or_else(|| usual_dir(&key, &name), Ok)?;
+    let worker = Worker::new(settings, &dir, endpoints, secret)?;
+    worker.describe().iter().for_each(|line| context.out.note(line));
+    let (standing, stop) = (worker.standing(), CancellationToken::new());
+    let worker = worker.labelled(watch::channel(machine_labels()).1);
+    let work = tokio::spawn(worker.run(stop.clone()));
+    let told = tokio::select! {
+        told = tell(context, &name, &key, standing) => told,
+        () = signals.any() => context.out.say("stopping"),
+    };
+    stop.cancel();
+    work.await.map_err(|error| Error::internal(format!("worker {name}: {error}")))?;
+    told
+}
+
+async fn tell(
+    context: &Context,
+    name: &str,
+    key: &PublicKey,
+    mut standing: watch::Receiver<Standing>,
+) -> Outcome {
+    while standing.changed().await.is_ok() {
+        let now = standing.borrow_and_update().clone();
+        let waits = if let Standing::Waits(cause) = &now { Some(&cause.message) } else { None };
+        let document = json!({ "name": name, "key": key.to_string(), "waits": waits });
+        context.out.item(&document, || printable_lines(&format!("worker {name} {now}")))?;
+    }
+    Ok(())
+}
+
+fn settings(context: &Context, args: &Args) -> Result<Settings> {
+    let file = args.file.clone().or(context.globals.config.clone());
+    let mut settings = Config::of_worker(&Overrides { file, ..Overrides::from_environment() })?;
+    settings.labels.extend(args.label.clone());
+    settings.slots = args.slots.unwrap_or(settings.slots);
+    settings.lease_seconds = args.lease.unwrap_or(settings.lease_seconds);
+    settings.name = args.name.clone().unwrap_or(settings.name);
+    if settings.name.is_empty() {
+        settings.name = machine_name(&settings.labels);
+    }
+    Ok(settings)
+}
+
+/// The nodes to ask, and the key that signs.
+fn access(context: &Context) -> Result<(Vec<Endpoint>, SecretKey)> {
+    if context.globals.token_file.is_none() && context.globals.key.is_none() {
+        return Err(Error::invalid(
+            "worker: needs a token of its own; make one with `althing token new NAME --role worker \
+             --out FILE` and give it with --token-file, or write [worker] into the node's host.toml",
+        ));
+    }
+    let mut endpoints = context.endpoints()?;
+    let token = endpoints[0].token.clone();
+    // Other commands stay with one node, but a worker must outlast it.
+    let mut others = Endpoint::of_token(&token)?;
+    others.retain(|other| endpoints.iter().all(|known| known.url != other.url));
+    endpoints.extend(others);
+    Ok((endpoints, context.signer()?.unwrap_or_else(|| AccessToken::key_of(token.expose()))))
+}
+
+/// The realm knows a worker by key and name. So a twin on this machine finds the directory locked.
+fn usual_dir(key: &PublicKey, name: &str) -> Result<PathBuf> {
+    let base = etcetera::choose_base_strategy().map_err(|error| {
+        Error::invalid(format!("worker: this user has no home directory ({error}); give --dir DIR"))
+    })?;
+    let id = Hash::of(format!("{key}{name}").as_bytes()).to_string();
+    Ok(base.cache_dir().join("althing/workers").join(short(&id)))
+}
+
+fn label(text: &str) -> Result<(String, String), &'static str> {
+    let (name, value) = text.split_once('=').ok_or("wants NAME=VALUE, like gpu=yes")?;
+    Ok((name.to_owned(), value.to_owned()))
+}
+
+fn seconds(text: &str) -> Result<u64, String> {
+    let time = values::duration(text)?;
+    let is_whole = time == Duration::from_secs(time.as_secs());
+    is_whole.then_some(time.as_secs()).ok_or_else(|| "wants whole seconds, like 30s".into())
+}

@@ -1,0 +1,109 @@
+//! A worker loses a job, its node, or its life.
+
+use super::*;
+use crate::common::User;
+
+#[test]
+fn a_cancel_ends_all_processes_long_before_the_next_renewal() {
+    let house = equip(House::new(), HOLD);
+    let _worker = start(&house, &["--lease", "1h", "--slots", "1"]);
+    let [first, second] = [(); 2].map(|()| house.submit("hold"));
+    let child = child_of(&house, first);
+    house.soon(&format!("job logs {first}"), "holding");
+    house.says(&format!("job cancel {first}"));
+    await_end_of(child);
+    child_of(&house, second);
+}
+
+#[test]
+fn a_worker_that_stops_gives_its_job_back_and_a_killed_one_takes_its_processes_along() {
+    let house = equip(House::new(), HOLD);
+    let worker = start(&house, &["--lease", "1h"]);
+    let id = house.submit("hold --attempts 1");
+    let child = child_of(&house, id);
+    worker.interrupt();
+    await_end_of(child);
+    assert_eq!(house.job_when(id, "queued")["attempt"], 0);
+    assert_eq!(directories(&house), 0);
+
+    let worker = start(&house, &["--lease", "1h"]);
+    let child = child_of(&house, id);
+    signal(&worker, Signal::KILL);
+    await_end_of(child);
+    drop(worker);
+    assert_eq!(directories(&house), 1);
+    let _worker = start(&house, &[]);
+    assert_eq!(directories(&house), 0);
+}
+
+#[test]
+fn a_job_that_kills_each_worker_ends_as_a_dead_letter() {
+    let config = r#"[worker.commands.poison]
+        run = ["sh", "-c", '''
+            until [ -s "HOUSE/victim" ]; do sleep 0.05; done
+            read victim < "HOUSE/victim"; rm "HOUSE/victim"; kill -9 $victim; sleep 600''']"#;
+    let house = equip(House::new(), config);
+    let id = house.submit("poison --attempts 2");
+    for state in ["queued", "dead"] {
+        let worker = start(&house, &["--lease", "3s"]);
+        house.user.write("victim", &format!("{}\n", worker.id()));
+        until("the kill", || (!house.user.path("victim").exists()).then_some(()));
+        house.job_when(id, state);
+    }
+    assert_eq!(dies_with(&house, id, "ran out")["lost"], 2);
+}
+
+#[test]
+fn the_command_of_a_frozen_worker_ends_with_the_lease_and_the_worker_goes_on_later() {
+    let house = equip(House::new(), HOLD);
+    let worker = start(&house, &["--lease", "3s"]);
+    let id = house.submit("hold");
+    let child = child_of(&house, id);
+    signal(&worker, Signal::STOP);
+    await_end_of(child);
+    assert_eq!(house.job_when(id, "queued")["lost"], 1);
+    house.user.write("gate", "");
+    signal(&worker, Signal::CONT);
+    assert_eq!(house.job_when(id, "done")["attempt"], 2);
+}
+
+#[test]
+fn a_worker_without_answers_ends_its_attempt_by_its_own_clock() {
+    let house = equip(House::new(), HOLD);
+    let _worker = start(&house, &["--lease", "3s"]);
+    let id = house.submit("hold --backoff 1s");
+    let child = child_of(&house, id);
+    signal(house.node(), Signal::STOP);
+    await_end_of(child);
+    house.user.write("gate", "");
+    signal(house.node(), Signal::CONT);
+    assert_eq!(house.job_when(id, "done")["attempt"], 2);
+}
+
+#[test]
+fn an_attempt_goes_on_at_another_node_of_the_token() {
+    // A token names only nodes that listen beyond loopback.
+    let user = User::new();
+    let names = "http.names=['127.0.0.1']";
+    user.says(&["init", "--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", names]);
+    let mut node = user.start(&["up"]);
+    let url = node.line()["address"].as_str().unwrap().to_owned();
+    let [token, config] = ["token", "worker.toml"].map(|name| user.path(name));
+    let [token, config] = [&token, &config].map(|path| path.to_str().unwrap());
+    user.says(&["token", "new", "hand", "--role", "worker", "--out", token]);
+    user.write("worker.toml", &HOLD.replace("HOUSE", user.path("").to_str().unwrap()));
+
+    let (other, invitation) = (User::new(), user.json(&["invite", "--role", "learner"]));
+    let mut learner =
+        other.start(&["join", invitation["token"].as_str().unwrap(), "--listen", "127.0.0.1:0"]);
+    learner.line();
+    let first = until("its address", || fs::read_to_string(other.path("data/address")).ok());
+    assert_ne!(first.trim(), url);
+    until("the token", || (other.run(&["--token-file", token, "status"]).code == 0).then_some(()));
+    let _worker = other.start(&["--url", first.trim(), "--token-file", token, "worker", config]);
+    user.says(&["job", "submit", "hold", "--attempts", "1"]);
+    until("the attempt", || user.path("child-1").exists().then_some(()));
+    drop(learner);
+    user.write("gate", "");
+    until("the result", || (user.json(&["job", "show", "1"])["state"] == "done").then_some(()));
+}

@@ -1,0 +1,78 @@
+//! Keeps the lease of an attempt. Progress and logs travel with the renewals.
+//!
+//! The worker counts a lease from the moment before it sent the instruction. The realm counts from the entry, which
+//! is later. So the worker gives up first, unless the log's clock jumps ahead.
+
+use super::Attempt;
+use crate::{lock, uptime};
+use althing_protocol::{Error, Kind, Result, jobs, v1};
+use std::time::Duration;
+use tokio::time::sleep;
+
+const NEWS_EVERY: Duration = Duration::from_secs(1);
+
+impl Attempt {
+    /// Renews the lease if a third of it has passed.
+    pub(super) async fn refresh_lease(&self) -> Result<()> {
+        if self.is_renewal_due() { self.renew(jobs::renew(&self.held)).await } else { Ok(()) }
+    }
+
+    fn is_renewal_due(&self) -> bool {
+        uptime::now() + self.worker.settings.lease() * 2 / 3 >= *self.safe_until.borrow()
+    }
+
+    pub(super) fn check_lease(&self) -> Result<()> {
+        if uptime::now() < *self.safe_until.borrow() {
+            return Ok(());
+        }
+        Err(Error::unavailable(format!(
+            "lease: the worker could not renew it within {} s, and ended the attempt; if this \
+             repeats, raise worker.lease_seconds",
+            self.worker.settings.lease_seconds
+        )))
+    }
+
+    /// Returns when the attempt is over, or may be over.
+    pub(super) async fn hold_lease(&self) -> Error {
+        let lapse = async {
+            loop {
+                let until = *self.safe_until.borrow();
+                uptime::sleep_until(until).await;
+                if let Err(error) = self.check_lease() {
+                    return error;
+                }
+            }
+        };
+        tokio::select! {
+            biased;
+            () = self.over.cancelled() => {
+                Error::conflict("attempt: is over, by a cancel, the deadline or the end of its lease")
+            }
+            error = self.keep_renewing() => error,
+            error = lapse => error,
+        }
+    }
+
+    async fn keep_renewing(&self) -> Error {
+        loop {
+            sleep(NEWS_EVERY.min(self.worker.settings.lease() / 6)).await;
+            let progress = lock(&self.news).take(self.held, uptime::now());
+            if let Some(progress) = progress {
+                // A realm with a full disk refuses progress, but takes a plain renewal.
+                let _ = self.renew(jobs::progress(&progress)).await;
+            }
+            match self.refresh_lease().await {
+                Ok(()) => {}
+                Err(error) if error.kind == Kind::Conflict => return error,
+                Err(error) => tracing::debug!(job = self.held.id, %error, "no renewal"),
+            }
+        }
+    }
+
+    async fn renew(&self, instruction: v1::Instruction) -> Result<()> {
+        let sent = uptime::now();
+        self.report(instruction, None).await?;
+        self.safe_until.send_replace(sent + self.worker.settings.lease());
+        Ok(())
+    }
+}

@@ -1,0 +1,233 @@
+//! One attempt of a job, from the claim to the realm's verdict on its result.
+//!
+//! An error of the kind `invalid` or `not-found` is permanent. After any other error, the job gets its next attempt.
+
+mod lease;
+mod news;
+mod transfer;
+
+pub(crate) use news::Tail;
+
+use crate::{Worker, blocking, lock, settings::at, signer::Verdict, workspace};
+use althing_protocol::{Error, Kind, Result, jobs, v1};
+use futures::FutureExt as _;
+use news::News;
+use std::{
+    collections::BTreeMap,
+    fs::File,
+    panic::AssertUnwindSafe,
+    path::PathBuf,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::{
+    sync::{mpsc, oneshot, watch},
+    time::{sleep, timeout},
+};
+use tokio_util::sync::CancellationToken;
+use transfer::Ticket;
+use v1::job_fail::Cause;
+
+/// A process in a system call that hangs must not keep its slot for ever.
+const HALT_WAIT: Duration = Duration::from_secs(4);
+const DISK_CHECK_EVERY: Duration = Duration::from_millis(250);
+
+/// An instruction for the next envelope.
+pub(crate) struct Report {
+    pub(crate) instruction: v1::Instruction,
+    /// The attempt whose slot is free from now on.
+    pub(crate) ends: Option<v1::JobHeld>,
+    pub(crate) verdict: oneshot::Sender<Verdict>,
+}
+
+/// The result of a command or task, still on this machine. The maps are by path in the realm.
+pub(crate) struct Product {
+    pub(crate) value: String,
+    pub(crate) keys: BTreeMap<String, Vec<u8>>,
+    pub(crate) files: BTreeMap<String, File>,
+}
+
+pub(crate) struct Attempt {
+    pub(crate) worker: Arc<Worker>,
+    pub(crate) job: v1::Job,
+    pub(crate) spec: v1::JobSpec,
+    pub(crate) held: v1::JobHeld,
+    /// The private directory. It exists only once the work needs a file.
+    pub(crate) dir: PathBuf,
+    pub(crate) news: Mutex<News>,
+    /// The uptime from which on the lease may have ended.
+    pub(crate) safe_until: watch::Sender<Duration>,
+    /// Says that the realm has ended the attempt.
+    pub(crate) over: CancellationToken,
+    /// Tells the work to end, for any reason.
+    pub(crate) halt: CancellationToken,
+    tickets: Mutex<Vec<Ticket>>,
+    post: mpsc::UnboundedSender<Report>,
+}
+
+struct Failure(Cause, String);
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        let is_permanent = matches!(error.kind, Kind::Invalid | Kind::NotFound);
+        Self(if is_permanent { Cause::Permanent } else { Cause::Passing }, error.message)
+    }
+}
+
+impl Attempt {
+    pub(crate) fn new(
+        worker: &Arc<Worker>,
+        job: v1::Job,
+        claimed: Duration,
+        post: mpsc::UnboundedSender<Report>,
+    ) -> Arc<Self> {
+        let fence = job.lease.as_ref().map_or(0, |lease| lease.fence);
+        let held = v1::JobHeld { id: job.id, fence };
+        Arc::new(Self {
+            worker: Arc::clone(worker),
+            spec: job.spec.clone().unwrap_or_default(),
+            job,
+            held,
+            dir: worker.workspace.dir_of(held),
+            news: Mutex::default(),
+            safe_until: watch::Sender::new(claimed + worker.settings.lease()),
+            over: CancellationToken::new(),
+            halt: CancellationToken::new(),
+            tickets: Mutex::default(),
+            post,
+        })
+    }
+
+    pub(crate) async fn run(self: Arc<Self>, stop: CancellationToken) {
+        // If the worker is dropped, the thread of a task must end too.
+        let _halt = self.halt.clone().drop_guard();
+        let result = self.supervise(&stop).await;
+        let conclude = async {
+            let verdict = match result {
+                Ok(result) => self.complete(result).await,
+                Err(failure) => Err(failure),
+            };
+            let is_done = verdict.is_ok();
+            if let Err(failure) = verdict {
+                self.fail(failure).await;
+            }
+            self.confirm(is_done).boxed().await;
+        };
+        tokio::join!(conclude, self.clean());
+    }
+
+    async fn supervise(
+        self: &Arc<Self>,
+        stop: &CancellationToken,
+    ) -> Result<v1::JobComplete, Failure> {
+        let stops = || Failure(Cause::WorkerStops, "the worker stopped".into());
+        // The answer to a claim may come late, as after an election.
+        self.refresh_lease().await?;
+        if stop.is_cancelled() {
+            return Err(stops());
+        }
+        let panicked = |_| Err(Error::internal("worker: has a defect; see its log"));
+        let work = AssertUnwindSafe(self.work().boxed()).catch_unwind();
+        let mut work = work.map(|ended| ended.unwrap_or_else(panicked));
+        let failure = tokio::select! {
+            biased;
+            () = stop.cancelled() => stops(),
+            result = &mut work => return result.map_err(|error| self.root_of(error).into()),
+            error = self.hold_lease() => error.into(),
+            error = self.watch_disk() => error.into(),
+        };
+        self.halt.cancel();
+        // The reason for the halt counts, whatever the work answers.
+        let _ = timeout(HALT_WAIT, work).await;
+        Err(failure)
+    }
+
+    /// A full disk and an ended lease look like any other failure of a program.
+    fn root_of(&self, error: Error) -> Error {
+        self.check_lease().and(self.worker.workspace.check_room()).err().unwrap_or(error)
+    }
+
+    async fn work(self: &Arc<Self>) -> Result<v1::JobComplete> {
+        let (worker, name) = (&self.worker, &self.spec.job_type);
+        let product = match worker.commands.get(name) {
+            Some(command) => command.run(self).boxed().await?,
+            None => worker.tasks.run(self).boxed().await?,
+        };
+        let txn = self.unless_halted(self.seal(product.keys, product.files).boxed()).await?;
+        Ok(v1::JobComplete { value: product.value, txn, ..Default::default() })
+    }
+
+    pub(crate) async fn unless_halted<T>(
+        &self,
+        step: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
+        self.halt.run_until_cancelled(step).await.unwrap_or_else(|| Err(halted()))
+    }
+
+    async fn watch_disk(self: &Arc<Self>) -> Error {
+        loop {
+            sleep(DISK_CHECK_EVERY).await;
+            if let Err(error) = self.measure_output().await.and(self.worker.workspace.check_room())
+            {
+                return error;
+            }
+        }
+    }
+
+    pub(crate) async fn measure_output(&self) -> Result<()> {
+        let out = self.dir.join(workspace::OUT);
+        self.check_output(blocking(move || Ok(workspace::size_of(&out))).await?)
+    }
+
+    fn check_output(&self, bytes: u64) -> Result<()> {
+        let limit = self.worker.settings.output_bytes_max;
+        if bytes <= limit {
+            return Ok(());
+        }
+        Err(Error::invalid(format!(
+            "result: has more than {limit} bytes; write less, or raise worker.output_bytes_max"
+        )))
+    }
+
+    async fn complete(&self, result: v1::JobComplete) -> Result<(), Failure> {
+        // If the realm refuses the result, the failure carries the same text.
+        let log = lock(&self.news).log.clone().take();
+        let complete = jobs::complete(&v1::JobComplete { held: Some(self.held), log, ..result });
+        let verdict = self.report(complete, Some(self.held)).await;
+        verdict.map_err(|error| at("the result was refused", &error))?;
+        tracing::debug!(job = self.held.id, "done");
+        Ok(())
+    }
+
+    async fn fail(&self, Failure(cause, error): Failure) {
+        tracing::info!(job = self.held.id, attempt = self.job.attempt, reason = ?error, "no result");
+        let held = Some(self.held);
+        let News { mut log, checkpoint, advance, .. } = std::mem::take(&mut *lock(&self.news));
+        // If the realm refuses these reports, the attempt is over, or its lease ends it.
+        if checkpoint.is_some() {
+            let last = v1::JobProgress { held, advance, log: String::new(), checkpoint };
+            let _ = self.report(jobs::progress(&last), None).await;
+        }
+        let fail = v1::JobFail { held, error, log: log.take(), cause: cause.into() };
+        let _ = self.report(jobs::fail(&fail), held).await;
+    }
+
+    async fn report(&self, instruction: v1::Instruction, ends: Option<v1::JobHeld>) -> Verdict {
+        let (verdict, answer) = oneshot::channel();
+        self.post.send(Report { instruction, ends, verdict }).map_err(|_| halted())?;
+        answer.await.map_err(|_| halted())?
+    }
+
+    async fn clean(&self) {
+        let dir = self.dir.clone();
+        if dir.exists()
+            && let Err(error) = blocking(move || workspace::remove(&dir)).await
+        {
+            tracing::warn!(%error, "the directory of a job stays until the worker's next start");
+        }
+    }
+}
+
+pub(crate) fn halted() -> Error {
+    Error::conflict("attempt: was stopped")
+}

@@ -1,0 +1,96 @@
+//! The facts of an attempt that the realm does not have yet. Their size is bounded, however much a job prints.
+
+use althing_protocol::{limits, v1};
+use std::{collections::VecDeque, time::Duration};
+
+/// Leaves room for the line that counts the dropped bytes.
+const TAIL_BYTES_MAX: usize = limits::JOB_LOG_BYTES_MAX - 64;
+const _: () = assert!(limits::JOB_LOG_BYTES_MAX <= limits::JOB_VALUE_BYTES_MAX);
+/// Each checkpoint is an entry on the disks of all nodes.
+const CHECKPOINT_EVERY: Duration = Duration::from_secs(5);
+
+#[derive(Default)]
+pub(crate) struct News {
+    pub(crate) log: Tail,
+    pub(crate) advance: Option<v1::JobAdvance>,
+    pub(crate) checkpoint: Option<Vec<u8>>,
+    next_checkpoint: Duration,
+}
+
+impl News {
+    /// The report at the uptime `now`, if there is anything to report.
+    pub(super) fn take(&mut self, held: v1::JobHeld, now: Duration) -> Option<v1::JobProgress> {
+        let checkpoint = self.checkpoint.take_if(|_| now >= self.next_checkpoint);
+        if checkpoint.is_some() {
+            self.next_checkpoint = now + CHECKPOINT_EVERY;
+        }
+        let (advance, log) = (self.advance.take(), self.log.take_whole_characters());
+        let is_news = checkpoint.is_some() || advance.is_some() || !log.is_empty();
+        is_news.then_some(v1::JobProgress { held: Some(held), advance, log, checkpoint })
+    }
+}
+
+/// The end of a stream of bytes. Its text fits into a report, and into the value of a job.
+#[derive(Clone, Default)]
+pub(crate) struct Tail {
+    bytes: VecDeque<u8>,
+    dropped: u64,
+}
+
+impl Tail {
+    pub(crate) fn push(&mut self, bytes: &[u8]) {
+        self.bytes.extend(bytes);
+        let excess = self.bytes.len().saturating_sub(TAIL_BYTES_MAX);
+        self.bytes.drain(..excess);
+        self.dropped += excess as u64;
+    }
+
+    /// Empties the tail. If bytes were dropped, the first line says so.
+    pub(crate) fn take(&mut self) -> String {
+        let Self { mut bytes, dropped } = std::mem::take(self);
+        let mut text = match dropped {
+            0 => String::new(),
+            _ => format!("[{dropped} bytes left out]\n"),
+        };
+        for chunk in bytes.make_contiguous().utf8_chunks() {
+            // The usual replacement character would make the text three times as long.
+            text.extend([chunk.valid(), &"?".repeat(chunk.invalid().len())]);
+        }
+        text
+    }
+
+    /// As [`take`](Self::take), but keeps the first bytes of a character whose rest may come yet.
+    fn take_whole_characters(&mut self) -> String {
+        let last = self.bytes.make_contiguous().utf8_chunks().last();
+        let begun = last.map_or(0, |chunk| chunk.invalid().len());
+        let kept = self.bytes.split_off(self.bytes.len() - begun);
+        let text = self.take();
+        self.bytes = kept;
+        text
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_character_survives_a_report_in_its_middle() {
+        let (mut tail, mut seen) = (Tail::default(), String::new());
+        for byte in "þing 🗻".bytes() {
+            tail.push(&[byte]);
+            seen += &tail.take_whole_characters();
+        }
+        assert_eq!(seen, "þing 🗻");
+    }
+
+    #[test]
+    fn a_flood_of_any_bytes_fits_into_a_report() {
+        let mut tail = Tail::default();
+        tail.push(&[0xff; TAIL_BYTES_MAX]);
+        tail.push(b"end");
+        let text = tail.take();
+        assert!(text.starts_with("[3 bytes left out]\n??") && text.ends_with("?end"));
+        assert!(text.len() <= limits::JOB_LOG_BYTES_MAX);
+    }
+}

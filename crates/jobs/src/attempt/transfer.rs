@@ -1,0 +1,177 @@
+//! Brings inputs to this machine, and makes capsules of outputs.
+//!
+//! Both pass through files. So a transfer can begin anew at another node without a second run of the job.
+
+use super::Attempt;
+use crate::{
+    blocking,
+    link::{ask, within},
+    lock,
+    settings::at,
+    workspace::disk_error,
+};
+use althing_client::{Bytes, Client, Upload};
+use althing_operations::{Freshness, text::decode_base64};
+use althing_protocol::{Kind, Result, v1};
+use futures::{Stream, stream};
+use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeMap, fs::File, os::unix::fs::FileExt as _, path::Path, sync::Arc,
+    time::Duration,
+};
+use tokio::io::AsyncWriteExt as _;
+
+/// If no node serves a transfer for this long, the attempt fails.
+const OUTAGE_MAX: Duration = Duration::from_secs(60);
+/// Tries of an output while the realm has no room. The waits double from 1 s, and add up to 17 minutes.
+const ROOM_TRIES: u32 = 10;
+const PIECE_BYTES: u64 = 256 << 10;
+
+/// A node's promise to keep the chunks of an output until its record is in the log.
+pub(super) struct Ticket {
+    node: Arc<Client>,
+    ticket: String,
+    path: String,
+}
+
+/// The output of `action:capsule.put.v1`. Its own type lies above `realm`.
+#[derive(Deserialize)]
+struct Sealed {
+    unsigned: Unsigned,
+}
+
+#[derive(Deserialize)]
+struct Unsigned {
+    txn: Txn,
+    ticket: String,
+}
+
+#[derive(Deserialize)]
+struct Txn {
+    success: Vec<Op>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "lowercase")]
+enum Op {
+    Put { key: String, value_base64: String },
+}
+
+impl Attempt {
+    /// A node that is behind must first apply the claim, and with it the inputs.
+    fn freshness(&self) -> Freshness {
+        Freshness::AtLeast(self.held.fence)
+    }
+
+    pub(crate) async fn query<T: DeserializeOwned>(&self, query: &str, input: Value) -> Result<T> {
+        let request = |client| ask(client, query, input.clone(), self.freshness());
+        self.unless_halted(self.worker.link.persist(OUTAGE_MAX, request)).await
+    }
+
+    /// Writes the capsule at `path` into the file `to`.
+    pub(crate) async fn download(&self, path: &str, to: &Path) -> Result<()> {
+        let request = |client: Arc<Client>| async move {
+            let mut file = tokio::fs::File::create(to).await.map_err(disk_error)?;
+            let mut download = client.download(path, false, None, self.freshness()).await?;
+            self.worker.workspace.check_room_for(download.length().unwrap_or(0))?;
+            while let Some(piece) = download.next().await? {
+                file.write_all(&piece).await.map_err(disk_error)?;
+            }
+            file.flush().await.map_err(disk_error)
+        };
+        let done = self.unless_halted(self.worker.link.persist(OUTAGE_MAX, request)).await;
+        done.map_err(|error| at(&format!("reading {path}"), &error))
+    }
+
+    /// Uploads `files`, and gives the transaction that writes their records and `keys`.
+    pub(super) async fn seal(
+        &self,
+        mut keys: BTreeMap<String, Vec<u8>>,
+        files: BTreeMap<String, File>,
+    ) -> Result<Option<v1::Txn>> {
+        let sizes: Vec<u64> = files.values().map(length).collect::<Result<_>>()?;
+        self.check_output(sizes.iter().copied().fold(0, u64::saturating_add))?;
+        for ((path, file), size) in files.into_iter().zip(sizes) {
+            let txn = self.store(&Upload::new(&path, false), &Arc::new(file), size).await;
+            let txn = txn.map_err(|error| at(&format!("writing {path}"), &error))?;
+            for Op::Put { key, value_base64 } in txn.success {
+                keys.insert(key, decode_base64("record", &value_base64)?);
+            }
+        }
+        let put = |(key, value): (String, _)| v1::Op {
+            op: Some(v1::op::Op::Put(v1::Put { key: key.into(), value })),
+        };
+        let success = Vec::from_iter(keys.into_iter().map(put));
+        Ok((!success.is_empty()).then(|| v1::Txn { success, ..Default::default() }))
+    }
+
+    /// A node refuses capsules long before it refuses claims. If each attempt failed at once then, the whole queue
+    /// would turn into dead letters.
+    async fn store(&self, upload: &Upload, file: &Arc<File>, size: u64) -> Result<Txn> {
+        let request = |client| self.upload(client, upload, file, size);
+        for round in 0..ROOM_TRIES {
+            match self.worker.link.persist(OUTAGE_MAX, request).await {
+                Err(full) if full.kind == Kind::Exhausted && full.message.contains("disk ") => {
+                    let line = format!("the result waits for room: {}\n", full.message);
+                    lock(&self.news).log.push(line.as_bytes());
+                    tokio::time::sleep(Duration::from_secs(1 << round)).await;
+                }
+                decided => return decided,
+            }
+        }
+        self.worker.link.persist(OUTAGE_MAX, request).await
+    }
+
+    async fn upload(
+        &self,
+        node: Arc<Client>,
+        upload: &Upload,
+        file: &Arc<File>,
+        size: u64,
+    ) -> Result<Txn> {
+        node.append(upload, 0, |offset| pieces(Arc::clone(file), offset, size)).await?;
+        let path = upload.path.clone();
+        let input = json!({ "path": path, "upload": upload.name, "size": size, "sign": true });
+        let sealed = ask(Arc::clone(&node), "action:capsule.put.v1", input, self.freshness()).await;
+        let Sealed { unsigned } = sealed.map_err(|error| match error.kind {
+            // The node started anew, or the policy changed. Another upload mends both.
+            Kind::Conflict => error.retry_after_ms(0),
+            _ => error,
+        })?;
+        lock(&self.tickets).push(Ticket { node, ticket: unsigned.ticket, path });
+        Ok(unsigned.txn)
+    }
+
+    /// Returns the tickets, also after a failure: a node has only so many.
+    pub(super) async fn confirm(&self, is_done: bool) {
+        let tickets = std::mem::take(&mut *lock(&self.tickets));
+        for Ticket { node, ticket, path } in tickets {
+            let input = json!({ "ticket": ticket });
+            let call = node.call("action:capsule.confirm.v1", input, Freshness::Local);
+            if within(self.worker.link.patience, call).await.is_err() && is_done {
+                tracing::warn!(
+                    job = self.held.id,
+                    ?path,
+                    "the node did not confirm that it kept this output; read the capsule to check it"
+                );
+            }
+        }
+    }
+}
+
+fn length(file: &File) -> Result<u64> {
+    Ok(file.metadata().map_err(disk_error)?.len())
+}
+
+fn pieces(file: Arc<File>, from: u64, size: u64) -> impl Stream<Item = Result<Bytes>> {
+    stream::try_unfold(from, move |offset| {
+        let file = Arc::clone(&file);
+        blocking(move || {
+            let length = size.saturating_sub(offset).min(PIECE_BYTES);
+            let mut piece = vec![0; length as usize];
+            file.read_exact_at(&mut piece, offset).map_err(disk_error)?;
+            Ok((length > 0).then(|| (piece.into(), offset + length)))
+        })
+    })
+}

@@ -1,0 +1,206 @@
+//! The typed arguments of a command. Their values come from the log, so the worker trusts none of them.
+
+use crate::settings::at;
+use althing_operations::text::on_one_line;
+use althing_protocol::{Error, Result};
+use regex_lite::Regex;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Number, Value, json};
+use std::{cmp::Ordering, collections::BTreeMap};
+
+/// One argument that a job may give to a command.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Argument {
+    /// The type of the value.
+    #[serde(rename = "type")]
+    pub kind: ArgumentType,
+    /// A line for the catalogue of job types.
+    pub description: Option<String>,
+    /// Without a default, each job must give the argument.
+    pub default: Option<Value>,
+    /// The lowest number; 0 if absent.
+    pub min: Option<Number>,
+    /// The highest number.
+    pub max: Option<Number>,
+    /// All allowed values. The owner wrote them, so they may be options or paths.
+    pub choices: Option<Vec<Value>>,
+    /// A regular expression for the whole string, in place of the usual set of characters.
+    pub pattern: Option<String>,
+}
+
+/// The type of an [`Argument`], as JSON Schema names it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum ArgumentType {
+    /// A text.
+    String,
+    /// A whole number.
+    Integer,
+    /// Any number.
+    Number,
+    /// `true` or `false`.
+    Boolean,
+}
+
+impl Argument {
+    /// Checks the owner's declaration.
+    pub(super) fn check(&self) -> Result<()> {
+        let (has_range, has_pattern) =
+            (self.min.is_some() || self.max.is_some(), self.pattern.is_some());
+        let fault = if has_range && self.lowest().is_none() {
+            "min and max are for numbers without choices; leave them out"
+        } else if has_pattern && (self.kind != ArgumentType::String || self.choices.is_some()) {
+            "pattern is for strings without choices; leave it out"
+        } else if self.max.as_ref().is_some_and(|max| self.check_number(max).is_err()) {
+            "max is below min, which is 0 by default; correct one of them"
+        } else if self.choices.as_ref().is_some_and(Vec::is_empty) {
+            "choices is empty; list the allowed values"
+        } else {
+            self.regex()?;
+            let mut own = self.default.iter().chain(self.choices.iter().flatten());
+            return own.try_for_each(|value| self.text_of(value).map(drop));
+        };
+        Err(Error::invalid(fault))
+    }
+
+    /// Whether a job can make the text begin with a minus.
+    pub(super) fn may_be_negative(&self) -> bool {
+        self.lowest().is_some_and(|lowest| compare(&lowest, &0.into()).is_lt())
+    }
+
+    fn lowest(&self) -> Option<Number> {
+        let is_number = matches!(self.kind, ArgumentType::Integer | ArgumentType::Number);
+        (is_number && self.choices.is_none()).then(|| self.min.clone().unwrap_or(0.into()))
+    }
+
+    fn regex(&self) -> Result<Option<Regex>> {
+        // A pattern like `a)|(b` is valid only between the anchors, and would escape them.
+        let whole = |pattern| Regex::new(pattern).and_then(|_| Regex::new(&anchored(pattern)));
+        let regex = self.pattern.as_deref().map(whole).transpose();
+        regex.map_err(|error| Error::invalid(format!("pattern: {error}")))
+    }
+
+    fn text_of(&self, value: &Value) -> Result<String> {
+        let text = match (self.kind, value) {
+            (ArgumentType::String, Value::String(text)) => Ok(text.clone()),
+            (ArgumentType::Boolean, Value::Bool(flag)) => Ok(flag.to_string()),
+            (ArgumentType::Number, Value::Number(number)) => Ok(digits(number)),
+            (ArgumentType::Integer, Value::Number(number)) if !digits(number).contains('.') => {
+                Ok(digits(number))
+            }
+            _ => Err(Error::invalid(format!("give a value of the type {}", json!(self.kind)))),
+        };
+        let checked = text.and_then(|text| self.check_value(value).map(|()| text));
+        checked.map_err(|error| {
+            let shown = on_one_line(&value.to_string(), 60);
+            Error::invalid(format!("{shown} is not allowed; {}", error.message))
+        })
+    }
+
+    fn check_value(&self, value: &Value) -> Result<()> {
+        let is_same = |choice: &Value| match (choice, value) {
+            (Value::Number(choice), Value::Number(value)) => compare(choice, value).is_eq(),
+            _ => choice == value,
+        };
+        match (&self.choices, value) {
+            (Some(choices), _) if !choices.iter().any(is_same) => {
+                Err(Error::invalid(format!("give one of {}", json!(choices))))
+            }
+            (None, Value::String(text)) => self.check_text(text),
+            (None, Value::Number(number)) => self.check_number(number),
+            _ => Ok(()),
+        }
+    }
+
+    fn check_number(&self, number: &Number) -> Result<()> {
+        if let Some(min) = self.lowest().filter(|min| compare(number, min).is_lt()) {
+            return Err(Error::invalid(format!("give at least {min}")));
+        }
+        match self.max.as_ref().filter(|max| compare(number, max).is_gt()) {
+            Some(max) => Err(Error::invalid(format!("give at most {max}"))),
+            None => Ok(()),
+        }
+    }
+
+    /// Programs give a meaning to `-x`, `+x`, `@file`, `|program`, `/path` and `scheme:`.
+    fn check_text(&self, text: &str) -> Result<()> {
+        // Such syntax is ASCII, while words of many languages need marks that count as no letter.
+        let is_plain = |c: char| !c.is_ascii() || c.is_alphanumeric() || " _-.,".contains(c);
+        let remedy = match self.regex()? {
+            _ if !text.starts_with(char::is_alphanumeric) => {
+                "begin with a letter or a digit".into()
+            }
+            _ if text.contains("..") || text.ends_with("/.") || text.contains(char::is_control) => {
+                "leave out control characters, and dots that name a folder".into()
+            }
+            Some(regex) if !regex.is_match(text) => format!("give a text that matches {regex}"),
+            None if !text.chars().all(is_plain) => "use letters, digits, spaces and _ - . ,".into(),
+            _ => return Ok(()),
+        };
+        Err(Error::invalid(remedy))
+    }
+
+    fn schema(&self) -> Value {
+        let fields = [
+            ("type", json!(self.kind)),
+            ("description", json!(self.description)),
+            ("default", json!(self.default)),
+            ("minimum", json!(self.lowest())),
+            ("maximum", json!(self.max)),
+            ("enum", json!(self.choices)),
+            ("pattern", json!(self.pattern.as_deref().map(anchored))),
+        ];
+        fields.into_iter().filter(|(_, value)| !value.is_null()).collect()
+    }
+}
+
+fn anchored(pattern: &str) -> String {
+    format!("^(?:{pattern})$")
+}
+
+/// Without an exponent, and without the minus of -0.
+fn digits(number: &Number) -> String {
+    match number.as_f64() {
+        Some(float) if number.is_f64() => (float + 0.0).to_string(),
+        _ => number.to_string(),
+    }
+}
+
+fn compare(one: &Number, other: &Number) -> Ordering {
+    match one.as_i128().zip(other.as_i128()) {
+        Some((one, other)) => one.cmp(&other),
+        None => one.as_f64().partial_cmp(&other.as_f64()).unwrap_or(Ordering::Less),
+    }
+}
+
+/// The JSON Schema of a job's arguments.
+pub(super) fn schema(all: &BTreeMap<String, Argument>) -> Value {
+    let properties: Value = all.iter().map(|(name, one)| (name, one.schema())).collect();
+    let required = all.iter().filter(|(_, one)| one.default.is_none()).map(|(name, _)| name);
+    json!({
+        "type": "object", "properties": properties, "required": Vec::from_iter(required),
+        "additionalProperties": false,
+    })
+}
+
+/// The text of each declared argument, for a job with the JSON object `given`.
+pub(super) fn texts(
+    all: &BTreeMap<String, Argument>,
+    given: &str,
+) -> Result<BTreeMap<String, String>> {
+    let given: Map<String, Value> =
+        serde_json::from_str(if given.is_empty() { "{}" } else { given })
+            .map_err(|error| Error::invalid(format!("arguments: {error}; give a JSON object")))?;
+    if let Some(name) = given.keys().find(|name| !all.contains_key(*name)) {
+        let (name, known) = (on_one_line(name, 60), Vec::from_iter(all.keys()));
+        return Err(Error::invalid(format!("argument {name}: not known; known are {known:?}")));
+    }
+    let text = |(name, argument): (&String, &Argument)| {
+        let value = given.get(name).or(argument.default.as_ref());
+        let value = value.ok_or_else(|| Error::invalid("is missing; see `althing job types`"));
+        let text = value.and_then(|value| argument.text_of(value));
+        Ok((name.clone(), text.map_err(|error| at(&format!("argument {name}"), &error))?))
+    };
+    all.iter().map(text).collect()
+}

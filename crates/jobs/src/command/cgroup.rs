@@ -1,0 +1,108 @@
+//! Limits for all processes of a job together, by cgroup v2.
+//!
+//! A writable cgroup may still belong to systemd or to a terminal. So the worker changes only its own group, and
+//! only if the group is marked as delegated and has no other process.
+
+use crate::CommandSettings;
+use althing_protocol::{Error, Result};
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+};
+
+const CONTROLLERS: [&str; 2] = ["memory", "pids"];
+/// The attributes that systemd sets for `Delegate=yes`.
+const MARKS: [&str; 2] = ["user.delegate", "trusted.delegate"];
+
+/// The worker's delegated group.
+#[derive(Debug)]
+pub(super) struct Cgroups(PathBuf);
+
+/// The group of one attempt.
+pub(super) struct Cgroup(PathBuf);
+
+impl Cgroups {
+    /// The error says why this process has no such group.
+    pub(super) fn find() -> Result<Self, String> {
+        let membership = read(Path::new("/proc/self"), "cgroup");
+        Self::adopt(delegated(Path::new("/sys/fs/cgroup"), &membership)?, std::process::id())
+    }
+
+    pub(super) fn adopt(dir: PathBuf, pid: u32) -> Result<Self, String> {
+        let (offered, pid) = (read(&dir, "cgroup.controllers"), pid.to_string());
+        let is_missing = |name: &&str| !offered.split_whitespace().any(|one| one == *name);
+        if let Some(name) = CONTROLLERS.into_iter().find(is_missing) {
+            return Err(format!("the worker's group lacks the controller {name}"));
+        }
+        if read(&dir, "cgroup.procs").trim() != pid {
+            return Err("other processes share the worker's group".into());
+        }
+        // A group that passes controllers on may have no process itself.
+        let leaf = dir.join("worker");
+        let enable = CONTROLLERS.map(|name| format!("+{name}")).join(" ");
+        fs::create_dir_all(&leaf)
+            .and_then(|()| fs::write(leaf.join("cgroup.procs"), pid))
+            .and_then(|()| fs::write(dir.join("cgroup.subtree_control"), enable))
+            .map_err(|error| format!("{}: {error}", dir.display()))?;
+        Ok(Self(dir))
+    }
+
+    pub(super) fn make(&self, name: &str, settings: &CommandSettings) -> Result<Cgroup> {
+        let group = Cgroup(self.0.join(name));
+        group.limit(settings).map_err(|error| {
+            Error::unavailable(format!("cgroup {}: {error}", group.0.display()))
+        })?;
+        Ok(group)
+    }
+}
+
+/// The group that `membership` names below `root`, if it is delegated.
+pub(super) fn delegated(root: &Path, membership: &str) -> Result<PathBuf, String> {
+    let own = membership.lines().find_map(|line| line.strip_prefix("0::/"));
+    let own = own.map(|own| root.join(own)).filter(|dir| dir.join("cgroup.controllers").exists());
+    let dir = own.ok_or("this machine does not use cgroup v2")?;
+    let is_set = |mark: &str| {
+        let mut value = [0; 1];
+        rustix::fs::getxattr(&dir, mark, &mut value[..]).is_ok() && value == *b"1"
+    };
+    if !MARKS.into_iter().any(is_set) {
+        return Err("the worker's group is not delegated; give its service Delegate=yes".into());
+    }
+    Ok(dir)
+}
+
+impl Cgroup {
+    fn limit(&self, settings: &CommandSettings) -> io::Result<()> {
+        let set = |file: &str, value: u64| fs::write(self.0.join(file), value.to_string());
+        fs::create_dir(&self.0)?;
+        if let Some(bytes) = settings.memory_bytes_max {
+            set("memory.max", bytes)?;
+            set("memory.oom.group", 1)?;
+            // A kernel without swap lacks the file.
+            let _ = set("memory.swap.max", 0);
+        }
+        settings.processes_max.map_or(Ok(()), |count| set("pids.max", count))
+    }
+
+    /// A process that writes `0` into this file joins the group.
+    pub(super) fn entrance(&self) -> PathBuf {
+        self.0.join("cgroup.procs")
+    }
+
+    pub(super) fn ran_out_of_memory(&self) -> bool {
+        let events = read(&self.0, "memory.events");
+        events.lines().filter_map(|line| line.strip_prefix("oom_kill ")).any(|count| count != "0")
+    }
+}
+
+impl Drop for Cgroup {
+    fn drop(&mut self) {
+        // The warden has usually emptied the group. If not, the group goes with the worker's service.
+        let _ = fs::write(self.0.join("cgroup.kill"), "1");
+        let _ = fs::remove_dir(&self.0);
+    }
+}
+
+fn read(dir: &Path, file: &str) -> String {
+    fs::read_to_string(dir.join(file)).unwrap_or_default()
+}

@@ -1,0 +1,117 @@
+//! Host commands: programs of this machine that its owner offers as job types.
+
+mod argument;
+mod cgroup;
+mod helpers;
+mod outputs;
+mod process;
+mod template;
+#[cfg(test)]
+mod tests;
+
+pub use argument::{Argument, ArgumentType};
+pub use helpers::serve_if_helper;
+pub(crate) use template::Template;
+
+use crate::{
+    CommandSettings, Settings,
+    attempt::{Attempt, Product},
+    blocking,
+    workspace::{OUT, make_private},
+};
+use althing_protocol::{Result, v1};
+use cgroup::Cgroups;
+use rustix::fs::{Access, access};
+use std::{collections::BTreeMap, env, ffi::OsString, path::PathBuf, sync::Arc};
+
+/// The folder of an attempt that is working directory, `HOME` and `TMPDIR`.
+const SCRATCH: &str = "tmp";
+
+pub(crate) struct Commands {
+    offered: BTreeMap<String, Command>,
+    notes: Vec<String>,
+}
+
+pub(crate) struct Command {
+    settings: CommandSettings,
+    template: Template,
+    program: PathBuf,
+    search_path: OsString,
+    cgroups: Option<Arc<Cgroups>>,
+}
+
+impl Commands {
+    /// A missing program is no error, because it must not keep a node from starting.
+    pub(crate) fn find(all: &Settings) -> Result<Self> {
+        let (mut offered, mut notes) = (BTreeMap::new(), Vec::new());
+        if all.commands.is_empty() {
+            return Ok(Self { offered, notes });
+        }
+        let cgroups = Cgroups::find().map(Arc::new);
+        for (name, settings) in all.commands.clone() {
+            let template = Template::parse(&settings)?;
+            let own_path = settings.environment.get("PATH").map(OsString::from);
+            let search_path = own_path.or(env::var_os("PATH")).unwrap_or("/usr/bin:/bin".into());
+            let Some(program) = locate(&template.program, &search_path) else {
+                notes.push(format!(
+                    "command {name} is not offered: the program {:?} is missing or not executable; \
+                     install it, and start the worker again",
+                    template.program
+                ));
+                continue;
+            };
+            notes.push(format!("command {name} runs {}", program.display()));
+            let cgroups = cgroups.clone().ok();
+            offered.insert(name, Command { settings, template, program, search_path, cgroups });
+        }
+        notes.push("rlimit limits memory, processor time and file size of each process".into());
+        notes.push(match cgroups {
+            Ok(_) => "cgroup v2 limits memory and processes of each job".into(),
+            Err(why) => format!("no cgroup limits memory and processes of a whole job: {why}"),
+        });
+        Ok(Self { offered, notes })
+    }
+
+    pub(crate) fn get(&self, name: &str) -> Option<&Command> {
+        self.offered.get(name)
+    }
+
+    pub(crate) fn describe(&self) -> Vec<String> {
+        self.notes.clone()
+    }
+
+    pub(crate) fn types(&self) -> impl Iterator<Item = v1::JobType> {
+        self.offered.iter().map(|(name, command)| v1::JobType {
+            name: name.clone(),
+            description: command.settings.description.clone(),
+            schema: argument::schema(&command.settings.arguments).to_string(),
+        })
+    }
+}
+
+/// A relative folder in `PATH` would mean the job's directory.
+fn locate(program: &str, search_path: &OsString) -> Option<PathBuf> {
+    let mut places = env::split_paths(search_path).map(|folder| folder.join(program));
+    places
+        .find(|path| path.is_absolute() && path.is_file() && access(path, Access::EXEC_OK).is_ok())
+}
+
+impl Command {
+    pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product> {
+        let Attempt { spec, dir, held, .. } = &**attempt;
+        let line = self.template.fill(held.id, spec, dir)?;
+        let out = dir.join(OUT);
+        make_private(&out)?;
+        make_private(&dir.join(SCRATCH))?;
+        for (path, file) in spec.inputs.iter().zip(&line.inputs) {
+            make_private(file.parent().unwrap_or(dir))?;
+            attempt.download(path, file).await?;
+        }
+        let ended = self.execute(attempt, line).await;
+        // At the limit of a file, each program fails in its own way.
+        attempt.measure_output().await?;
+        let (value, spec) = (ended?, spec.clone());
+        let files = blocking(move || outputs::collect(&out, &spec)).await?;
+        Ok(Product { value, keys: BTreeMap::new(), files })
+    }
+}

@@ -1,0 +1,219 @@
+//! The fixed command line of a job type.
+//!
+//! A job fills placeholders, but cannot split a word, begin an option, or name a file outside its directory.
+
+use super::{Argument, argument, outputs};
+use crate::{CommandSettings, settings::at, workspace::OUT};
+use althing_protocol::{Error, Result, v1};
+use std::{
+    collections::BTreeMap,
+    ffi::OsString,
+    path::{Path, PathBuf},
+};
+
+/// Leaves a program room for an ending of its own.
+const FILE_NAME_BYTES_MAX: usize = 200;
+
+#[derive(Debug, PartialEq)]
+enum Part {
+    Literal(char),
+    Argument(String),
+    Input,
+    Inputs,
+    Out,
+    Name,
+    Stem,
+    Job,
+}
+
+impl Part {
+    fn built_in(name: &str) -> Option<Self> {
+        Some(match name {
+            "input" => Self::Input,
+            "inputs" => Self::Inputs,
+            "out" => Self::Out,
+            "name" => Self::Name,
+            "stem" => Self::Stem,
+            "job" => Self::Job,
+            _ => return None,
+        })
+    }
+}
+
+type Word = Vec<Part>;
+type Arguments = BTreeMap<String, Argument>;
+
+#[derive(Debug)]
+pub(crate) struct Template {
+    pub(super) program: String,
+    words: Vec<Word>,
+    stdout: Option<Word>,
+    arguments: Arguments,
+}
+
+/// A template, filled for one job.
+#[derive(Debug)]
+pub(super) struct Line {
+    pub(super) words: Vec<OsString>,
+    pub(super) stdout: Option<PathBuf>,
+    /// The files in which the program expects the inputs.
+    pub(super) inputs: Vec<PathBuf>,
+}
+
+impl Template {
+    pub(crate) fn parse(settings: &CommandSettings) -> Result<Self> {
+        let CommandSettings { run, stdout, arguments, .. } = settings;
+        let (program, rest) = run.split_first().filter(|(first, _)| is_program(first)).ok_or_else(|| {
+            Error::invalid(
+                "run: must begin with the name or the absolute path of a program; write each word \
+                 by itself, like [\"wc\", \"-l\", \"{input}\"]",
+            )
+        })?;
+        let word = |text: &String| word(text, arguments).map_err(|e| at(&format!("{text:?}"), &e));
+        let template = Self {
+            program: program.clone(),
+            words: rest.iter().map(word).collect::<Result<_>>()?,
+            stdout: stdout.as_ref().map(|name| stdout_word(name, arguments)).transpose()?,
+            arguments: arguments.clone(),
+        };
+        for (name, argument) in arguments {
+            let checked = if Part::built_in(name).is_some() {
+                Err(Error::invalid("is a placeholder of the worker; choose another name"))
+            } else if !template.has(&Part::Argument(name.clone())) {
+                Err(Error::invalid(format!("has no effect; write {{{name}}} into run")))
+            } else {
+                argument.check()
+            };
+            checked.map_err(|error| at(&format!("arguments.{name}"), &error))?;
+        }
+        Ok(template)
+    }
+
+    fn has(&self, part: &Part) -> bool {
+        self.words.iter().chain(&self.stdout).any(|word| word.contains(part))
+    }
+
+    /// The command line of job `id`, whose directory is the absolute path `dir`.
+    pub(super) fn fill(&self, id: u64, spec: &v1::JobSpec, dir: &Path) -> Result<Line> {
+        self.check_inputs(spec.inputs.len())?;
+        if self.has(&Part::Out) {
+            outputs::folder(spec)?;
+        }
+        let texts = argument::texts(&self.arguments, &spec.arguments)?;
+        let names = spec.inputs.iter().map(|path| file_name(path)).collect::<Result<Vec<_>>>()?;
+        let file = |(at, name): (usize, &&str)| dir.join(format!("in/{at}/{}", plain(name)));
+        let inputs = Vec::from_iter(names.iter().enumerate().map(file));
+        let text = |part: &Part| -> OsString {
+            match part {
+                Part::Literal(c) => c.to_string().into(),
+                Part::Argument(name) => (&texts[name]).into(),
+                Part::Input | Part::Inputs => (&inputs[0]).into(),
+                Part::Out => dir.join(OUT).into(),
+                Part::Name => names[0].into(),
+                Part::Stem => stem(names[0]).into(),
+                Part::Job => id.to_string().into(),
+            }
+        };
+        let join = |word: &Word| word.iter().map(text).collect::<OsString>();
+        let words = self.words.iter().flat_map(|word| match word[..] {
+            [Part::Inputs] => inputs.iter().map(OsString::from).collect(),
+            _ => vec![join(word)],
+        });
+        let (words, stdout) = (words.collect(), self.stdout.as_ref().map(|word| join(word).into()));
+        Ok(Line { words, stdout, inputs })
+    }
+
+    fn check_inputs(&self, count: usize) -> Result<()> {
+        let takes_one = [Part::Input, Part::Name, Part::Stem].iter().any(|part| self.has(part));
+        let takes = match (self.has(&Part::Inputs), takes_one) {
+            (true, _) if count == 0 => "one or more",
+            (false, true) if count != 1 => "exactly one",
+            (false, false) if count != 0 => "none",
+            _ => return Ok(()),
+        };
+        Err(Error::invalid(format!(
+            "inputs: the job has {count}, and the command takes {takes}; correct --input"
+        )))
+    }
+}
+
+fn is_program(word: &str) -> bool {
+    let is_name = !word.is_empty() && !word.contains(['/', ' ']);
+    (is_name || word.starts_with('/')) && !word.contains('{')
+}
+
+fn word(text: &str, arguments: &Arguments) -> Result<Word> {
+    let word = parts(text, arguments)?;
+    let mut before_out = word.iter().take_while(|part| **part != Part::Out);
+    let is_signed =
+        |part: &Part| matches!(part, Part::Argument(n) if arguments[n].may_be_negative());
+    let mut leading = word.iter().take_while(|part| matches!(part, Part::Argument(_)));
+    let is_glued = |pair: &[Part]| pair[0] == Part::Out && pair[1] != Part::Literal('/');
+    let fault = if word.len() > 1 && word.contains(&Part::Inputs) {
+        "{inputs} stands for several words; write it alone"
+    } else if word.windows(2).any(is_glued) {
+        "{out} is a folder; write a slash behind it"
+    } else if before_out.any(|part| matches!(part, Part::Name | Part::Stem)) {
+        "the name of an input could be an option here; write {out}/ in front"
+    } else if leading.any(is_signed) {
+        "a negative number would be an option here; write it like --level={level}"
+    } else {
+        return Ok(word);
+    };
+    Err(Error::invalid(fault))
+}
+
+fn stdout_word(name: &str, arguments: &Arguments) -> Result<Word> {
+    let word = word(&format!("{{out}}/{name}"), arguments).map_err(|error| at("stdout", &error))?;
+    let is_path = |part: &Part| matches!(part, Part::Out | Part::Input | Part::Literal('/'));
+    if is_dots(name) || word[2..].iter().any(is_path) {
+        return Err(Error::invalid("stdout: is no name of a file; write it like \"{stem}.txt\""));
+    }
+    Ok(word)
+}
+
+fn parts(mut rest: &str, arguments: &Arguments) -> Result<Word> {
+    const BRACE: &str = "for a brace itself, write it twice";
+    let mut word = Word::new();
+    while let Some(first) = rest.chars().next() {
+        rest = &rest[first.len_utf8()..];
+        let part;
+        (part, rest) = match (first, rest.split_once('}')) {
+            ('{' | '}', _) if rest.starts_with(first) => (Part::Literal(first), &rest[1..]),
+            ('{', Some((name, rest))) => match Part::built_in(name) {
+                Some(part) => (part, rest),
+                None if arguments.contains_key(name) => (Part::Argument(name.into()), rest),
+                None => {
+                    return Err(Error::invalid(format!(
+                        "{{{name}}} is not known; declare it in arguments, or, {BRACE}"
+                    )));
+                }
+            },
+            ('{' | '}', _) => return Err(Error::invalid(format!("has a lone brace; {BRACE}"))),
+            _ => (Part::Literal(first), rest),
+        };
+        word.push(part);
+    }
+    Ok(word)
+}
+
+fn is_dots(name: &str) -> bool {
+    name.bytes().all(|byte| byte == b'.')
+}
+
+fn file_name(path: &str) -> Result<&str> {
+    let name = path.rsplit('/').next().filter(|name| !is_dots(name));
+    name.ok_or_else(|| Error::invalid(format!("input {path:?}: names no file; name a capsule")))
+}
+
+/// Without its ending, the name `...jpg` would be the folder above.
+fn stem(name: &str) -> &str {
+    name.rsplit_once('.').map(|(stem, _)| stem).filter(|stem| !is_dots(stem)).unwrap_or(name)
+}
+
+/// Programs read `a[0].png`, `%d.png` and `a,b` as instructions. The ending stays, because it names the format.
+fn plain(name: &str) -> String {
+    let name = name.replace(|c: char| !c.is_alphanumeric() && !".-".contains(c), "_");
+    let name = &name[name.ceil_char_boundary(name.len().saturating_sub(FILE_NAME_BYTES_MAX))..];
+    if name.starts_with('-') { format!("_{name}") } else { name.to_owned() }
+}

@@ -1,0 +1,76 @@
+//! All processes below this process, also those that have left its group or its session.
+//!
+//! These functions reach and reap every child, so they suit only a process that looks after one command.
+
+use rustix::process::{self, Pid, Signal, WaitOptions, WaitStatus};
+use std::{collections::HashMap, fs, io, thread, time::Duration};
+
+/// The longest pause between two rounds of kills.
+const PAUSE_MAX: Duration = Duration::from_millis(500);
+
+/// From now on, an orphan below this process becomes a child of this process.
+///
+/// # Errors
+/// When the kernel refuses.
+pub fn adopt() -> io::Result<()> {
+    Ok(process::set_child_subreaper(Some(process::getpid()))?)
+}
+
+/// Sends `signal` to each descendant, parents first.
+pub fn signal(signal: Signal) {
+    let mut children: HashMap<Pid, Vec<Pid>> = HashMap::new();
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    for (pid, parent) in entries.filter_map(|entry| pid_and_parent(&entry)) {
+        children.entry(parent).or_default().push(pid);
+    }
+    let mut parents = vec![process::getpid()];
+    while let Some(parent) = parents.pop() {
+        for child in children.remove(&parent).unwrap_or_default() {
+            // The process may have ended, or may belong to another user.
+            let _ = process::kill_process(child, signal);
+            parents.push(child);
+        }
+    }
+}
+
+/// Hands each child that has ended to `ended`. Says whether a child is left.
+pub fn reap(mut ended: impl FnMut(Pid, WaitStatus)) -> bool {
+    loop {
+        match process::wait(WaitOptions::NOHANG) {
+            Ok(Some((pid, status))) => ended(pid, status),
+            Ok(None) => return true,
+            Err(_) => return false,
+        }
+    }
+}
+
+/// Blocks until no descendant is left. A process may fork before it dies, so the kills come in rounds.
+pub fn kill_all() {
+    let mut pause = Duration::from_millis(1);
+    while reap(|_, _| {}) {
+        signal(Signal::KILL);
+        thread::sleep(pause);
+        pause = PAUSE_MAX.min(pause * 2);
+    }
+}
+
+/// The number in a file `/proc/PID/stat`. Fields count from 1, as in proc_pid_stat(5).
+pub fn stat_field(stat: &[u8], field: usize) -> Option<i32> {
+    // Field 2 is a name in parentheses, which may have any bytes.
+    let behind_name = stat.rsplit(|byte| *byte == b')').next()?;
+    str::from_utf8(behind_name).ok()?.split_whitespace().nth(field.checked_sub(3)?)?.parse().ok()
+}
+
+fn pid_and_parent(entry: &fs::DirEntry) -> Option<(Pid, Pid)> {
+    let pid = Pid::from_raw(entry.file_name().to_str()?.parse().ok()?)?;
+    let stat = fs::read(entry.path().join("stat")).ok()?;
+    Some((pid, Pid::from_raw(stat_field(&stat, 4)?)?))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn no_name_hides_the_parent() {
+        assert_eq!(super::stat_field(b"9 (a\xff) S 1 \n) R 7 8 8", 4), Some(7));
+    }
+}

@@ -1,0 +1,42 @@
+//! The worker: claims jobs, runs them on this machine, and signs their results. Start at [`Worker`].
+//!
+//! ```text
+//!   polls ──> shift ──claims──> attempt ──> command ──> warden ──> the owner's program
+//!              │  ^               │  │  └─> task
+//!              │  └────reports────┘  └────> transfer: inputs and outputs
+//!              └─> signer ──> link ──> one of the nodes
+//! ```
+//!
+//! A worker is a client, also inside a node. The realm's fence decides which result counts. The worker's own clock
+//! only keeps two attempts of a job from running at the same time.
+
+mod attempt;
+mod command;
+pub mod descendants;
+mod link;
+mod polls;
+mod settings;
+mod shift;
+mod signer;
+mod task;
+pub mod uptime;
+mod worker;
+mod workspace;
+
+pub use command::{Argument, ArgumentType, serve_if_helper};
+pub use settings::{CommandSettings, Settings, TaskSettings};
+pub use worker::{Labels, Standing, Worker};
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+// A value is whole at all times, so a panic elsewhere leaves nothing half done.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> althing_protocol::Result<T> + Send + 'static,
+) -> althing_protocol::Result<T> {
+    let ended = tokio::task::spawn_blocking(work).await;
+    ended.map_err(|error| althing_protocol::Error::internal(format!("worker: {error}")))?
+}

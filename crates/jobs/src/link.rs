@@ -1,0 +1,145 @@
+//! The connection to one of the realm's nodes. If that node fails, the next node takes its place.
+
+use althing_client::{Client, Endpoint, Options, RetryPolicy};
+use althing_operations::Freshness;
+use althing_protocol::{Error, Kind, Result, SecretKey};
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+    time::Duration,
+};
+use tokio::{
+    sync::Mutex,
+    time::{Instant, sleep, timeout},
+};
+
+const WAIT_FIRST: Duration = Duration::from_millis(20);
+const WAIT_MAX: Duration = Duration::from_secs(1);
+/// A shorter outage is no news for the owner.
+const OUTAGE_TOLD: Duration = Duration::from_secs(2);
+
+pub(crate) struct Link {
+    pub(crate) key: SecretKey,
+    /// A node that is silent for this long counts as lost. The leases leave time for another node.
+    pub(crate) patience: Duration,
+    endpoints: Vec<Endpoint>,
+    current: Mutex<Current>,
+    is_outage_told: AtomicBool,
+}
+
+#[derive(Default)]
+struct Current {
+    client: Option<Arc<Client>>,
+    /// Connections that were tried; chooses the next endpoint.
+    tries: usize,
+}
+
+impl Link {
+    pub(crate) fn new(endpoints: Vec<Endpoint>, key: SecretKey, lease: Duration) -> Result<Self> {
+        if endpoints.is_empty() {
+            return Err(Error::invalid("worker: knows no node; give the address of a node"));
+        }
+        let patience = (lease / 6).clamp(Duration::from_secs(2), Duration::from_secs(10));
+        let (current, is_outage_told) = Default::default();
+        Ok(Self { key, patience, endpoints, current, is_outage_told })
+    }
+
+    /// Repeats `request` until a node decides, or until `outage_max` has passed since the first failure.
+    pub(crate) async fn persist<T, F: Future<Output = Result<T>>>(
+        &self,
+        outage_max: Duration,
+        mut request: impl FnMut(Arc<Client>) -> F,
+    ) -> Result<T> {
+        let (mut wait, mut failed) = (WAIT_FIRST, None);
+        loop {
+            let error = match self.once(&mut request).await {
+                Err(error) if is_passing(&error) => error,
+                decided => {
+                    if self.is_outage_told.swap(false, Relaxed) {
+                        tracing::info!("the worker reaches the realm again");
+                    }
+                    return decided;
+                }
+            };
+            let outage = failed.get_or_insert_with(Instant::now).elapsed();
+            if outage >= outage_max {
+                return Err(error);
+            }
+            if outage >= OUTAGE_TOLD && !self.is_outage_told.swap(true, Relaxed) {
+                tracing::warn!("the worker waits for the realm: {}", error.message);
+            }
+            sleep(wait.max(Duration::from_millis(error.retry_after_ms.unwrap_or(0)))).await;
+            wait = WAIT_MAX.min(wait * 2);
+        }
+    }
+
+    async fn once<T, F: Future<Output = Result<T>>>(
+        &self,
+        request: impl FnOnce(Arc<Client>) -> F,
+    ) -> Result<T> {
+        let client = self.client().await?;
+        let answer = request(Arc::clone(&client)).await;
+        if answer.as_ref().is_err_and(is_of_node) {
+            // Requests that fail together must not skip a node each.
+            self.current.lock().await.client.take_if(|now| Arc::ptr_eq(now, &client));
+        }
+        answer
+    }
+
+    /// Makes the next request go to the next node.
+    pub(crate) async fn move_on(&self) {
+        self.current.lock().await.client = None;
+    }
+
+    async fn client(&self) -> Result<Arc<Client>> {
+        let mut current = self.current.lock().await;
+        if let Some(client) = &current.client {
+            return Ok(Arc::clone(client));
+        }
+        let endpoint = &self.endpoints[current.tries % self.endpoints.len()];
+        current.tries += 1;
+        let options = Options {
+            // A node may flush a large upload before it answers.
+            answer_timeout: Duration::from_secs(90),
+            retry: RetryPolicy { total: Duration::ZERO, ..RetryPolicy::default() },
+            ..Options::default()
+        };
+        let connect = Client::connect_with(endpoint, Some(self.key.clone()), options);
+        // A stranger at one address says nothing about the other addresses.
+        let client = within(self.patience, connect).await;
+        let client = client.map_err(|error| Error::unavailable(error.message))?;
+        Ok(Arc::clone(current.client.insert(Arc::new(client))))
+    }
+}
+
+/// Whether another node may give another answer.
+pub(crate) fn is_of_node(error: &Error) -> bool {
+    matches!(error.kind, Kind::Unavailable | Kind::Internal)
+}
+
+fn is_passing(error: &Error) -> bool {
+    is_of_node(error) || error.retry_after_ms.is_some()
+}
+
+pub(crate) async fn within<T>(
+    time: Duration,
+    answer: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let silent = |_| Error::unavailable(format!("node: no answer within {} s", time.as_secs()));
+    timeout(time, answer).await.map_err(silent)?
+}
+
+/// Runs an operation whose output has the type `T`.
+pub(crate) async fn ask<T: DeserializeOwned>(
+    client: Arc<Client>,
+    operation: &str,
+    input: Value,
+    read: Freshness,
+) -> Result<T> {
+    serde_json::from_value(client.call(operation, input, read).await?)
+        .map_err(|error| Error::internal(format!("answer to {operation}: {error}")))
+}

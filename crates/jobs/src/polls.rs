@@ -1,0 +1,81 @@
+//! The questions of a worker that write nothing to the log.
+
+use crate::{
+    Worker,
+    attempt::Attempt,
+    link::{ask, within},
+};
+use althing_operations::{
+    Freshness,
+    jobs::{JobHeld, PollInput, Polled},
+};
+use althing_protocol::{Result, v1};
+use serde_json::json;
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use tokio::{sync::watch, time::sleep};
+
+/// The attempts that take a slot, by the number of their job.
+pub(crate) type Running = BTreeMap<u64, Arc<Attempt>>;
+
+const WORK_WAIT_MS: u64 = 15_000;
+/// A new attempt is watched from the next poll on.
+const WATCH_WAIT_MS: u64 = 1_000;
+/// Each result ends a poll, so quick jobs would otherwise cost a poll each.
+const WATCH_PAUSE: Duration = Duration::from_millis(200);
+
+/// Fails if the realm has no jobs yet, or if the worker's token may not ask for them.
+pub(crate) async fn check_access(worker: &Worker) -> Result<()> {
+    poll(worker, &question(worker)).await.map(drop)
+}
+
+/// Waits until `claim` would get a job, or until the realm needs the offer again.
+pub(crate) async fn work(worker: &Worker, claim: v1::JobClaim, seen: u64) -> Result<Polled> {
+    let input = PollInput {
+        jobs_max: claim.jobs_max,
+        room: claim.room.into_iter().map(|limit| (limit.selector, limit.jobs_max)).collect(),
+        has_suspect: claim.has_suspect,
+        seen,
+        wait_ms: WORK_WAIT_MS,
+        ..question(worker)
+    };
+    loop {
+        let polled = poll(worker, &input).await?;
+        if polled.has_work || polled.needs_offer {
+            return Ok(polled);
+        }
+    }
+}
+
+/// Tells attempts that the realm has ended them. If this fails, their next renewal tells them.
+pub(crate) async fn watch(worker: Arc<Worker>, mut running: watch::Receiver<Running>) {
+    while running.wait_for(|running| !running.is_empty()).await.is_ok() {
+        sleep(WATCH_PAUSE).await;
+        let watched = running.borrow().clone();
+        let held = watched.values().map(|one| JobHeld { id: one.held.id, fence: one.held.fence });
+        let held = Vec::from_iter(held);
+        let Some(seen) = held.iter().map(|held| held.fence).max() else { continue };
+        let input = PollInput { held, seen, wait_ms: WATCH_WAIT_MS, ..question(&worker) };
+        let over = poll(&worker, &input).await.map(|polled| polled.over).unwrap_or_default();
+        over.iter().filter_map(|id| watched.get(id)).for_each(|attempt| attempt.over.cancel());
+    }
+}
+
+fn question(worker: &Worker) -> PollInput {
+    PollInput {
+        worker: worker.settings.name.clone(),
+        key: Some(worker.link.key.public().to_string()),
+        jobs_max: 0,
+        room: BTreeMap::new(),
+        has_suspect: false,
+        held: Vec::new(),
+        seen: 0,
+        wait_ms: 0,
+    }
+}
+
+async fn poll(worker: &Worker, input: &PollInput) -> Result<Polled> {
+    let time = worker.link.patience + Duration::from_millis(input.wait_ms);
+    let request =
+        |client| within(time, ask(client, "query:jobs.poll.v1", json!(input), Freshness::Local));
+    worker.link.persist(Duration::MAX, request).await
+}

@@ -1,0 +1,205 @@
+//! The section `[worker]` of a configuration.
+
+use crate::{Argument, Labels, command::Template};
+use althing_protocol::{Error, Result, check_labels, limits, v1};
+use althing_tasks::{Bounds, Grants};
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, ops::RangeInclusive, path::PathBuf, time::Duration};
+
+/// Jobs that one worker runs at once.
+pub(crate) const SLOTS_MAX: u32 = 1_024;
+const TIMEOUT_SECONDS: RangeInclusive<u64> = 1..=366 * 24 * 3_600;
+/// A lower number is most likely meant in another unit.
+const MEMORY_BYTES: RangeInclusive<u64> = 1 << 20..=1 << 50;
+
+/// `[worker]`: the jobs that this machine runs.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Settings {
+    /// The name in the offer. A configuration may leave it empty, for the name of the machine.
+    pub name: String,
+    /// Jobs at once; 0 for the number of cores.
+    pub slots: u32,
+    /// If the worker is silent for this long, its jobs go back to the queue.
+    pub lease_seconds: u64,
+    /// Labels that count more than the labels of the machine.
+    pub labels: Labels,
+    /// Jobs at once, by selector.
+    pub limits: BTreeMap<String, u32>,
+    /// All files of one result.
+    pub output_bytes_max: u64,
+    /// With less free disk, the worker claims nothing and ends its attempts.
+    pub reserve_bytes: u64,
+    /// Whether the worker runs tasks.
+    pub tasks: bool,
+    /// `[worker.task.NAME]`
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub task: BTreeMap<String, TaskSettings>,
+    /// `[worker.commands.NAME]`
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub commands: BTreeMap<String, CommandSettings>,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            name: String::new(),
+            slots: 0,
+            lease_seconds: 30,
+            labels: Labels::new(),
+            limits: BTreeMap::new(),
+            output_bytes_max: 16 << 30,
+            reserve_bytes: 512 << 20,
+            tasks: true,
+            task: BTreeMap::new(),
+            commands: BTreeMap::new(),
+        }
+    }
+}
+
+/// `[worker.commands.NAME]`: a program of this machine as a job type.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct CommandSettings {
+    /// The program and its arguments, with placeholders like `{input}`.
+    pub run: Vec<String>,
+    /// A line for the catalogue of job types.
+    pub description: String,
+    /// The arguments that a job may give.
+    pub arguments: BTreeMap<String, Argument>,
+    /// The file of the result that takes the program's stdout.
+    pub stdout: Option<String>,
+    /// Variables beside `PATH`, `HOME`, `TMPDIR` and `LANG`.
+    pub environment: BTreeMap<String, String>,
+    /// Jobs of this type at once.
+    pub jobs_max: Option<u32>,
+    /// The longest run; an hour if absent.
+    pub timeout_seconds: Option<u64>,
+    /// Memory of each process. With a cgroup, also of all processes together.
+    pub memory_bytes_max: Option<u64>,
+    /// Processor time of each process.
+    pub cpu_seconds_max: Option<u64>,
+    /// Processes and threads. Holds only with a cgroup.
+    pub processes_max: Option<u64>,
+    /// Exit codes after which no further attempt can succeed.
+    pub permanent_exit_codes: Vec<u8>,
+}
+
+/// `[worker.task.NAME]`: limits and grants of one installed task.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct TaskSettings {
+    /// Memory of the guest.
+    pub memory_bytes_max: Option<u64>,
+    /// The longest run.
+    pub timeout_seconds: Option<u64>,
+    /// Folders of this machine that the task may read, by name.
+    pub folders: BTreeMap<String, PathBuf>,
+    /// `HOST:PORT` to which the task may connect, by name.
+    pub addresses: BTreeMap<String, String>,
+}
+
+impl Settings {
+    /// Checks the rules that types alone do not express.
+    ///
+    /// # Errors
+    /// `invalid`, naming the key.
+    pub fn check(&self) -> Result<()> {
+        within("worker.slots", Some(self.slots.into()), 0..=SLOTS_MAX.into())?;
+        let leases = limits::LEASE_US_MIN / 1_000_000..=limits::LEASE_US_MAX / 1_000_000;
+        within("worker.lease_seconds", Some(self.lease_seconds), leases)?;
+        within("worker.output_bytes_max", Some(self.output_bytes_max), 1..=1 << 50)?;
+        check_labels(&listed(self.labels.clone())).map_err(|error| at("worker.labels", &error))?;
+        let count = self.all_limits().len() as u64;
+        within("number of worker.limits", Some(count), 0..=limits::JOB_LIMITS_MAX as u64)?;
+        for (name, command) in &self.commands {
+            command.check(name).map_err(|error| at(&format!("worker.commands.{name}"), &error))?;
+        }
+        for (name, task) in &self.task {
+            task.check(name).map_err(|error| at(&format!("worker.task.{name}"), &error))?;
+        }
+        Ok(())
+    }
+
+    pub(crate) fn lease(&self) -> Duration {
+        Duration::from_secs(self.lease_seconds)
+    }
+
+    /// `limits`, and `jobs_max` of each command.
+    pub(crate) fn all_limits(&self) -> BTreeMap<String, u32> {
+        let mut all = self.limits.clone();
+        for (name, command) in &self.commands {
+            if let Some(jobs_max) = command.jobs_max {
+                let limit = all.entry(format!("type={name}")).or_insert(jobs_max);
+                *limit = jobs_max.min(*limit);
+            }
+        }
+        all
+    }
+}
+
+impl CommandSettings {
+    fn check(&self, name: &str) -> Result<()> {
+        check_type_name(name)?;
+        within("jobs_max", self.jobs_max.map(u64::from), 1..=SLOTS_MAX.into())?;
+        within("timeout_seconds", self.timeout_seconds, TIMEOUT_SECONDS)?;
+        within("memory_bytes_max", self.memory_bytes_max, MEMORY_BYTES)?;
+        within("cpu_seconds_max", self.cpu_seconds_max, TIMEOUT_SECONDS)?;
+        within("processes_max", self.processes_max, 1..=1 << 22)?;
+        if let Some(name) = self.environment.keys().find(|n| n.is_empty() || n.contains('=')) {
+            return Err(Error::invalid(format!(
+                "environment: {name:?} is no name of a variable; write NAME = \"value\""
+            )));
+        }
+        Template::parse(self).map(drop)
+    }
+
+    pub(crate) fn timeout(&self) -> Duration {
+        Duration::from_secs(self.timeout_seconds.unwrap_or(3_600))
+    }
+}
+
+impl TaskSettings {
+    fn check(&self, name: &str) -> Result<()> {
+        // A path is no name: every key that may write there would get the grants.
+        check_type_name(name)?;
+        within("timeout_seconds", self.timeout_seconds, TIMEOUT_SECONDS)?;
+        within("memory_bytes_max", self.memory_bytes_max, MEMORY_BYTES)?;
+        self.grants().check()
+    }
+
+    pub(crate) fn grants(&self) -> Grants {
+        Grants { folders: self.folders.clone(), addresses: self.addresses.clone() }
+    }
+
+    pub(crate) fn bounds(&self, output_bytes_max: u64) -> Bounds {
+        let usual = Bounds::default();
+        Bounds {
+            memory_bytes_max: self.memory_bytes_max.unwrap_or(usual.memory_bytes_max),
+            time_max: self.timeout_seconds.map_or(usual.time_max, Duration::from_secs),
+            output_bytes_max,
+        }
+    }
+}
+
+fn check_type_name(name: &str) -> Result<()> {
+    let is_inner = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    if name.starts_with(|c: char| c.is_ascii_alphanumeric()) && name.chars().all(is_inner) {
+        return Ok(());
+    }
+    Err(Error::invalid("is no name; use a-z A-Z 0-9 - _ and dots, a letter or a digit first"))
+}
+
+pub(crate) fn listed(labels: Labels) -> Vec<v1::Label> {
+    labels.into_iter().map(|(name, value)| v1::Label { name, value }).collect()
+}
+
+/// `error` with the name of its thing in front.
+pub(crate) fn at(thing: &str, error: &Error) -> Error {
+    Error::new(error.kind, format!("{thing}: {}", error.message))
+}
+
+fn within(key: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<()> {
+    let Some(value) = value.filter(|value| !range.contains(value)) else { return Ok(()) };
+    Err(Error::invalid(format!("{key}: is {value}; use {} to {}", range.start(), range.end())))
+}

@@ -1,0 +1,254 @@
+//! The loop of a worker. Each turn sends the waiting reports and one claim, under one signature.
+//!
+//! One envelope is under way at a time. So batches grow with the load, and a result frees its slot for the claim
+//! in the same envelope.
+
+use crate::{
+    Labels, Standing, Worker,
+    attempt::{Attempt, Report},
+    polls::{self, Running},
+    signer::{Signer, Verdict},
+    uptime,
+};
+use althing_operations::jobs::Polled;
+use althing_protocol::{Error, Kind, Result, jobs, limits, v1};
+use futures::future::OptionFuture;
+use prost::Message as _;
+use std::{sync::Arc, time::Duration};
+use tokio::{
+    sync::{mpsc, watch},
+    task::{JoinSet, yield_now},
+    time::{Instant, sleep, sleep_until},
+};
+use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
+
+/// A worker that stops waits this long for the realm. After that, the leases give its jobs back.
+const STOP_WAIT: Duration = Duration::from_secs(8);
+const REFUSAL_WAIT: Duration = Duration::from_secs(1);
+const OFFER_EVERY: Duration = Duration::from_micros(limits::WORKER_OFFER_EVERY_US);
+
+struct Shift {
+    worker: Arc<Worker>,
+    stop: CancellationToken,
+    signer: Signer,
+    /// Each attempt waits for its verdicts, so the slots bound this channel.
+    inbox: mpsc::UnboundedReceiver<Report>,
+    post: mpsc::UnboundedSender<Report>,
+    attempts: JoinSet<()>,
+    running: watch::Sender<Running>,
+    machine: watch::Receiver<Labels>,
+    next_offer: Instant,
+    is_accepted: bool,
+    /// Whether the next turn claims without a poll.
+    expects_work: bool,
+    poll: Option<(v1::JobClaim, AbortOnDropHandle<Result<Polled>>)>,
+    /// Claims in a row that got no job.
+    misses: u32,
+    /// Refusals since the last claim that may have cost an entry of the log.
+    refusals: u32,
+}
+
+pub(crate) async fn run(worker: Arc<Worker>, stop: CancellationToken) {
+    let ((post, inbox), (running, watched)) =
+        (mpsc::unbounded_channel(), watch::channel(Running::new()));
+    let _watch = AbortOnDropHandle::new(tokio::spawn(polls::watch(Arc::clone(&worker), watched)));
+    let shift = Shift {
+        machine: worker.machine.clone(),
+        worker,
+        stop: stop.clone(),
+        signer: Signer::default(),
+        inbox,
+        post,
+        attempts: JoinSet::new(),
+        running,
+        next_offer: Instant::now(),
+        is_accepted: false,
+        expects_work: false,
+        poll: None,
+        misses: 0,
+        refusals: 0,
+    };
+    let overdue = async {
+        stop.cancelled().await;
+        sleep(STOP_WAIT).await;
+    };
+    tokio::select! {
+        () = shift.work() => {}
+        () = overdue => tracing::warn!("the worker stops unheard; its jobs return when their leases end"),
+    }
+}
+
+impl Shift {
+    async fn work(mut self) {
+        while !(self.stop.is_cancelled() && self.attempts.is_empty()) {
+            let first = self.wait().await;
+            if self.next_offer <= Instant::now() && !self.stop.is_cancelled() {
+                match self.offer().await {
+                    Ok(()) => self.next_offer = Instant::now() + OFFER_EVERY,
+                    Err(error) => self.pause(&error).await,
+                }
+            }
+            self.turn(first).await;
+        }
+        self.withdraw().await;
+    }
+
+    /// Lets `althing job show` say at once that this worker is away.
+    async fn withdraw(&mut self) {
+        if std::mem::take(&mut self.is_accepted) {
+            self.signer.submit(&self.worker.link, &[jobs::offer(&self.worker.offer(0))]).await;
+        }
+    }
+
+    /// Returns when a turn may have something to send.
+    async fn wait(&mut self) -> Option<Report> {
+        while self.attempts.try_join_next().is_some() {}
+        let is_stopping = self.stop.is_cancelled();
+        match self.claim() {
+            Some(_) if self.expects_work => return None,
+            Some(claim) => self.poll_for(claim),
+            None if is_stopping && self.attempts.is_empty() => return None,
+            None => self.poll = None,
+        }
+        let poll = OptionFuture::from(self.poll.as_mut().map(|(_, poll)| poll));
+        tokio::select! {
+            biased;
+            Some(polled) = poll => {
+                self.poll = None;
+                match polled.unwrap_or_else(|error| Err(Error::internal(error.to_string()))) {
+                    Ok(polled) if polled.needs_offer => self.next_offer = Instant::now(),
+                    Ok(_) => self.expects_work = true,
+                    Err(error) => self.pause(&error).await,
+                }
+            }
+            report = self.inbox.recv() => return report,
+            Ok(()) = self.machine.changed() => self.next_offer = Instant::now(),
+            () = sleep_until(self.next_offer), if !is_stopping => {}
+            () = self.stop.cancelled(), if !is_stopping => {}
+            _ = self.attempts.join_next(), if is_stopping => {}
+        }
+        None
+    }
+
+    fn poll_for(&mut self, claim: v1::JobClaim) {
+        let is_same = |c: &v1::JobClaim| c.room == claim.room && c.has_suspect == claim.has_suspect;
+        if self.poll.as_ref().is_some_and(|(asked, _)| is_same(asked)) {
+            return;
+        }
+        let (worker, asked, seen, misses) =
+            (Arc::clone(&self.worker), claim.clone(), self.signer.seen, self.misses);
+        let poll = tokio::spawn(async move {
+            // A worker that loses each race for a job must not fill the log with claims.
+            if misses > 1 {
+                sleep(Duration::from_millis(1 << misses.min(9))).await;
+            }
+            polls::work(&worker, asked, seen).await
+        });
+        self.poll = Some((claim, AbortOnDropHandle::new(poll)));
+    }
+
+    async fn offer(&mut self) -> Result<()> {
+        let worker = &self.worker;
+        worker.workspace.check_room()?;
+        if !self.is_accepted {
+            let checked = self.stop.run_until_cancelled(polls::check_access(worker)).await;
+            let Some(()) = checked.transpose()? else { return Ok(()) };
+        }
+        let offer = jobs::offer(&worker.offer(worker.settings.slots));
+        for verdict in self.signer.submit(&worker.link, &[offer]).await {
+            verdict.inspect_err(|error| self.refusals += u32::from(error.kind != Kind::Denied))?;
+        }
+        self.is_accepted = true;
+        worker.stand(Standing::Works);
+        Ok(())
+    }
+
+    /// Ends the claims until the realm accepts the next offer.
+    async fn pause(&mut self, error: &Error) {
+        // A denial that names no grant is about the token. The role would bring a revoked token back.
+        self.worker.stand(match error.kind {
+            Kind::Denied if error.message.contains("althing grant") => {
+                Standing::without_role(&self.worker.link.key.public())
+            }
+            _ => Standing::Waits(error.clone()),
+        });
+        self.withdraw().await;
+        self.expects_work = false;
+        self.next_offer = Instant::now() + REFUSAL_WAIT * (1 << self.refusals.min(6));
+        // The node may be cut off, and then knows no new grant.
+        self.worker.link.move_on().await;
+    }
+
+    /// The claim for the free slots, if the worker may claim now.
+    fn claim(&self) -> Option<v1::JobClaim> {
+        let (settings, running) = (&self.worker.settings, self.running.borrow());
+        let free = settings.slots.saturating_sub(running.len() as u32);
+        let room = |(selector, limit): (String, u32)| {
+            let specs = running.values().map(|attempt| &attempt.spec);
+            let used =
+                specs.filter(|spec| jobs::selects(&selector, &spec.job_type, &spec.requires));
+            v1::JobLimit { jobs_max: limit.saturating_sub(used.count() as u32), selector }
+        };
+        (free > 0 && self.is_accepted && !self.stop.is_cancelled()).then(|| v1::JobClaim {
+            worker: settings.name.clone(),
+            jobs_max: free.min(limits::CLAIM_JOBS_MAX),
+            ttl_us: settings.lease_seconds * 1_000_000,
+            room: settings.all_limits().into_iter().map(room).collect(),
+            has_suspect: running.values().any(|attempt| attempt.job.is_suspect()),
+        })
+    }
+
+    async fn turn(&mut self, first: Option<Report>) {
+        // Attempts that are about to report join this envelope.
+        yield_now().await;
+        let (mut instructions, mut askers) = (Vec::new(), Vec::new());
+        for report in first.into_iter().chain(std::iter::from_fn(|| self.inbox.try_recv().ok())) {
+            if let Some(held) = report.ends {
+                self.running.send_if_modified(|running| {
+                    running.get(&held.id).is_some_and(|attempt| attempt.held == held)
+                        && running.remove(&held.id).is_some()
+                });
+            }
+            instructions.push(report.instruction);
+            askers.push(report.verdict);
+        }
+        if self.expects_work
+            && let Err(full) = self.worker.workspace.check_room()
+        {
+            self.pause(&full).await;
+        }
+        let claim = self.claim().filter(|_| self.expects_work);
+        instructions.extend(claim.iter().map(jobs::claim));
+        let sent = uptime::now();
+        let mut verdicts = self.signer.submit(&self.worker.link, &instructions).await.into_iter();
+        for (asker, verdict) in askers.into_iter().zip(&mut verdicts) {
+            // An attempt that has ended no longer waits for its renewal.
+            let _ = asker.send(verdict);
+        }
+        if let Some((claim, verdict)) = claim.zip(verdicts.next())
+            && let Err(error) = self.begin(&claim, verdict, sent)
+        {
+            self.refusals += 1;
+            self.pause(&error).await;
+        }
+    }
+
+    /// Starts the jobs of a claim. Their leases began no earlier than `sent`.
+    fn begin(&mut self, claim: &v1::JobClaim, verdict: Verdict, sent: Duration) -> Result<()> {
+        let v1::JobsClaimed { jobs } = v1::JobsClaimed::decode(verdict?.as_slice())
+            .map_err(|error| Error::internal(format!("output of a claim: {error}")))?;
+        self.expects_work = jobs.len() as u32 >= claim.jobs_max.min(2);
+        self.misses = if jobs.is_empty() { self.misses.saturating_add(1) } else { 0 };
+        self.refusals = 0;
+        for job in jobs {
+            let attempt = Attempt::new(&self.worker, job, sent, self.post.clone());
+            self.running.send_modify(|running| {
+                if let Some(earlier) = running.insert(attempt.held.id, Arc::clone(&attempt)) {
+                    earlier.over.cancel();
+                }
+            });
+            self.attempts.spawn(attempt.run(self.stop.clone()));
+        }
+        Ok(())
+    }
+}

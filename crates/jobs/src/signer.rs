@@ -1,0 +1,109 @@
+//! Signs the worker's instructions, many under one signature, and gets one verdict for each.
+//!
+//! After the loss of a node, the same envelope goes to the next node, which knows its outcomes. A claim that was
+//! signed anew would leave the jobs of the first claim without a worker.
+
+use crate::link::{Link, is_of_node, within};
+use althing_protocol::{Batch, Error, Kind, RealmId, Result, limits, sign, v1};
+use futures::TryFutureExt as _;
+use prost::Message as _;
+use std::{
+    sync::atomic::{AtomicBool, Ordering::Relaxed},
+    time::Duration,
+};
+
+/// The output of an instruction, or its failure.
+pub(crate) type Verdict = Result<Vec<u8>>;
+
+/// Leaves room for the rest of the envelope.
+const BATCH_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX / 2;
+
+#[derive(Default)]
+pub(crate) struct Signer {
+    session: Option<Session>,
+    /// Index of the worker's last entry.
+    pub(crate) seen: u64,
+}
+
+struct Session {
+    realm: RealmId,
+    number: u64,
+    next: u64,
+}
+
+impl Signer {
+    /// Gives the verdicts in the order of `all`. Waits for as long as no node decides.
+    pub(crate) async fn submit(&mut self, link: &Link, all: &[v1::Instruction]) -> Vec<Verdict> {
+        let mut verdicts = Vec::with_capacity(all.len());
+        let mut parts = Vec::from_iter(all.chunks(limits::BATCH_PAYLOADS_MAX).rev());
+        while let Some(part) = parts.pop() {
+            match self.submit_whole(link, part).await {
+                Ok(outcomes) => verdicts.extend(outcomes.into_iter().map(|one| self.read(one))),
+                Err(refusal) if part.len() == 1 => verdicts.push(Err(refusal)),
+                // The door refuses a whole envelope for one instruction, and does not name that one.
+                Err(_) => {
+                    let (first, second) = part.split_at(part.len() / 2);
+                    parts.extend([second, first]);
+                }
+            }
+        }
+        verdicts
+    }
+
+    fn read(&mut self, outcome: v1::Outcome) -> Verdict {
+        self.seen = self.seen.max(outcome.index);
+        match outcome.result {
+            Some(v1::outcome::Result::Output(output)) => Ok(output),
+            Some(v1::outcome::Result::Failure(failure)) => Err(Error::from(&failure)),
+            None => Err(Error::internal("outcome: is empty")),
+        }
+    }
+
+    async fn submit_whole(
+        &mut self,
+        link: &Link,
+        part: &[v1::Instruction],
+    ) -> Result<Vec<v1::Outcome>> {
+        part.iter().try_for_each(v1::Instruction::check)?;
+        if part.iter().map(|one| one.encoded_len()).sum::<usize>() > BATCH_BYTES_MAX {
+            return Err(Error::invalid("batch: is too large for one envelope"));
+        }
+        let was_open = self.session.is_some();
+        match self.send(link, part).await {
+            // Other clients of the key may have pushed the session out, or a restore has undone it.
+            Err(error) if was_open && matches!(error.kind, Kind::NotFound | Kind::Conflict) => {
+                self.session = None;
+                self.send(link, part).await
+            }
+            answer => answer,
+        }
+    }
+
+    async fn send(&mut self, link: &Link, part: &[v1::Instruction]) -> Result<Vec<v1::Outcome>> {
+        let Session { realm, number, next } = match self.session.take() {
+            Some(session) => session,
+            None => open(link).await?,
+        };
+        let (author, instructions) = (link.key.public(), part.to_vec());
+        let batch = Batch { realm, author, session: number, sequence: next, instructions };
+        let (envelope, may_be_in_log) = (&sign(&link.key, batch), &AtomicBool::new(false));
+        let answer = link.persist(Duration::MAX, |client| {
+            within(link.patience, async move { client.submit_envelope(envelope).await })
+                .inspect_err(|error| _ = may_be_in_log.fetch_or(is_of_node(error), Relaxed))
+        });
+        let answer = answer.await;
+        self.session = match &answer {
+            Ok(_) => Some(Session { realm, number, next: next + part.len() as u64 }),
+            Err(_) if may_be_in_log.load(Relaxed) => None,
+            Err(_) => Some(Session { realm, number, next }),
+        };
+        answer
+    }
+}
+
+async fn open(link: &Link) -> Result<Session> {
+    let opened = link.persist(Duration::MAX, |client| {
+        within(link.patience * 2, async move { client.new_session("worker").await })
+    });
+    opened.await.map(|(realm, number)| Session { realm, number, next: 1 })
+}

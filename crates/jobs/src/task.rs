@@ -1,0 +1,176 @@
+//! Connects a task to its attempt: package, inputs, outputs, progress and checkpoints.
+
+use crate::{
+    attempt::{Attempt, Product, halted},
+    blocking, lock,
+    settings::at,
+    workspace::{OUT, disk_error, make_private},
+};
+use althing_operations::{jobs::JobCheckpoint, text::decode_base64};
+use althing_protocol::{Error, Result, jobs, limits, v1};
+use althing_tasks::{Done, Engine, Failure, Host, Stop, Task};
+use futures::FutureExt as _;
+use serde::Deserialize;
+use serde_json::json;
+use std::{
+    collections::{BTreeMap, VecDeque},
+    fs::File,
+    io::{Read, Write},
+    path::PathBuf,
+    sync::{Arc, Mutex},
+};
+use tokio::{runtime::Handle, sync::OnceCell};
+
+/// Compiled packages in memory.
+const LOADED_MAX: usize = 8;
+
+pub(crate) struct Tasks {
+    cache: PathBuf,
+    /// A worker that gets no task needs no engine.
+    engine: OnceCell<Arc<Engine>>,
+    /// The package that was used last comes first.
+    loaded: Mutex<VecDeque<(Package, Arc<OnceCell<Task>>)>>,
+}
+
+#[derive(Deserialize)]
+struct Stat {
+    capsule: Package,
+}
+
+#[derive(PartialEq, Deserialize)]
+struct Package {
+    path: String,
+    revision: u64,
+    size: u64,
+}
+
+impl Tasks {
+    pub(crate) fn new(cache: PathBuf) -> Self {
+        Self { cache, engine: OnceCell::new(), loaded: Mutex::default() }
+    }
+
+    pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product> {
+        // The owner's configuration decides, whatever offer the realm has under this name.
+        if !attempt.worker.settings.tasks {
+            return Err(Error::conflict("worker: runs no tasks; give each worker its own name"));
+        }
+        let task = attempt.unless_halted(self.find(attempt).boxed()).await?;
+        let checkpoint = checkpoint(attempt).await?;
+        let stop = Arc::new(Stop::default());
+        let (halt, told) = (attempt.halt.clone(), Arc::clone(&stop));
+        // Each attempt ends with a halt, so this ends too.
+        tokio::spawn(halt.cancelled_owned().map(move |()| told.tell()));
+        let attempt = Arc::clone(attempt);
+        blocking(move || run(&task, &attempt, &checkpoint, &stop)).await
+    }
+
+    async fn find(&self, attempt: &Attempt) -> Result<Task> {
+        let path = jobs::package_path(&attempt.spec.job_type);
+        let stat: Stat = attempt.query("query:capsule.stat.v1", json!({ "path": path })).await?;
+        if stat.capsule.size > limits::IMAGE_BYTES_MAX as u64 {
+            return Err(Error::invalid(format!(
+                "package {path}: has more than {} bytes; name the package of a task",
+                limits::IMAGE_BYTES_MAX
+            )));
+        }
+        self.place_of(stat.capsule).get_or_try_init(|| self.load(attempt, &path)).await.cloned()
+    }
+
+    /// Attempts that need the same package share one download and one compilation.
+    fn place_of(&self, package: Package) -> Arc<OnceCell<Task>> {
+        let mut loaded = lock(&self.loaded);
+        let known = loaded.iter().position(|(known, _)| *known == package);
+        let place = known.and_then(|at| loaded.remove(at)).map_or_else(Arc::default, |one| one.1);
+        loaded.push_front((package, Arc::clone(&place)));
+        loaded.truncate(LOADED_MAX);
+        place
+    }
+
+    async fn load(&self, attempt: &Attempt, path: &str) -> Result<Task> {
+        let (cache, file) = (self.cache.clone(), attempt.dir.join("package"));
+        let start = || blocking(move || Engine::new(&cache).map(Arc::new));
+        let engine = Arc::clone(self.engine.get_or_try_init(start).await?);
+        make_private(&attempt.dir)?;
+        attempt.download(path, &file).await?;
+        let load = move || {
+            // A transform may give more bytes than the capsule has.
+            let (file, mut bytes) = (File::open(file).map_err(disk_error)?, Vec::new());
+            file.take(limits::IMAGE_BYTES_MAX as u64 + 1)
+                .read_to_end(&mut bytes)
+                .map_err(disk_error)?;
+            engine.load(&bytes)
+        };
+        blocking(load).await.map_err(|error| at(&format!("package {path}"), &error))
+    }
+}
+
+async fn checkpoint(attempt: &Attempt) -> Result<Vec<u8>> {
+    if !attempt.job.has_checkpoint {
+        return Ok(Vec::new());
+    }
+    let input = json!({ "id": attempt.held.id });
+    let saved: JobCheckpoint = attempt.query("query:jobs.checkpoint.v1", input).await?;
+    decode_base64("checkpoint", &saved.checkpoint_base64.unwrap_or_default())
+}
+
+fn run(task: &Task, attempt: &Attempt, checkpoint: &[u8], stop: &Arc<Stop>) -> Result<Product> {
+    let settings = &attempt.worker.settings;
+    let own = settings.task.get(&attempt.spec.job_type).cloned().unwrap_or_default();
+    let (bounds, grants) = (own.bounds(settings.output_bytes_max), &own.grants());
+    let mut host = Bridge { attempt, files: BTreeMap::new() };
+    let given = althing_tasks::Attempt { job: &attempt.job, checkpoint, bounds, grants, stop };
+    match task.run(given, &mut host) {
+        Ok(Done { value, keys }) => Ok(Product { value, keys, files: host.files }),
+        Err(Failure::Passing(reason)) => Err(Error::guest_failed(reason)),
+        Err(Failure::Permanent(reason)) => Err(Error::invalid(reason)),
+        Err(Failure::Stopped) => Err(halted()),
+    }
+}
+
+/// Serves a task from a blocking thread. Files on disk have numbers, so a task names none of them.
+struct Bridge<'a> {
+    attempt: &'a Attempt,
+    files: BTreeMap<String, File>,
+}
+
+impl Bridge<'_> {
+    fn path(&self, folder: &str, number: usize) -> Result<PathBuf> {
+        let folder = self.attempt.dir.join(folder);
+        make_private(&folder)?;
+        Ok(folder.join(number.to_string()))
+    }
+}
+
+impl Host for Bridge<'_> {
+    fn open(&mut self, input: usize) -> Result<Box<dyn Read + Send>> {
+        let missing = || Error::invalid(format!("input {input}: the job has no such input"));
+        let path = self.attempt.spec.inputs.get(input).ok_or_else(missing)?;
+        let file = self.path("in", input)?;
+        if !file.exists() {
+            // After a failure, the task may ask again, and must not get half a file.
+            let part = file.with_extension("part");
+            Handle::current().block_on(self.attempt.download(path, &part))?;
+            std::fs::rename(part, &file).map_err(disk_error)?;
+        }
+        Ok(Box::new(File::open(file).map_err(disk_error)?))
+    }
+
+    fn create(&mut self, path: &str) -> Result<Box<dyn Write + Send>> {
+        let file = File::create_new(self.path(OUT, self.files.len())?).map_err(disk_error)?;
+        self.files.insert(path.to_owned(), file.try_clone().map_err(disk_error)?);
+        Ok(Box::new(file))
+    }
+
+    fn progress(&mut self, advance: v1::JobAdvance) {
+        lock(&self.attempt.news).advance = Some(advance);
+    }
+
+    fn log(&mut self, text: &str) {
+        lock(&self.attempt.news).log.push(text.as_bytes());
+    }
+
+    fn checkpoint(&mut self, bytes: Vec<u8>) -> Result<()> {
+        lock(&self.attempt.news).checkpoint = Some(bytes);
+        Ok(())
+    }
+}

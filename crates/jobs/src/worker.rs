@@ -1,0 +1,137 @@
+//! A worker before it runs, and the parts that its attempts share.
+
+use crate::{
+    Settings,
+    command::Commands,
+    link::Link,
+    settings::{SLOTS_MAX, listed},
+    shift,
+    task::Tasks,
+    workspace::Workspace,
+};
+use althing_client::Endpoint;
+use althing_protocol::{Error, PublicKey, Result, SecretKey, v1};
+use futures::future::BoxFuture;
+use std::{collections::BTreeMap, fmt, path::Path, sync::Arc, thread};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+/// Values of labels, by name.
+pub type Labels = BTreeMap<String, String>;
+
+/// Whether a worker takes jobs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// No node has answered yet.
+    Starts,
+    /// The realm has accepted the worker's offer.
+    Works,
+    /// The worker tries again until a person mends this cause.
+    Waits(Error),
+}
+
+impl Standing {
+    /// The standing of a worker whose `key` lacks the role, with the one command that gives all its grants.
+    pub fn without_role(key: &PublicKey) -> Self {
+        Self::Waits(Error::denied(format!(
+            "its key lacks grants. Run this once, on the machine that made the realm:\n  \
+             althing role add worker {key}"
+        )))
+    }
+}
+
+impl fmt::Display for Standing {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Starts => f.write_str("starts"),
+            Self::Works => f.write_str("takes jobs"),
+            Self::Waits(cause) => write!(f, "takes no jobs: {}", cause.message),
+        }
+    }
+}
+
+/// Runs the jobs of a realm on this machine.
+pub struct Worker {
+    pub(crate) settings: Settings,
+    pub(crate) link: Link,
+    pub(crate) workspace: Workspace,
+    pub(crate) commands: Commands,
+    pub(crate) tasks: Tasks,
+    pub(crate) machine: watch::Receiver<Labels>,
+    standing: watch::Sender<Standing>,
+}
+
+impl Worker {
+    /// A worker that keeps its files in `dir`, signs with `key`, and asks `endpoints` in their order.
+    ///
+    /// If `settings` has commands, the program's `main` must begin with [`serve_if_helper`](crate::serve_if_helper).
+    ///
+    /// # Errors
+    /// `invalid` for the settings; `conflict` when another worker has `dir`.
+    pub fn new(
+        mut settings: Settings,
+        dir: &Path,
+        endpoints: Vec<Endpoint>,
+        key: SecretKey,
+    ) -> Result<Self> {
+        settings.check()?;
+        if settings.slots == 0 {
+            let cores = thread::available_parallelism().map_or(1, usize::from);
+            settings.slots = cores.min(SLOTS_MAX as usize) as u32;
+        }
+        Ok(Self {
+            link: Link::new(endpoints, key, settings.lease())?,
+            workspace: Workspace::open(dir, settings.reserve_bytes)?,
+            commands: Commands::find(&settings)?,
+            tasks: Tasks::new(dir.join("compiled-tasks")),
+            machine: watch::channel(Labels::new()).1,
+            standing: watch::Sender::new(Standing::Starts),
+            settings,
+        })
+    }
+
+    /// Adds the labels of the machine. When they change, the worker renews its offer.
+    #[must_use]
+    pub fn labelled(self, machine: watch::Receiver<Labels>) -> Self {
+        Self { machine, ..self }
+    }
+
+    /// Lines for the owner: the job types of the worker, and the limits that hold on this machine.
+    pub fn describe(&self) -> Vec<String> {
+        let Settings { slots, lease_seconds, tasks, .. } = self.settings;
+        let tasks = if tasks { "yes" } else { "no" };
+        let first = format!("slots: {slots}, lease: {lease_seconds} s, tasks: {tasks}");
+        [first].into_iter().chain(self.commands.describe()).collect()
+    }
+
+    /// The key that signs.
+    pub fn key(&self) -> PublicKey {
+        self.link.key.public()
+    }
+
+    /// Shows each change of the worker's standing once. The channel closes when the worker has ended.
+    pub fn standing(&self) -> watch::Receiver<Standing> {
+        self.standing.subscribe()
+    }
+
+    /// Works until `stop`, then gives its jobs back. Outlasts lost nodes and missing grants.
+    pub fn run(self, stop: CancellationToken) -> BoxFuture<'static, ()> {
+        Box::pin(shift::run(Arc::new(self), stop))
+    }
+
+    pub(crate) fn stand(&self, now: Standing) {
+        self.standing.send_if_modified(|shown| std::mem::replace(shown, now) != *shown);
+    }
+
+    pub(crate) fn offer(&self, slots: u32) -> v1::JobOffer {
+        let mut labels = self.machine.borrow().clone();
+        labels.extend(self.settings.labels.clone());
+        v1::JobOffer {
+            name: self.settings.name.clone(),
+            labels: listed(labels),
+            types: self.commands.types().collect(),
+            runs_tasks: self.settings.tasks,
+            slots,
+        }
+    }
+}

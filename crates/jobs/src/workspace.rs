@@ -1,0 +1,124 @@
+//! The worker's directory, with a private directory for each attempt.
+
+use crate::settings::at;
+use althing_protocol::{Error, Result, v1};
+use std::{
+    fs::{self, DirBuilder, File, Permissions, TryLockError},
+    io::{self, ErrorKind},
+    os::unix::fs::{DirBuilderExt as _, PermissionsExt as _},
+    path::{Path, PathBuf},
+};
+use walkdir::WalkDir;
+
+/// The folder of an attempt whose files become the result.
+pub(crate) const OUT: &str = "out";
+/// Files and folders in [`OUT`] that the worker looks at.
+pub(crate) const OUT_ENTRIES_MAX: usize = 4_096;
+/// Begins the names of the directories and cgroups of attempts. A start removes nothing else.
+const PREFIX: &str = "althing-attempt-";
+
+pub(crate) struct Workspace {
+    dir: PathBuf,
+    /// The directory, locked for this worker.
+    handle: File,
+    reserve_bytes: u64,
+}
+
+impl Workspace {
+    /// Takes `dir`, and removes the directories that a crash has left there.
+    pub(crate) fn open(dir: &Path, reserve_bytes: u64) -> Result<Self> {
+        let named = |error: Error| at(&dir.display().to_string(), &error);
+        let failed = |error| named(disk_error(error));
+        make_private(dir).map_err(named)?;
+        let handle = File::open(dir).map_err(failed)?;
+        handle.try_lock().map_err(|error| match error {
+            TryLockError::Error(error) => failed(error),
+            TryLockError::WouldBlock => named(Error::conflict(
+                "another worker has this directory; stop it, or choose another --name or --dir",
+            )),
+        })?;
+        for left in leftovers(dir) {
+            if let Err(error) = remove(&left) {
+                tracing::warn!(?left, %error, "cannot remove the directory of an earlier job");
+            }
+        }
+        Ok(Self { dir: dir.canonicalize().map_err(failed)?, handle, reserve_bytes })
+    }
+
+    pub(crate) fn dir_of(&self, held: v1::JobHeld) -> PathBuf {
+        self.dir.join(name_of(held))
+    }
+
+    pub(crate) fn check_room(&self) -> Result<()> {
+        self.check_room_for(0)
+    }
+
+    /// The node may share the disk, and a job must not take the room of its log.
+    pub(crate) fn check_room_for(&self, bytes: u64) -> Result<()> {
+        let disk = rustix::fs::fstatvfs(&self.handle).map_err(disk_error)?;
+        let needed = bytes.saturating_add(self.reserve_bytes);
+        if disk.f_bavail.saturating_mul(disk.f_frsize) > needed {
+            return Ok(());
+        }
+        Err(Error::exhausted(format!(
+            "disk of the worker: is full, with no more than {needed} bytes free at {}; free some \
+             space, or lower worker.reserve_bytes",
+            self.dir.display()
+        )))
+    }
+}
+
+pub(crate) fn name_of(held: v1::JobHeld) -> String {
+    format!("{PREFIX}{}-{}", held.id, held.fence)
+}
+
+/// The entries of `dir` that belong to attempts.
+fn leftovers(dir: &Path) -> impl Iterator<Item = PathBuf> {
+    let entries = fs::read_dir(dir).into_iter().flatten().flatten();
+    let own = entries.filter(|entry| entry.file_name().to_string_lossy().starts_with(PREFIX));
+    own.map(|entry| entry.path())
+}
+
+pub(crate) fn make_private(dir: &Path) -> Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(disk_error)
+}
+
+/// Removes a tree that may be gone already. Follows no link.
+pub(crate) fn remove(dir: &Path) -> Result<()> {
+    match fs::remove_dir_all(dir) {
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            unlock(dir).and_then(|()| fs::remove_dir_all(dir)).map_err(disk_error)
+        }
+        _ => Ok(()),
+    }
+}
+
+/// An archive may bring folders that even their owner cannot change.
+fn unlock(dir: &Path) -> io::Result<()> {
+    let mut open = vec![dir.to_owned()];
+    while let Some(path) = open.pop() {
+        if fs::symlink_metadata(&path)?.is_dir() {
+            fs::set_permissions(&path, Permissions::from_mode(0o700))?;
+            open.extend(fs::read_dir(&path)?.flatten().map(|entry| entry.path()));
+        }
+    }
+    Ok(())
+}
+
+/// The bytes of the files in a tree that may change meanwhile.
+pub(crate) fn size_of(dir: &Path) -> u64 {
+    let entries = WalkDir::new(dir).follow_root_links(false).into_iter().take(OUT_ENTRIES_MAX);
+    let files = entries.filter_map(|entry| entry.ok()?.metadata().ok()).filter(|m| m.is_file());
+    files.map(|file| file.len()).fold(0, u64::saturating_add)
+}
+
+/// The kind says that no other node helps, but that another attempt may.
+pub(crate) fn disk_error(error: impl Into<io::Error>) -> Error {
+    let error = error.into();
+    Error::exhausted(match error.kind() {
+        ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
+            "disk of the worker: is full; free some space".to_owned()
+        }
+        _ => format!("directory of the worker: {error}"),
+    })
+}

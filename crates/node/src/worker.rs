@@ -1,0 +1,129 @@
+//! The worker of a node with `[worker]`: a client of its own node, with a key of its own.
+//!
+//! The key comes from a token, as the key of any other client does. So the worker may do nothing until the owner
+//! gives it grants, and never has the rights of the node or of `local`.
+
+use crate::{callers, config::Settings, data_dir, labels, names};
+use althing_client::{Endpoint, Token};
+use althing_jobs::{Labels, Standing, Worker};
+use althing_protocol::{AccessToken, BEARER_PREFIX, Error, Kind, PublicKey, Result, SecretKey};
+use althing_realm::Realm;
+use std::{fs, path::Path, sync::Arc, time::Duration};
+use tokio::sync::watch;
+use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
+use zeroize::Zeroizing;
+
+/// The worker's directory, below the data directory.
+const DIR: &str = "worker";
+const LABELS_CHECK_EVERY: Duration = Duration::from_secs(2);
+
+/// A worker that runs.
+pub(crate) struct Working {
+    stop: CancellationToken,
+    task: AbortOnDropHandle<()>,
+}
+
+/// The key of the worker in the data directory `dir`. The first call makes it.
+pub(crate) fn key(dir: &Path) -> Result<SecretKey> {
+    Ok(AccessToken::key_of(token(dir)?.expose()))
+}
+
+fn token(dir: &Path) -> Result<Token> {
+    let path = dir.join("worker.token");
+    if !path.try_exists().map_err(data_dir::failed("read", &path))? {
+        data_dir::write_private(&path, callers::new_token().as_bytes())?;
+    }
+    let text = Zeroizing::new(fs::read_to_string(&path).map_err(data_dir::failed("read", &path))?);
+    if !text.starts_with(BEARER_PREFIX) {
+        return Err(Error::invalid(format!(
+            "{}: is no token; restore the file, or remove it to give the worker a new key",
+            path.display()
+        )));
+    }
+    Ok(Token::new(&text))
+}
+
+/// The worker that `settings` ask for, as a client of the node at `url`.
+pub(crate) fn prepare(dir: &Path, settings: &Settings, url: &str) -> Result<Option<Worker>> {
+    let Some(mut own) = settings.worker.clone() else { return Ok(None) };
+    if data_dir::observed(dir).exists() {
+        return Err(Error::invalid(
+            "[worker]: an observer takes no writes; remove the section, and run `althing worker`",
+        ));
+    }
+    if own.name.is_empty() {
+        own.name = labels::machine_name(&settings.node.labels);
+    }
+    let endpoints = vec![Endpoint::new(url, token(dir)?)];
+    Worker::new(own, &dir.join(DIR), endpoints, key(dir)?).map(Some)
+}
+
+impl Working {
+    /// Runs `worker` with the labels of the member whose key is `node`.
+    pub(crate) fn start(worker: Worker, realm: Arc<Realm>, node: String) -> Self {
+        worker.describe().iter().for_each(|line| tracing::info!("{line}"));
+        let stop = CancellationToken::new();
+        let (labels, machine) = watch::channel(Labels::new());
+        let telling = tell(worker.standing(), worker.key());
+        let work = worker.labelled(machine).run(stop.clone());
+        let task = tokio::spawn(async move {
+            tokio::select! {
+                () = work => {}
+                () = telling => {}
+                () = follow_labels(&realm, &node, &labels) => {}
+            }
+        });
+        Self { stop, task: AbortOnDropHandle::new(task) }
+    }
+
+    /// Gives the jobs back, so the node must still serve.
+    pub(crate) async fn stop(self) {
+        self.stop.cancel();
+        if let Err(error) = self.task.await {
+            tracing::error!(%error, "the worker had failed");
+        }
+    }
+}
+
+async fn tell(mut standing: watch::Receiver<Standing>, key: PublicKey) {
+    let mut told = Standing::Starts;
+    while standing.changed().await.is_ok() {
+        let now = match standing.borrow_and_update().clone() {
+            // Before its first grant, the realm does not even know this token.
+            Standing::Waits(cause) if cause.kind == Kind::Denied => Standing::without_role(&key),
+            now => now,
+        };
+        match now {
+            _ if now == told => {}
+            Standing::Waits(_) => tracing::warn!("the worker {now}"),
+            _ => tracing::info!("the worker {now}"),
+        }
+        told = now;
+    }
+}
+
+/// The owner may give a member other labels at any time.
+async fn follow_labels(realm: &Arc<Realm>, node: &str, labels: &watch::Sender<Labels>) {
+    let mut known = None;
+    loop {
+        // This read is local, while the list with names asks the leader.
+        let members = realm.members().ok();
+        if members != known
+            && let Some(now) = labels_of(realm, node).await
+        {
+            labels.send_if_modified(|labels| std::mem::replace(labels, now) != *labels);
+            known = members;
+        }
+        tokio::time::sleep(LABELS_CHECK_EVERY).await;
+    }
+}
+
+async fn labels_of(realm: &Arc<Realm>, node: &str) -> Option<Labels> {
+    let members = realm.members_now().await.ok()?.members;
+    let member = members.iter().find(|member| member.key == node)?;
+    let mut own = member.labels.clone();
+    own.retain(|name, _| ![labels::LOCAL, labels::WORKER_KEY].contains(&name.as_str()));
+    own.insert("member".into(), names::of_machines(&members).remove(&member.id)?);
+    own.insert("member_id".into(), member.id.to_string());
+    Some(own)
+}

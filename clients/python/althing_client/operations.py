@@ -121,6 +121,42 @@ class Queries:
         """Shows the state of an image on this node: absent, present, compiling, ready or refused. Needs the grant sys/programs."""
         return self._call("query:image.status.v1", input, read)
 
+    def jobs_checkpoint(self, input: types.QueryJobsCheckpointV1Input, read: Read = "linearizable") -> types.QueryJobsCheckpointV1Output:
+        """Gives a worker the bytes that the next attempt of a job begins with. Needs the grant sys/jobs.claim."""
+        return self._call("query:jobs.checkpoint.v1", input, read)
+
+    def jobs_group(self, input: types.QueryJobsGroupV1Input, read: Read = "linearizable") -> types.QueryJobsGroupV1Output:
+        """Counts the jobs of a group by state. Needs the grant sys/jobs.read."""
+        return self._call("query:jobs.group.v1", input, read)
+
+    def jobs_list(self, input: types.QueryJobsListV1Input | None = None, read: Read = "linearizable") -> types.QueryJobsListV1Output:
+        """Lists jobs, newest first, and says why they wait. Needs the grant sys/jobs.read."""
+        return self._call("query:jobs.list.v1", input, read)
+
+    def jobs_logs(self, input: types.QueryJobsLogsV1Input, read: Read = "linearizable") -> types.QueryJobsLogsV1Output:
+        """Gives the end of the text that a job printed. Needs the grant sys/jobs.read."""
+        return self._call("query:jobs.logs.v1", input, read)
+
+    def jobs_overview(self, input: types.QueryJobsOverviewV1Input | None = None, read: Read = "linearizable") -> types.QueryJobsOverviewV1Output:
+        """Shows counts, workers, groups and rules. Needs the grant sys/jobs.read."""
+        return self._call("query:jobs.overview.v1", input, read)
+
+    def jobs_poll(self, input: types.QueryJobsPollV1Input, read: Read = "linearizable") -> types.QueryJobsPollV1Output:
+        """Waits until a worker's claim would get a job, or until an attempt of the worker is over. Needs the grant sys/jobs.claim."""
+        return self._call("query:jobs.poll.v1", input, read)
+
+    def jobs_schedules(self, input: types.QueryJobsSchedulesV1Input | None = None, read: Read = "linearizable") -> types.QueryJobsSchedulesV1Output:
+        """Lists the schedules of jobs. Needs the grant sys/jobs.read."""
+        return self._call("query:jobs.schedules.v1", input, read)
+
+    def jobs_show(self, input: types.QueryJobsShowV1Input, read: Read = "linearizable") -> types.QueryJobsShowV1Output:
+        """Shows a job, and says why it waits. Needs the grant sys/jobs.read."""
+        return self._call("query:jobs.show.v1", input, read)
+
+    def jobs_types(self, input: types.QueryJobsTypesV1Input | None = None, read: Read = "linearizable") -> types.QueryJobsTypesV1Output:
+        """Lists the job types, with the schemas of their arguments and the labels of their workers. Needs the grant sys/jobs.read."""
+        return self._call("query:jobs.types.v1", input, read)
+
     def kv_get(self, input: types.QueryKvGetV1Input | None = None, read: Read = "linearizable") -> types.QueryKvGetV1Output:
         """Reads a key. Needs the grant sys/get at the path in key."""
         return self._call("query:kv.get.v1", input, read)
@@ -128,6 +164,14 @@ class Queries:
     def kv_list(self, input: types.QueryKvListV1Input | None = None, read: Read = "linearizable") -> types.QueryKvListV1Output:
         """Lists keys under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix."""
         return self._call("query:kv.list.v1", input, read)
+
+    def leases_get(self, input: types.QueryLeasesGetV1Input, read: Read = "linearizable") -> types.QueryLeasesGetV1Output:
+        """Says whether a name is held. A caller that waits for a name asks here, and writes nothing. Needs the grant sys/leases.hold at the path in name."""
+        return self._call("query:leases.get.v1", input, read)
+
+    def leases_list(self, input: types.QueryLeasesListV1Input | None = None, read: Read = "linearizable") -> types.QueryLeasesListV1Output:
+        """Lists leases in the order of their names, a page at a time. Needs the grant sys/leases.read."""
+        return self._call("query:leases.list.v1", input, read)
 
     def log_explain(self, input: types.QueryLogExplainV1Input, read: Read = "linearizable") -> types.QueryLogExplainV1Output:
         """Runs an entry again on a copy of the state, and says what it did step by step. Needs the grant sys/log_explain."""
@@ -404,6 +448,42 @@ class Actions:
         """Runs 1 to 256 instructions in one entry; one that fails does not undo the others. Needs the grant {program}/{method} at the path in args, as the program says."""
         return self._call("action:instruction.submit.v1", input)
 
+    def jobs_cancel(self, input: types.ActionJobsCancelV1Input) -> types.ActionJobsCancelV1Output:
+        """Ends an open job, or dismisses a dead letter. Needs the grant sys/jobs.cancel."""
+        return self._call("action:jobs.cancel.v1", input)
+
+    def jobs_cancel_many(self, input: types.ActionJobsCancelManyV1Input) -> types.ActionJobsCancelManyV1Output:
+        """Runs jobs.cancel for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.cancel."""
+        return self._call("action:jobs.cancel_many.v1", input)
+
+    def jobs_configure(self, input: types.ActionJobsConfigureV1Input | None = None) -> types.ActionJobsConfigureV1Output:
+        """Changes the rules of the queue: pauses, limits, and how long ended jobs stay. Needs the grant sys/jobs.manage."""
+        return self._call("action:jobs.configure.v1", input)
+
+    def jobs_dispatch(self, input: types.ActionJobsDispatchV1Input) -> types.ActionJobsDispatchV1Output:
+        """Asks for a job. The caller also needs sys/get at each input. Needs the grant sys/jobs.request at the path in type and places."""
+        return self._call("action:jobs.dispatch.v1", input)
+
+    def jobs_dispatch_many(self, input: types.ActionJobsDispatchManyV1Input) -> types.ActionJobsDispatchManyV1Output:
+        """Asks for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.request at the path in type and places."""
+        return self._call("action:jobs.dispatch_many.v1", input)
+
+    def jobs_retry(self, input: types.ActionJobsRetryV1Input) -> types.ActionJobsRetryV1Output:
+        """Gives a dead or cancelled job all its attempts again, or ends a job's delay. Needs the grant sys/jobs.retry."""
+        return self._call("action:jobs.retry.v1", input)
+
+    def jobs_retry_many(self, input: types.ActionJobsRetryManyV1Input) -> types.ActionJobsRetryManyV1Output:
+        """Runs jobs.retry for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.retry."""
+        return self._call("action:jobs.retry_many.v1", input)
+
+    def jobs_schedule(self, input: types.ActionJobsScheduleV1Input) -> types.ActionJobsScheduleV1Output:
+        """Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Needs the grant sys/jobs.schedule at the path in name."""
+        return self._call("action:jobs.schedule.v1", input)
+
+    def jobs_unschedule(self, input: types.ActionJobsUnscheduleV1Input) -> types.ActionJobsUnscheduleV1Output:
+        """Removes a schedule; its jobs stay. Needs the grant sys/jobs.schedule at the path in name."""
+        return self._call("action:jobs.unschedule.v1", input)
+
     def keys_export(self, input: types.ActionKeysExportV1Input | None = None) -> types.ActionKeysExportV1Output:
         """Gives the realm keys in the clear. With them, anybody can read the chunks of this realm. Needs the grant sys/put at /.althing."""
         return self._call("action:keys.export.v1", input)
@@ -435,6 +515,18 @@ class Actions:
     def leader_transfer(self, input: types.ActionLeaderTransferV1Input | None = None) -> types.ActionLeaderTransferV1Output:
         """Has the member that leads hand over to another voter. Needs the grant sys/transfer_leader."""
         return self._call("action:leader.transfer.v1", input)
+
+    def leases_acquire(self, input: types.ActionLeasesAcquireV1Input) -> types.ActionLeasesAcquireV1Output:
+        """Takes a name for a time. If the name is held, fails with a conflict. Needs the grant sys/leases.hold at the path in name."""
+        return self._call("action:leases.acquire.v1", input)
+
+    def leases_release(self, input: types.ActionLeasesReleaseV1Input) -> types.ActionLeasesReleaseV1Output:
+        """Ends a lease now, and deletes the keys that are bound to the lease. Needs the grant sys/leases.hold at the path in name."""
+        return self._call("action:leases.release.v1", input)
+
+    def leases_renew(self, input: types.ActionLeasesRenewV1Input) -> types.ActionLeasesRenewV1Output:
+        """Moves the end of a lease ahead. If the lease has ended, fails with a conflict. Needs the grant sys/leases.hold at the path in name."""
+        return self._call("action:leases.renew.v1", input)
 
     def member_invite(self, input: types.ActionMemberInviteV1Input) -> types.ActionMemberInviteV1Output:
         """Lets one machine join the realm: the machine that has the secret half of a key. Needs the grant sys/member_invite."""

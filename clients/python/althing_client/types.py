@@ -2404,6 +2404,8 @@ class ActionExtensionRollbackV1Output(TypedDict):
 class ActionExtensionStageV1InputManifestGrant(TypedDict):
     """One question to the owner."""
 
+    job_types: NotRequired[list[str]]
+    """The job types, for operations that dispatch jobs. `path` is then the place for their results."""
     method: NotRequired[str | None]
     """The method of that program. Default: all."""
     operations: list[str]
@@ -2819,6 +2821,421 @@ class ActionInstructionSubmitV1Output(TypedDict):
     """The result of each instruction, in order."""
 
 
+class ActionJobsCancelManyV1Input(TypedDict):
+    """Names several jobs."""
+
+    ids: list[int]
+    """The numbers of 1 to 256 jobs."""
+
+
+class ActionJobsCancelManyV1OutputJob(TypedDict):
+    """A job after an action."""
+
+    existed: bool
+    """Whether the idempotency key named an earlier job."""
+    id: int
+    """The number of the job."""
+    index: int
+    """Index of the log entry."""
+    state: Literal[
+        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+    ]
+    """The state of the job."""
+
+
+class ActionJobsCancelManyV1OutputRefusedItem(TypedDict):
+    """Why the realm refused one of several items."""
+
+    kind: str
+    """The kind of the error, like `exhausted` for a full queue."""
+    message: str
+    """The reason and the remedy."""
+    position: int
+    """The position of the item in the input, from 0."""
+
+
+class ActionJobsCancelManyV1Output(TypedDict):
+    """The outcome of an action on several jobs."""
+
+    jobs: list[ActionJobsCancelManyV1OutputJob]
+    """The jobs that the realm accepted, in the order of the input."""
+    refused: list[ActionJobsCancelManyV1OutputRefusedItem]
+    """The other items of the input."""
+
+
+class ActionJobsCancelV1Input(TypedDict):
+    """Names a job."""
+
+    id: int
+    """The number of the job."""
+
+
+class ActionJobsCancelV1Output(TypedDict):
+    """A job after an action."""
+
+    existed: bool
+    """Whether the idempotency key named an earlier job."""
+    id: int
+    """The number of the job."""
+    index: int
+    """Index of the log entry."""
+    state: Literal[
+        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+    ]
+    """The state of the job."""
+
+
+class ActionJobsConfigureV1Input(TypedDict):
+    """
+    A change of the queue's rules. A selector is `*` for all jobs, `type=NAME` for the jobs of a type,
+    and `gpu` or `gpu=yes` for the jobs that require this label.
+    """
+
+    keep_jobs: NotRequired[int | None]
+    """This number of jobs stays in each of the states done, dead and cancelled."""
+    keep_us: NotRequired[int | None]
+    """A job that has ended stays for this time, in microseconds."""
+    limit: NotRequired[dict[str, int]]
+    """The most jobs that run at once, by selector."""
+    pause: NotRequired[list[str]]
+    """Selectors whose jobs no worker may claim."""
+    queue_jobs: NotRequired[int | None]
+    """The most open jobs of one author."""
+    resume: NotRequired[list[str]]
+    """Selectors whose pause ends."""
+    unlimit: NotRequired[list[str]]
+    """Selectors whose limit ends."""
+
+
+class ActionJobsConfigureV1Output(TypedDict):
+    """The rules of the queue."""
+
+    keep_jobs: int
+    """This number of jobs stays in each of the states done, dead and cancelled."""
+    keep_us: int
+    """A job that has ended stays for this time, in microseconds."""
+    limits: dict[str, int]
+    """The most jobs that run at once, by selector."""
+    paused: list[str]
+    """Selectors whose jobs no worker may claim."""
+    queue_jobs: int
+    """The most open jobs of one author."""
+
+
+class ActionJobsDispatchManyV1InputJob(TypedDict):
+    """A request for a job."""
+
+    after: NotRequired[list[int]]
+    """The job waits until these jobs are done."""
+    arguments: NotRequired[dict[str, Any]]
+    """The arguments, as the schema of the type describes them."""
+    attempts: NotRequired[int | None]
+    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    backoff_us: NotRequired[int | None]
+    """
+    The longest wait after the first failed attempt, in microseconds. Each further attempt
+    doubles the wait. Default: 10 seconds.
+    """
+    deadline_at_us: NotRequired[int | None]
+    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    deadline_in_us: NotRequired[int | None]
+    """The same, in microseconds from the time at which the job may start."""
+    folder: NotRequired[str | None]
+    """Files go into this folder of the first place, like `2026/june`."""
+    group: NotRequired[str | None]
+    """The realm counts the jobs of a group together."""
+    idempotency_key: NotRequired[str | None]
+    """While the realm keeps a job of the caller with this key, the answer is that job."""
+    inputs: NotRequired[list[str]]
+    """Paths of the capsules that the job reads."""
+    places: NotRequired[list[str]]
+    """The result may write at and below these paths only. Files go to the first place."""
+    priority: NotRequired[int | None]
+    """Higher numbers run first. Default: 0."""
+    requires: NotRequired[list[str]]
+    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    start_at_us: NotRequired[int | None]
+    """The job waits until this time, in microseconds since the Unix epoch."""
+    start_in_us: NotRequired[int | None]
+    """The same, in microseconds from the entry that makes the job."""
+    type: str
+    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+
+
+class ActionJobsDispatchManyV1Input(TypedDict):
+    """Requests for several jobs."""
+
+    jobs: list[ActionJobsDispatchManyV1InputJob]
+    """
+    1 to 256 requests. A refusal of one request does not undo the others. If each request has an
+    idempotency key, the call is safe to repeat.
+    """
+
+
+class ActionJobsDispatchManyV1OutputJob(TypedDict):
+    """A job after an action."""
+
+    existed: bool
+    """Whether the idempotency key named an earlier job."""
+    id: int
+    """The number of the job."""
+    index: int
+    """Index of the log entry."""
+    state: Literal[
+        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+    ]
+    """The state of the job."""
+
+
+class ActionJobsDispatchManyV1OutputRefusedItem(TypedDict):
+    """Why the realm refused one of several items."""
+
+    kind: str
+    """The kind of the error, like `exhausted` for a full queue."""
+    message: str
+    """The reason and the remedy."""
+    position: int
+    """The position of the item in the input, from 0."""
+
+
+class ActionJobsDispatchManyV1Output(TypedDict):
+    """The outcome of an action on several jobs."""
+
+    jobs: list[ActionJobsDispatchManyV1OutputJob]
+    """The jobs that the realm accepted, in the order of the input."""
+    refused: list[ActionJobsDispatchManyV1OutputRefusedItem]
+    """The other items of the input."""
+
+
+class ActionJobsDispatchV1Input(TypedDict):
+    """A request for a job."""
+
+    after: NotRequired[list[int]]
+    """The job waits until these jobs are done."""
+    arguments: NotRequired[dict[str, Any]]
+    """The arguments, as the schema of the type describes them."""
+    attempts: NotRequired[int | None]
+    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    backoff_us: NotRequired[int | None]
+    """
+    The longest wait after the first failed attempt, in microseconds. Each further attempt
+    doubles the wait. Default: 10 seconds.
+    """
+    deadline_at_us: NotRequired[int | None]
+    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    deadline_in_us: NotRequired[int | None]
+    """The same, in microseconds from the time at which the job may start."""
+    folder: NotRequired[str | None]
+    """Files go into this folder of the first place, like `2026/june`."""
+    group: NotRequired[str | None]
+    """The realm counts the jobs of a group together."""
+    idempotency_key: NotRequired[str | None]
+    """While the realm keeps a job of the caller with this key, the answer is that job."""
+    inputs: NotRequired[list[str]]
+    """Paths of the capsules that the job reads."""
+    places: NotRequired[list[str]]
+    """The result may write at and below these paths only. Files go to the first place."""
+    priority: NotRequired[int | None]
+    """Higher numbers run first. Default: 0."""
+    requires: NotRequired[list[str]]
+    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    start_at_us: NotRequired[int | None]
+    """The job waits until this time, in microseconds since the Unix epoch."""
+    start_in_us: NotRequired[int | None]
+    """The same, in microseconds from the entry that makes the job."""
+    type: str
+    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+
+
+class ActionJobsDispatchV1Output(TypedDict):
+    """A job after an action."""
+
+    existed: bool
+    """Whether the idempotency key named an earlier job."""
+    id: int
+    """The number of the job."""
+    index: int
+    """Index of the log entry."""
+    state: Literal[
+        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+    ]
+    """The state of the job."""
+
+
+class ActionJobsRetryManyV1Input(TypedDict):
+    """Names several jobs."""
+
+    ids: list[int]
+    """The numbers of 1 to 256 jobs."""
+
+
+class ActionJobsRetryManyV1OutputJob(TypedDict):
+    """A job after an action."""
+
+    existed: bool
+    """Whether the idempotency key named an earlier job."""
+    id: int
+    """The number of the job."""
+    index: int
+    """Index of the log entry."""
+    state: Literal[
+        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+    ]
+    """The state of the job."""
+
+
+class ActionJobsRetryManyV1OutputRefusedItem(TypedDict):
+    """Why the realm refused one of several items."""
+
+    kind: str
+    """The kind of the error, like `exhausted` for a full queue."""
+    message: str
+    """The reason and the remedy."""
+    position: int
+    """The position of the item in the input, from 0."""
+
+
+class ActionJobsRetryManyV1Output(TypedDict):
+    """The outcome of an action on several jobs."""
+
+    jobs: list[ActionJobsRetryManyV1OutputJob]
+    """The jobs that the realm accepted, in the order of the input."""
+    refused: list[ActionJobsRetryManyV1OutputRefusedItem]
+    """The other items of the input."""
+
+
+class ActionJobsRetryV1Input(TypedDict):
+    """Names a job."""
+
+    id: int
+    """The number of the job."""
+
+
+class ActionJobsRetryV1Output(TypedDict):
+    """A job after an action."""
+
+    existed: bool
+    """Whether the idempotency key named an earlier job."""
+    id: int
+    """The number of the job."""
+    index: int
+    """Index of the log entry."""
+    state: Literal[
+        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+    ]
+    """The state of the job."""
+
+
+class ActionJobsScheduleV1Input(TypedDict):
+    """A schedule."""
+
+    arguments: NotRequired[dict[str, Any]]
+    """The arguments, as the schema of the type describes them."""
+    attempts: NotRequired[int | None]
+    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    backoff_us: NotRequired[int | None]
+    """
+    The longest wait after the first failed attempt, in microseconds. Each further attempt
+    doubles the wait. Default: 10 seconds.
+    """
+    cron: str
+    """Minute, hour, day, month and weekday, like `30 2 * * *`."""
+    deadline_at_us: NotRequired[int | None]
+    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    deadline_in_us: NotRequired[int | None]
+    """The same, in microseconds from the time at which the job may start."""
+    folder: NotRequired[str | None]
+    """Files go into this folder of the first place, like `2026/june`."""
+    inputs: NotRequired[list[str]]
+    """Paths of the capsules that the job reads."""
+    missed: NotRequired[Literal['one', 'all', 'none']]
+    """Default: `one`."""
+    name: str
+    """The schedule replaces the schedule of the same name."""
+    overlap: NotRequired[Literal['skip', 'queue', 'allow']]
+    """Default: `skip`."""
+    places: NotRequired[list[str]]
+    """The result may write at and below these paths only. Files go to the first place."""
+    priority: NotRequired[int | None]
+    """Higher numbers run first. Default: 0."""
+    requires: NotRequired[list[str]]
+    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    type: str
+    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    zone: NotRequired[str | None]
+    """The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`."""
+    zone_name: NotRequired[str | None]
+    """The name of that zone, like `Europe/Berlin`. Only people read the name."""
+
+
+class ActionJobsScheduleV1Output(TypedDict):
+    """A schedule."""
+
+    arguments: dict[str, Any]
+    """The arguments, as the schema of the type describes them."""
+    attempts: int | None
+    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    author: str
+    """The key whose grants count at each firing."""
+    backoff_us: int | None
+    """
+    The longest wait after the first failed attempt, in microseconds. Each further attempt
+    doubles the wait. Default: 10 seconds.
+    """
+    cron: str
+    """The times of the firings."""
+    deadline_at_us: int | None
+    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    deadline_in_us: int | None
+    """The same, in microseconds from the time at which the job may start."""
+    folder: str | None
+    """Files go into this folder of the first place, like `2026/june`."""
+    inputs: list[str]
+    """Paths of the capsules that the job reads."""
+    is_refused: bool
+    """Whether a person must mend the cause in `skipped`."""
+    last_job: int | None
+    """The newest job of the schedule."""
+    later_us: list[int]
+    """Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them."""
+    missed: Literal['one', 'all', 'none']
+    """The jobs for firings that passed while the realm was off."""
+    name: str
+    """The name of the schedule."""
+    next_us: int | None
+    """The next firing, if there is one, in microseconds since the Unix epoch."""
+    overlap: Literal['skip', 'queue', 'allow']
+    """The fate of a firing while the previous job is open."""
+    places: list[str]
+    """The result may write at and below these paths only. Files go to the first place."""
+    priority: int | None
+    """Higher numbers run first. Default: 0."""
+    requires: list[str]
+    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    skipped: str | None
+    """Why the last firing made no job."""
+    type: str
+    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    zone: str
+    """The POSIX rule of the time zone."""
+    zone_name: str | None
+    """The name of the time zone."""
+
+
+class ActionJobsUnscheduleV1Input(TypedDict):
+    """Names a group or a schedule."""
+
+    name: str
+    """The name."""
+
+
+class ActionJobsUnscheduleV1Output(TypedDict):
+    """The output of an action that has nothing else to say."""
+
+    index: int
+    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
+
+
 class ActionKeysExportV1Input(TypedDict):
     pass
 
@@ -2933,10 +3350,14 @@ class ActionKvCasV1Output(TypedDict):
 class ActionKvDeleteV1Input(TypedDict):
     """A key."""
 
+    fence: NotRequired[int | None]
+    """The fence that the lease must have. Default: any fence."""
     key: NotRequired[str | None]
     """The key, as text. Exactly one of key and key_base64."""
     key_base64: NotRequired[str | None]
     """The key, in base64."""
+    lease: NotRequired[str | None]
+    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
 
 
 class ActionKvDeleteV1Output(TypedDict):
@@ -2951,10 +3372,16 @@ class ActionKvDeleteV1Output(TypedDict):
 class ActionKvPutV1Input(TypedDict):
     """The key to write, and its value."""
 
+    bind: NotRequired[bool | None]
+    """Whether the key disappears with the lease. Default, if there is a lease: true."""
+    fence: NotRequired[int | None]
+    """The fence that the lease must have. Default: any fence."""
     key: NotRequired[str | None]
     """The key, as text. Exactly one of key and key_base64."""
     key_base64: NotRequired[str | None]
     """The key, in base64."""
+    lease: NotRequired[str | None]
+    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
     value: NotRequired[str | None]
     """The value, as text. Exactly one of value and value_base64."""
     value_base64: NotRequired[str | None]
@@ -3099,6 +3526,8 @@ class ActionKvTxnV1InputSuccess2(TypedDict):
 class ActionKvTxnV1Input(TypedDict):
     """Conditions, and the operations to run."""
 
+    bind: NotRequired[bool | None]
+    """Whether the keys that the transaction puts disappear with the lease. Default: false."""
     conditions: NotRequired[list[ActionKvTxnV1InputCondition]]
     """Conditions that must all hold. An empty list always holds."""
     failure: NotRequired[
@@ -3109,6 +3538,10 @@ class ActionKvTxnV1Input(TypedDict):
         ]
     ]
     """Operations to run if one condition does not hold."""
+    fence: NotRequired[int | None]
+    """The fence that the lease must have. Default: any fence."""
+    lease: NotRequired[str | None]
+    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
     success: NotRequired[
         list[
             ActionKvTxnV1InputSuccess
@@ -3206,6 +3639,76 @@ class ActionLeaderTransferV1Output(TypedDict):
     The voter that gets the leadership back when it has been well for a while: its priority is
     higher.
     """
+
+
+class ActionLeasesAcquireV1Input(TypedDict):
+    """The name to take."""
+
+    name: str
+    """The name."""
+    note: NotRequired[str]
+    """Tells people which process holds the name."""
+    ttl_us: NotRequired[int | None]
+    """The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s."""
+
+
+class ActionLeasesAcquireV1Output(TypedDict):
+    """One key's hold on a name."""
+
+    ends_us: int
+    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
+    fence: int
+    """Index of the entry that gave the lease."""
+    holder: str
+    """The key that holds the name, in hexadecimal."""
+    name: str
+    """The name."""
+    note: str
+    """The holder's own words about itself."""
+    ttl_us: int
+    """The time that the lease lasts without a renewal, in microseconds."""
+
+
+class ActionLeasesReleaseV1Input(TypedDict):
+    """A lease of the caller."""
+
+    fence: int
+    """The fence that came with the lease."""
+    name: str
+    """The name."""
+
+
+class ActionLeasesReleaseV1Output(TypedDict):
+    """The output of an action that has nothing else to say."""
+
+    index: int
+    """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
+
+
+class ActionLeasesRenewV1Input(TypedDict):
+    """A lease of the caller."""
+
+    fence: int
+    """The fence that came with the lease."""
+    name: str
+    """The name."""
+
+
+class ActionLeasesRenewV1Output(TypedDict):
+    """One key's hold on a name."""
+
+    ends_us: int
+    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
+    fence: int
+    """Index of the entry that gave the lease."""
+    holder: str
+    """The key that holds the name, in hexadecimal."""
+    name: str
+    """The name."""
+    note: str
+    """The holder's own words about itself."""
+    ttl_us: int
+    """The time that the lease lasts without a renewal, in microseconds."""
 
 
 class ActionMemberInviteV1Input(TypedDict):
@@ -6149,6 +6652,657 @@ class QueryImageStatusV1Output(TypedDict):
     """How far this node is with the image."""
 
 
+class QueryJobsCheckpointV1Input(TypedDict):
+    """Names a job."""
+
+    id: int
+    """The number of the job."""
+
+
+class QueryJobsCheckpointV1Output(TypedDict):
+    """The bytes that the next attempt of a job begins with."""
+
+    checkpoint_base64: str | None
+    """The bytes, if an attempt has saved any."""
+
+
+class QueryJobsGroupV1Input(TypedDict):
+    """Names a group or a schedule."""
+
+    name: str
+    """The name."""
+
+
+class QueryJobsGroupV1OutputCounts(TypedDict):
+    """Jobs that the realm no longer keeps still count."""
+
+    blocked: int
+    """Jobs that wait for other jobs."""
+    cancelled: int
+    """Cancelled jobs."""
+    dead: int
+    """Dead letters."""
+    delayed: int
+    """Jobs that wait for a time."""
+    done: int
+    """Jobs with a result."""
+    queued: int
+    """Jobs that a worker may claim."""
+    running: int
+    """Jobs that a worker holds."""
+
+
+class QueryJobsGroupV1Output(TypedDict):
+    """Jobs that the realm counts together."""
+
+    begun_us: int
+    """Time of the first request."""
+    changed_us: int
+    """Time of the last change."""
+    counts: QueryJobsGroupV1OutputCounts
+    """Jobs that the realm no longer keeps still count."""
+    name: str
+    """The name of the group."""
+
+
+class QueryJobsListV1Input(TypedDict):
+    """A page of jobs. A job must match all given fields."""
+
+    group: NotRequired[str | None]
+    """Only jobs of this group."""
+    limit: NotRequired[int | None]
+    """Most jobs to return, up to 1,000. Default: 100."""
+    next: NotRequired[str | None]
+    """The field `next` of the previous page."""
+    state: NotRequired[
+        Literal['queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled']
+        | None
+    ]
+    """Only jobs in this state."""
+    type: NotRequired[str | None]
+    """Only jobs of this type."""
+
+
+class QueryJobsListV1OutputJobProgress(TypedDict):
+    """The last report of the worker."""
+
+    done: int
+    """Finished steps."""
+    note: str
+    """The worker's words for the current step."""
+    total: int
+    """All steps; 0 if unknown."""
+
+
+class QueryJobsListV1OutputJobWaits(TypedDict):
+    """If the job is queued, delayed or blocked, the reason."""
+
+    is_stuck: bool
+    """Whether the job waits until a person acts."""
+    reason: str
+    """
+    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+    `next`, `silent`, `start`, `backoff` or `after`.
+    """
+    remedy: str | None
+    """A shell command that helps."""
+    text: str
+    """The reason in words, like `no worker has the label gpu=yes`."""
+
+
+class QueryJobsListV1OutputJob(TypedDict):
+    """A job. Times are microseconds since the Unix epoch, by the log's clock."""
+
+    after: list[int]
+    """The jobs that this job still waits for."""
+    arguments: dict[str, Any]
+    """The arguments, as the schema of the type describes them."""
+    attempt: int
+    """Claims so far."""
+    attempts: int | None
+    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    author: str
+    """The key that asked for the job."""
+    backoff_us: int | None
+    """
+    The longest wait after the first failed attempt, in microseconds. Each further attempt
+    doubles the wait. Default: 10 seconds.
+    """
+    changed: int
+    """Index of the entry that gave the job its state."""
+    changed_us: int
+    """Time of that entry."""
+    claimed_us: int | None
+    """Time of the last claim."""
+    deadline_at_us: int | None
+    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    deadline_in_us: int | None
+    """The same, in microseconds from the time at which the job may start."""
+    error: str | None
+    """Why the last attempt failed, or why the job is dead."""
+    folder: str | None
+    """Files go into this folder of the first place, like `2026/june`."""
+    group: str | None
+    """The group of the job."""
+    has_checkpoint: bool
+    """Whether the next attempt begins at a checkpoint."""
+    id: int
+    """The number of the job."""
+    idempotency_key: str | None
+    """The idempotency key of the request."""
+    inputs: list[str]
+    """Paths of the capsules that the job reads."""
+    lost: int
+    """Attempts whose lease ran out."""
+    places: list[str]
+    """The result may write at and below these paths only. Files go to the first place."""
+    priority: int | None
+    """Higher numbers run first. Default: 0."""
+    progress: QueryJobsListV1OutputJobProgress | None
+    """The last report of the worker."""
+    requested: int
+    """Index of the entry that made the job."""
+    requested_us: int
+    """Time of that entry."""
+    requires: list[str]
+    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    schedule: str | None
+    """The schedule that made the job."""
+    start_us: int | None
+    """If the job is delayed, the end of the delay."""
+    state: Literal[
+        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+    ]
+    """The state of the job."""
+    type: str
+    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    value: str | None
+    """The answer of a job that is done."""
+    waits: QueryJobsListV1OutputJobWaits | None
+    """If the job is queued, delayed or blocked, the reason."""
+    worker: str | None
+    """The worker of the last claim."""
+    written: list[str]
+    """The first keys that the result put. Keys that are no text are only counted."""
+    written_count: int
+    """The number of all keys that the result put."""
+
+
+class QueryJobsListV1Output(TypedDict):
+    """A page of jobs."""
+
+    index: int
+    """Index of the last entry that this read saw."""
+    jobs: list[QueryJobsListV1OutputJob]
+    """The jobs, newest first."""
+    next: str | None
+    """For the next page, give this text as `next`. A page can be empty without being the last page."""
+    now_us: int
+    """The log's clock."""
+
+
+QueryJobsLogsV1Input = TypedDict(
+    'QueryJobsLogsV1Input',
+    {
+        'from': NotRequired[int],
+        'id': int,
+    },
+)
+
+
+class QueryJobsLogsV1Output(TypedDict):
+    """The end of the text that the attempts of a job printed."""
+
+    dropped: int
+    """Bytes between `from` and `text` that the realm no longer keeps."""
+    next: int
+    """To get only later text, give this number as `from`."""
+    state: Literal[
+        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+    ]
+    """The state of the job."""
+    text: str
+    """The text."""
+
+
+class QueryJobsOverviewV1Input(TypedDict):
+    """No input."""
+
+
+class QueryJobsOverviewV1OutputCounts(TypedDict):
+    """The jobs that the realm keeps."""
+
+    blocked: int
+    """Jobs that wait for other jobs."""
+    cancelled: int
+    """Cancelled jobs."""
+    dead: int
+    """Dead letters."""
+    delayed: int
+    """Jobs that wait for a time."""
+    done: int
+    """Jobs with a result."""
+    queued: int
+    """Jobs that a worker may claim."""
+    running: int
+    """Jobs that a worker holds."""
+
+
+class QueryJobsOverviewV1OutputEntered(TypedDict):
+    """How often a job has entered each state."""
+
+    blocked: int
+    """Jobs that wait for other jobs."""
+    cancelled: int
+    """Cancelled jobs."""
+    dead: int
+    """Dead letters."""
+    delayed: int
+    """Jobs that wait for a time."""
+    done: int
+    """Jobs with a result."""
+    queued: int
+    """Jobs that a worker may claim."""
+    running: int
+    """Jobs that a worker holds."""
+
+
+class QueryJobsOverviewV1OutputGroupCounts(TypedDict):
+    """Jobs that the realm no longer keeps still count."""
+
+    blocked: int
+    """Jobs that wait for other jobs."""
+    cancelled: int
+    """Cancelled jobs."""
+    dead: int
+    """Dead letters."""
+    delayed: int
+    """Jobs that wait for a time."""
+    done: int
+    """Jobs with a result."""
+    queued: int
+    """Jobs that a worker may claim."""
+    running: int
+    """Jobs that a worker holds."""
+
+
+class QueryJobsOverviewV1OutputGroup(TypedDict):
+    """Jobs that the realm counts together."""
+
+    begun_us: int
+    """Time of the first request."""
+    changed_us: int
+    """Time of the last change."""
+    counts: QueryJobsOverviewV1OutputGroupCounts
+    """Jobs that the realm no longer keeps still count."""
+    name: str
+    """The name of the group."""
+
+
+class QueryJobsOverviewV1OutputRules(TypedDict):
+    """The rules of the queue."""
+
+    keep_jobs: int
+    """This number of jobs stays in each of the states done, dead and cancelled."""
+    keep_us: int
+    """A job that has ended stays for this time, in microseconds."""
+    limits: dict[str, int]
+    """The most jobs that run at once, by selector."""
+    paused: list[str]
+    """Selectors whose jobs no worker may claim."""
+    queue_jobs: int
+    """The most open jobs of one author."""
+
+
+class QueryJobsOverviewV1OutputWaitingItemWaits(TypedDict):
+    """Why the first of these jobs waits."""
+
+    is_stuck: bool
+    """Whether the job waits until a person acts."""
+    reason: str
+    """
+    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+    `next`, `silent`, `start`, `backoff` or `after`.
+    """
+    remedy: str | None
+    """A shell command that helps."""
+    text: str
+    """The reason in words, like `no worker has the label gpu=yes`."""
+
+
+class QueryJobsOverviewV1OutputWaitingItem(TypedDict):
+    """Queued jobs of one type that wait for the same reason."""
+
+    jobs: int
+    """The number of the jobs."""
+    type: str
+    """The type of the jobs."""
+    waits: QueryJobsOverviewV1OutputWaitingItemWaits
+    """Why the first of these jobs waits."""
+
+
+class QueryJobsOverviewV1OutputWorkerRunningItemProgress(TypedDict):
+    """The last report of the worker."""
+
+    done: int
+    """Finished steps."""
+    note: str
+    """The worker's words for the current step."""
+    total: int
+    """All steps; 0 if unknown."""
+
+
+class QueryJobsOverviewV1OutputWorkerRunningItem(TypedDict):
+    """A job that a worker holds."""
+
+    claimed_us: int
+    """Time of the claim."""
+    id: int
+    """The number of the job."""
+    input: str | None
+    """The first input of the job."""
+    progress: QueryJobsOverviewV1OutputWorkerRunningItemProgress | None
+    """The last report of the worker."""
+    type: str
+    """The type of the job."""
+
+
+class QueryJobsOverviewV1OutputWorker(TypedDict):
+    """A worker, as its last offer describes it."""
+
+    is_away: bool
+    """Whether the worker has stopped, or has missed two offers."""
+    key: str
+    """The key that signs the worker's results."""
+    labels: dict[str, str]
+    """The labels that the worker claims to have."""
+    name: str
+    """The name of the worker."""
+    offered_us: int
+    """Time of the last offer."""
+    running: list[QueryJobsOverviewV1OutputWorkerRunningItem]
+    """The jobs that the worker holds."""
+    runs_tasks: bool
+    """Whether the worker runs tasks."""
+    slots: int
+    """Jobs at once. 0 if the worker has stopped."""
+    types: list[str]
+    """The host commands of the worker."""
+
+
+class QueryJobsOverviewV1Output(TypedDict):
+    """The queue at a glance."""
+
+    counts: QueryJobsOverviewV1OutputCounts
+    """The jobs that the realm keeps."""
+    entered: QueryJobsOverviewV1OutputEntered
+    """How often a job has entered each state."""
+    groups: list[QueryJobsOverviewV1OutputGroup]
+    """Up to 50 groups: groups with open jobs first, then the newest."""
+    index: int
+    """Index of the last entry that this read saw."""
+    lost: int
+    """Attempts whose lease ran out."""
+    now_us: int
+    """The log's clock, in microseconds since the Unix epoch."""
+    rules: QueryJobsOverviewV1OutputRules
+    """The rules of the queue."""
+    waiting: list[QueryJobsOverviewV1OutputWaitingItem]
+    """The queued jobs, by type and by the reason why they wait. Stuck jobs come first."""
+    workers: list[QueryJobsOverviewV1OutputWorker]
+    """The workers, by name."""
+
+
+class QueryJobsPollV1InputHeldItem(TypedDict):
+    """One attempt of a job."""
+
+    fence: int
+    """The fence of the attempt's lease."""
+    id: int
+    """The number of the job."""
+
+
+class QueryJobsPollV1Input(TypedDict):
+    """A worker waits for work."""
+
+    has_suspect: NotRequired[bool]
+    """Whether the worker runs a job that may have killed workers."""
+    held: NotRequired[list[QueryJobsPollV1InputHeldItem]]
+    """The attempts that the worker runs, up to 4,096."""
+    jobs_max: int
+    """The free slots of the worker. With 0, the poll only watches `held`."""
+    key: NotRequired[str | None]
+    """The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`."""
+    room: NotRequired[dict[str, int]]
+    """The worker's own limits less the jobs that it runs, by selector."""
+    seen: NotRequired[int]
+    """Index of the worker's last entry. The node answers from no older state."""
+    wait_ms: NotRequired[int]
+    """The longest wait in milliseconds, up to 20,000. Default: no wait."""
+    worker: str
+    """The name in the worker's offer."""
+
+
+class QueryJobsPollV1Output(TypedDict):
+    """The news for a worker."""
+
+    has_work: bool
+    """Whether a claim would get a job."""
+    index: int
+    """Index of the last entry that this read saw."""
+    needs_offer: bool
+    """Whether the realm has no offer of the worker."""
+    over: list[int]
+    """The jobs in `held` whose attempt is over. The worker should stop these jobs."""
+
+
+class QueryJobsSchedulesV1Input(TypedDict):
+    """No input."""
+
+
+class QueryJobsSchedulesV1OutputSchedule(TypedDict):
+    """A schedule."""
+
+    arguments: dict[str, Any]
+    """The arguments, as the schema of the type describes them."""
+    attempts: int | None
+    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    author: str
+    """The key whose grants count at each firing."""
+    backoff_us: int | None
+    """
+    The longest wait after the first failed attempt, in microseconds. Each further attempt
+    doubles the wait. Default: 10 seconds.
+    """
+    cron: str
+    """The times of the firings."""
+    deadline_at_us: int | None
+    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    deadline_in_us: int | None
+    """The same, in microseconds from the time at which the job may start."""
+    folder: str | None
+    """Files go into this folder of the first place, like `2026/june`."""
+    inputs: list[str]
+    """Paths of the capsules that the job reads."""
+    is_refused: bool
+    """Whether a person must mend the cause in `skipped`."""
+    last_job: int | None
+    """The newest job of the schedule."""
+    later_us: list[int]
+    """Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them."""
+    missed: Literal['one', 'all', 'none']
+    """The jobs for firings that passed while the realm was off."""
+    name: str
+    """The name of the schedule."""
+    next_us: int | None
+    """The next firing, if there is one, in microseconds since the Unix epoch."""
+    overlap: Literal['skip', 'queue', 'allow']
+    """The fate of a firing while the previous job is open."""
+    places: list[str]
+    """The result may write at and below these paths only. Files go to the first place."""
+    priority: int | None
+    """Higher numbers run first. Default: 0."""
+    requires: list[str]
+    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    skipped: str | None
+    """Why the last firing made no job."""
+    type: str
+    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    zone: str
+    """The POSIX rule of the time zone."""
+    zone_name: str | None
+    """The name of the time zone."""
+
+
+class QueryJobsSchedulesV1Output(TypedDict):
+    """All schedules."""
+
+    schedules: list[QueryJobsSchedulesV1OutputSchedule]
+    """The schedules, by name."""
+
+
+class QueryJobsShowV1Input(TypedDict):
+    """Names a job."""
+
+    id: int
+    """The number of the job."""
+
+
+class QueryJobsShowV1OutputProgress(TypedDict):
+    """The last report of the worker."""
+
+    done: int
+    """Finished steps."""
+    note: str
+    """The worker's words for the current step."""
+    total: int
+    """All steps; 0 if unknown."""
+
+
+class QueryJobsShowV1OutputWaits(TypedDict):
+    """If the job is queued, delayed or blocked, the reason."""
+
+    is_stuck: bool
+    """Whether the job waits until a person acts."""
+    reason: str
+    """
+    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+    `next`, `silent`, `start`, `backoff` or `after`.
+    """
+    remedy: str | None
+    """A shell command that helps."""
+    text: str
+    """The reason in words, like `no worker has the label gpu=yes`."""
+
+
+class QueryJobsShowV1Output(TypedDict):
+    """A job. Times are microseconds since the Unix epoch, by the log's clock."""
+
+    after: list[int]
+    """The jobs that this job still waits for."""
+    arguments: dict[str, Any]
+    """The arguments, as the schema of the type describes them."""
+    attempt: int
+    """Claims so far."""
+    attempts: int | None
+    """After this number of failed attempts, the job is a dead letter. Default: 3."""
+    author: str
+    """The key that asked for the job."""
+    backoff_us: int | None
+    """
+    The longest wait after the first failed attempt, in microseconds. Each further attempt
+    doubles the wait. Default: 10 seconds.
+    """
+    changed: int
+    """Index of the entry that gave the job its state."""
+    changed_us: int
+    """Time of that entry."""
+    claimed_us: int | None
+    """Time of the last claim."""
+    deadline_at_us: int | None
+    """From this time on, an open job is a dead letter. In microseconds since the Unix epoch."""
+    deadline_in_us: int | None
+    """The same, in microseconds from the time at which the job may start."""
+    error: str | None
+    """Why the last attempt failed, or why the job is dead."""
+    folder: str | None
+    """Files go into this folder of the first place, like `2026/june`."""
+    group: str | None
+    """The group of the job."""
+    has_checkpoint: bool
+    """Whether the next attempt begins at a checkpoint."""
+    id: int
+    """The number of the job."""
+    idempotency_key: str | None
+    """The idempotency key of the request."""
+    inputs: list[str]
+    """Paths of the capsules that the job reads."""
+    lost: int
+    """Attempts whose lease ran out."""
+    places: list[str]
+    """The result may write at and below these paths only. Files go to the first place."""
+    priority: int | None
+    """Higher numbers run first. Default: 0."""
+    progress: QueryJobsShowV1OutputProgress | None
+    """The last report of the worker."""
+    requested: int
+    """Index of the entry that made the job."""
+    requested_us: int
+    """Time of that entry."""
+    requires: list[str]
+    """Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`."""
+    schedule: str | None
+    """The schedule that made the job."""
+    start_us: int | None
+    """If the job is delayed, the end of the delay."""
+    state: Literal[
+        'queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled'
+    ]
+    """The state of the job."""
+    type: str
+    """A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package."""
+    value: str | None
+    """The answer of a job that is done."""
+    waits: QueryJobsShowV1OutputWaits | None
+    """If the job is queued, delayed or blocked, the reason."""
+    worker: str | None
+    """The worker of the last claim."""
+    written: list[str]
+    """The first keys that the result put. Keys that are no text are only counted."""
+    written_count: int
+    """The number of all keys that the result put."""
+
+
+class QueryJobsTypesV1Input(TypedDict):
+    pass
+
+
+class QueryJobsTypesV1OutputType(TypedDict):
+    """A type of job."""
+
+    description: str
+    """The purpose of the type."""
+    kind: str
+    """`command` or `task`."""
+    labels: list[str]
+    """The labels of these workers, like `gpu=yes`."""
+    name: str
+    """The name that a request gives as `type`."""
+    place: str | None
+    """The place that the package of a task suggests for results."""
+    schema: Any
+    """JSON Schema of the arguments."""
+    workers: list[str]
+    """The workers that run the type and are not away."""
+
+
+class QueryJobsTypesV1Output(TypedDict):
+    """The catalogue of job types."""
+
+    types: list[QueryJobsTypesV1OutputType]
+    """The types, by name. If workers describe a command differently, each description is listed."""
+
+
 class QueryKvGetV1Input(TypedDict):
     """A key."""
 
@@ -6222,6 +7376,76 @@ class QueryKvListV1Output(TypedDict):
     """The keys, in order."""
     more: bool
     """Whether there are more keys after this page."""
+
+
+class QueryLeasesGetV1Input(TypedDict):
+    """A name."""
+
+    name: str
+    """The name."""
+
+
+class QueryLeasesGetV1OutputLease(TypedDict):
+    """Null if the name is free."""
+
+    ends_us: int
+    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
+    fence: int
+    """Index of the entry that gave the lease."""
+    holder: str
+    """The key that holds the name, in hexadecimal."""
+    name: str
+    """The name."""
+    note: str
+    """The holder's own words about itself."""
+    ttl_us: int
+    """The time that the lease lasts without a renewal, in microseconds."""
+
+
+class QueryLeasesGetV1Output(TypedDict):
+    """The lease on one name."""
+
+    lease: QueryLeasesGetV1OutputLease | None
+    """Null if the name is free."""
+
+
+class QueryLeasesListV1Input(TypedDict):
+    """A page of leases."""
+
+    after: NotRequired[str | None]
+    """Only names after this one. For the next page, give the last name of this page."""
+    limit: NotRequired[int | None]
+    """Most leases to return, up to 500. Default: 100."""
+    prefix: NotRequired[str]
+    """Only names that start with this."""
+
+
+class QueryLeasesListV1OutputLease(TypedDict):
+    """One key's hold on a name."""
+
+    ends_us: int
+    """The end of the lease by the log's clock, in microseconds since the Unix epoch."""
+    fence: int
+    """Index of the entry that gave the lease."""
+    holder: str
+    """The key that holds the name, in hexadecimal."""
+    name: str
+    """The name."""
+    note: str
+    """The holder's own words about itself."""
+    ttl_us: int
+    """The time that the lease lasts without a renewal, in microseconds."""
+
+
+class QueryLeasesListV1Output(TypedDict):
+    """A page of leases."""
+
+    leases: list[QueryLeasesListV1OutputLease]
+    """The leases, in the order of their names."""
+    more: bool
+    """Whether there are more leases after this page."""
+    now_us: int
+    """The log's clock, in microseconds since the Unix epoch."""
 
 
 class QueryLogExplainV1Input(TypedDict):
@@ -6560,6 +7784,21 @@ class QueryLogExplainV1OutputDelivery(TypedDict):
         | None
     ]
     """The step that it became; absent when it did not even reach the actor."""
+
+
+class QueryLogExplainV1OutputEvent(TypedDict):
+    """An event."""
+
+    data: NotRequired[Any]
+    """The data, if it is JSON."""
+    data_base64: NotRequired[str | None]
+    """The data in base64, if it is neither."""
+    data_text: NotRequired[str | None]
+    """The data, if it is text and not JSON."""
+    program: str
+    """Who emitted it."""
+    topic: str
+    """What it is about."""
 
 
 class QueryLogExplainV1OutputInstructionGrant(TypedDict):
@@ -8186,6 +9425,8 @@ class QueryLogExplainV1Output(TypedDict):
     """Whether the result is the one that this node recorded; absent when it keeps none."""
     deliveries: NotRequired[list[QueryLogExplainV1OutputDelivery]]
     """Messages that were delivered to actors, behind the instructions or by a tick, in order."""
+    events: NotRequired[list[QueryLogExplainV1OutputEvent]]
+    """The events of a tick, in order. The events of an instruction stand in its outcome."""
     index: int
     """The entry."""
     instructions: list[QueryLogExplainV1OutputInstruction]

@@ -187,6 +187,51 @@ export interface Operations {
     input: components["schemas"]["ActionInstructionSubmitV1Input"];
     output: components["schemas"]["ActionInstructionSubmitV1Output"];
   };
+  /** Ends an open job, or dismisses a dead letter. Needs the grant sys/jobs.cancel. */
+  "action:jobs.cancel.v1": {
+    input: components["schemas"]["ActionJobsCancelV1Input"];
+    output: components["schemas"]["ActionJobsCancelV1Output"];
+  };
+  /** Runs jobs.cancel for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.cancel. */
+  "action:jobs.cancel_many.v1": {
+    input: components["schemas"]["ActionJobsCancelManyV1Input"];
+    output: components["schemas"]["ActionJobsCancelManyV1Output"];
+  };
+  /** Changes the rules of the queue: pauses, limits, and how long ended jobs stay. Needs the grant sys/jobs.manage. */
+  "action:jobs.configure.v1": {
+    input: components["schemas"]["ActionJobsConfigureV1Input"];
+    output: components["schemas"]["ActionJobsConfigureV1Output"];
+  };
+  /** Asks for a job. The caller also needs sys/get at each input. Needs the grant sys/jobs.request at the path in type and places. */
+  "action:jobs.dispatch.v1": {
+    input: components["schemas"]["ActionJobsDispatchV1Input"];
+    output: components["schemas"]["ActionJobsDispatchV1Output"];
+  };
+  /** Asks for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.request at the path in type and places. */
+  "action:jobs.dispatch_many.v1": {
+    input: components["schemas"]["ActionJobsDispatchManyV1Input"];
+    output: components["schemas"]["ActionJobsDispatchManyV1Output"];
+  };
+  /** Gives a dead or cancelled job all its attempts again, or ends a job's delay. Needs the grant sys/jobs.retry. */
+  "action:jobs.retry.v1": {
+    input: components["schemas"]["ActionJobsRetryV1Input"];
+    output: components["schemas"]["ActionJobsRetryV1Output"];
+  };
+  /** Runs jobs.retry for up to 256 jobs in one entry, with an outcome for each. Needs the grant sys/jobs.retry. */
+  "action:jobs.retry_many.v1": {
+    input: components["schemas"]["ActionJobsRetryManyV1Input"];
+    output: components["schemas"]["ActionJobsRetryManyV1Output"];
+  };
+  /** Sets or replaces a schedule. The caller also needs the grants to dispatch its jobs. Needs the grant sys/jobs.schedule at the path in name. */
+  "action:jobs.schedule.v1": {
+    input: components["schemas"]["ActionJobsScheduleV1Input"];
+    output: components["schemas"]["ActionJobsScheduleV1Output"];
+  };
+  /** Removes a schedule; its jobs stay. Needs the grant sys/jobs.schedule at the path in name. */
+  "action:jobs.unschedule.v1": {
+    input: components["schemas"]["ActionJobsUnscheduleV1Input"];
+    output: components["schemas"]["ActionJobsUnscheduleV1Output"];
+  };
   /** Gives the realm keys in the clear. With them, anybody can read the chunks of this realm. Needs the grant sys/put at /.althing. */
   "action:keys.export.v1": {
     input: components["schemas"]["ActionKeysExportV1Input"];
@@ -226,6 +271,21 @@ export interface Operations {
   "action:leader.transfer.v1": {
     input: components["schemas"]["ActionLeaderTransferV1Input"];
     output: components["schemas"]["ActionLeaderTransferV1Output"];
+  };
+  /** Takes a name for a time. If the name is held, fails with a conflict. Needs the grant sys/leases.hold at the path in name. */
+  "action:leases.acquire.v1": {
+    input: components["schemas"]["ActionLeasesAcquireV1Input"];
+    output: components["schemas"]["ActionLeasesAcquireV1Output"];
+  };
+  /** Ends a lease now, and deletes the keys that are bound to the lease. Needs the grant sys/leases.hold at the path in name. */
+  "action:leases.release.v1": {
+    input: components["schemas"]["ActionLeasesReleaseV1Input"];
+    output: components["schemas"]["ActionLeasesReleaseV1Output"];
+  };
+  /** Moves the end of a lease ahead. If the lease has ended, fails with a conflict. Needs the grant sys/leases.hold at the path in name. */
+  "action:leases.renew.v1": {
+    input: components["schemas"]["ActionLeasesRenewV1Input"];
+    output: components["schemas"]["ActionLeasesRenewV1Output"];
   };
   /** Lets one machine join the realm: the machine that has the secret half of a key. Needs the grant sys/member_invite. */
   "action:member.invite.v1": {
@@ -527,6 +587,51 @@ export interface Operations {
     input: components["schemas"]["QueryImageStatusV1Input"];
     output: components["schemas"]["QueryImageStatusV1Output"];
   };
+  /** Gives a worker the bytes that the next attempt of a job begins with. Needs the grant sys/jobs.claim. */
+  "query:jobs.checkpoint.v1": {
+    input: components["schemas"]["QueryJobsCheckpointV1Input"];
+    output: components["schemas"]["QueryJobsCheckpointV1Output"];
+  };
+  /** Counts the jobs of a group by state. Needs the grant sys/jobs.read. */
+  "query:jobs.group.v1": {
+    input: components["schemas"]["QueryJobsGroupV1Input"];
+    output: components["schemas"]["QueryJobsGroupV1Output"];
+  };
+  /** Lists jobs, newest first, and says why they wait. Needs the grant sys/jobs.read. */
+  "query:jobs.list.v1": {
+    input: components["schemas"]["QueryJobsListV1Input"];
+    output: components["schemas"]["QueryJobsListV1Output"];
+  };
+  /** Gives the end of the text that a job printed. Needs the grant sys/jobs.read. */
+  "query:jobs.logs.v1": {
+    input: components["schemas"]["QueryJobsLogsV1Input"];
+    output: components["schemas"]["QueryJobsLogsV1Output"];
+  };
+  /** Shows counts, workers, groups and rules. Needs the grant sys/jobs.read. */
+  "query:jobs.overview.v1": {
+    input: components["schemas"]["QueryJobsOverviewV1Input"];
+    output: components["schemas"]["QueryJobsOverviewV1Output"];
+  };
+  /** Waits until a worker's claim would get a job, or until an attempt of the worker is over. Needs the grant sys/jobs.claim. */
+  "query:jobs.poll.v1": {
+    input: components["schemas"]["QueryJobsPollV1Input"];
+    output: components["schemas"]["QueryJobsPollV1Output"];
+  };
+  /** Lists the schedules of jobs. Needs the grant sys/jobs.read. */
+  "query:jobs.schedules.v1": {
+    input: components["schemas"]["QueryJobsSchedulesV1Input"];
+    output: components["schemas"]["QueryJobsSchedulesV1Output"];
+  };
+  /** Shows a job, and says why it waits. Needs the grant sys/jobs.read. */
+  "query:jobs.show.v1": {
+    input: components["schemas"]["QueryJobsShowV1Input"];
+    output: components["schemas"]["QueryJobsShowV1Output"];
+  };
+  /** Lists the job types, with the schemas of their arguments and the labels of their workers. Needs the grant sys/jobs.read. */
+  "query:jobs.types.v1": {
+    input: components["schemas"]["QueryJobsTypesV1Input"];
+    output: components["schemas"]["QueryJobsTypesV1Output"];
+  };
   /** Reads a key. Needs the grant sys/get at the path in key. */
   "query:kv.get.v1": {
     input: components["schemas"]["QueryKvGetV1Input"];
@@ -536,6 +641,16 @@ export interface Operations {
   "query:kv.list.v1": {
     input: components["schemas"]["QueryKvListV1Input"];
     output: components["schemas"]["QueryKvListV1Output"];
+  };
+  /** Says whether a name is held. A caller that waits for a name asks here, and writes nothing. Needs the grant sys/leases.hold at the path in name. */
+  "query:leases.get.v1": {
+    input: components["schemas"]["QueryLeasesGetV1Input"];
+    output: components["schemas"]["QueryLeasesGetV1Output"];
+  };
+  /** Lists leases in the order of their names, a page at a time. Needs the grant sys/leases.read. */
+  "query:leases.list.v1": {
+    input: components["schemas"]["QueryLeasesListV1Input"];
+    output: components["schemas"]["QueryLeasesListV1Output"];
   };
   /** Runs an entry again on a copy of the state, and says what it did step by step. Needs the grant sys/log_explain. */
   "query:log.explain.v1": {
@@ -3590,6 +3705,8 @@ export interface components {
                  * @default []
                  */
                 grants: {
+                    /** @description The job types, for operations that dispatch jobs. `path` is then the place for their results. */
+                    job_types?: string[];
                     /** @description The method of that program. Default: all. */
                     method?: string | null;
                     /** @description Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`. */
@@ -4089,6 +4206,626 @@ export interface components {
                 output_base64: string;
             }[];
         };
+        /**
+         * IdsInput
+         * @description Names several jobs.
+         */
+        ActionJobsCancelManyV1Input: {
+            /** @description The numbers of 1 to 256 jobs. */
+            ids: number[];
+        };
+        /**
+         * JobsChanged
+         * @description The outcome of an action on several jobs.
+         */
+        ActionJobsCancelManyV1Output: {
+            /** @description The jobs that the realm accepted, in the order of the input. */
+            jobs: {
+                /** @description Whether the idempotency key named an earlier job. */
+                existed: boolean;
+                /**
+                 * Format: uint64
+                 * @description The number of the job.
+                 */
+                id: number;
+                /**
+                 * Format: uint64
+                 * @description Index of the log entry.
+                 */
+                index: number;
+                /** @description The state of the job. */
+                state: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
+            }[];
+            /** @description The other items of the input. */
+            refused: {
+                /** @description The kind of the error, like `exhausted` for a full queue. */
+                kind: string;
+                /** @description The reason and the remedy. */
+                message: string;
+                /**
+                 * Format: uint
+                 * @description The position of the item in the input, from 0.
+                 */
+                position: number;
+            }[];
+        };
+        /**
+         * IdInput
+         * @description Names a job.
+         */
+        ActionJobsCancelV1Input: {
+            /**
+             * Format: uint64
+             * @description The number of the job.
+             */
+            id: number;
+        };
+        /**
+         * JobStatus
+         * @description A job after an action.
+         */
+        ActionJobsCancelV1Output: {
+            /** @description Whether the idempotency key named an earlier job. */
+            existed: boolean;
+            /**
+             * Format: uint64
+             * @description The number of the job.
+             */
+            id: number;
+            /**
+             * Format: uint64
+             * @description Index of the log entry.
+             */
+            index: number;
+            /** @description The state of the job. */
+            state: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
+        };
+        /**
+         * ConfigureInput
+         * @description A change of the queue's rules. A selector is `*` for all jobs, `type=NAME` for the jobs of a type,
+         *     and `gpu` or `gpu=yes` for the jobs that require this label.
+         */
+        ActionJobsConfigureV1Input: {
+            /**
+             * Format: uint64
+             * @description This number of jobs stays in each of the states done, dead and cancelled.
+             * @default null
+             */
+            keep_jobs: number | null;
+            /**
+             * Format: uint64
+             * @description A job that has ended stays for this time, in microseconds.
+             * @default null
+             */
+            keep_us: number | null;
+            /**
+             * @description The most jobs that run at once, by selector.
+             * @default {}
+             */
+            limit: {
+                [key: string]: number;
+            };
+            /**
+             * @description Selectors whose jobs no worker may claim.
+             * @default []
+             */
+            pause: string[];
+            /**
+             * Format: uint64
+             * @description The most open jobs of one author.
+             * @default null
+             */
+            queue_jobs: number | null;
+            /**
+             * @description Selectors whose pause ends.
+             * @default []
+             */
+            resume: string[];
+            /**
+             * @description Selectors whose limit ends.
+             * @default []
+             */
+            unlimit: string[];
+        };
+        /**
+         * JobRules
+         * @description The rules of the queue.
+         */
+        ActionJobsConfigureV1Output: {
+            /**
+             * Format: uint64
+             * @description This number of jobs stays in each of the states done, dead and cancelled.
+             */
+            keep_jobs: number;
+            /**
+             * Format: uint64
+             * @description A job that has ended stays for this time, in microseconds.
+             */
+            keep_us: number;
+            /** @description The most jobs that run at once, by selector. */
+            limits: {
+                [key: string]: number;
+            };
+            /** @description Selectors whose jobs no worker may claim. */
+            paused: string[];
+            /**
+             * Format: uint64
+             * @description The most open jobs of one author.
+             */
+            queue_jobs: number;
+        };
+        /**
+         * DispatchManyInput
+         * @description Requests for several jobs.
+         */
+        ActionJobsDispatchManyV1Input: {
+            /**
+             * @description 1 to 256 requests. A refusal of one request does not undo the others. If each request has an
+             *     idempotency key, the call is safe to repeat.
+             */
+            jobs: {
+                /**
+                 * @description The job waits until these jobs are done.
+                 * @default []
+                 */
+                after: number[];
+                /**
+                 * @description The arguments, as the schema of the type describes them.
+                 * @default {}
+                 */
+                arguments: {
+                    [key: string]: unknown;
+                };
+                /**
+                 * Format: uint32
+                 * @description After this number of failed attempts, the job is a dead letter. Default: 3.
+                 */
+                attempts?: number | null;
+                /**
+                 * Format: uint64
+                 * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
+                 *     doubles the wait. Default: 10 seconds.
+                 */
+                backoff_us?: number | null;
+                /**
+                 * Format: uint64
+                 * @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+                 */
+                deadline_at_us?: number | null;
+                /**
+                 * Format: uint64
+                 * @description The same, in microseconds from the time at which the job may start.
+                 */
+                deadline_in_us?: number | null;
+                /** @description Files go into this folder of the first place, like `2026/june`. */
+                folder?: string | null;
+                /** @description The realm counts the jobs of a group together. */
+                group?: string | null;
+                /** @description While the realm keeps a job of the caller with this key, the answer is that job. */
+                idempotency_key?: string | null;
+                /**
+                 * @description Paths of the capsules that the job reads.
+                 * @default []
+                 */
+                inputs: string[];
+                /**
+                 * @description The result may write at and below these paths only. Files go to the first place.
+                 * @default []
+                 */
+                places: string[];
+                /**
+                 * Format: int32
+                 * @description Higher numbers run first. Default: 0.
+                 */
+                priority?: number | null;
+                /**
+                 * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+                 * @default []
+                 */
+                requires: string[];
+                /**
+                 * Format: uint64
+                 * @description The job waits until this time, in microseconds since the Unix epoch.
+                 */
+                start_at_us?: number | null;
+                /**
+                 * Format: uint64
+                 * @description The same, in microseconds from the entry that makes the job.
+                 */
+                start_in_us?: number | null;
+                /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+                type: string;
+            }[];
+        };
+        /**
+         * JobsChanged
+         * @description The outcome of an action on several jobs.
+         */
+        ActionJobsDispatchManyV1Output: {
+            /** @description The jobs that the realm accepted, in the order of the input. */
+            jobs: {
+                /** @description Whether the idempotency key named an earlier job. */
+                existed: boolean;
+                /**
+                 * Format: uint64
+                 * @description The number of the job.
+                 */
+                id: number;
+                /**
+                 * Format: uint64
+                 * @description Index of the log entry.
+                 */
+                index: number;
+                /** @description The state of the job. */
+                state: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
+            }[];
+            /** @description The other items of the input. */
+            refused: {
+                /** @description The kind of the error, like `exhausted` for a full queue. */
+                kind: string;
+                /** @description The reason and the remedy. */
+                message: string;
+                /**
+                 * Format: uint
+                 * @description The position of the item in the input, from 0.
+                 */
+                position: number;
+            }[];
+        };
+        /**
+         * DispatchInput
+         * @description A request for a job.
+         */
+        ActionJobsDispatchV1Input: {
+            /**
+             * @description The job waits until these jobs are done.
+             * @default []
+             */
+            after: number[];
+            /**
+             * @description The arguments, as the schema of the type describes them.
+             * @default {}
+             */
+            arguments: {
+                [key: string]: unknown;
+            };
+            /**
+             * Format: uint32
+             * @description After this number of failed attempts, the job is a dead letter. Default: 3.
+             */
+            attempts?: number | null;
+            /**
+             * Format: uint64
+             * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
+             *     doubles the wait. Default: 10 seconds.
+             */
+            backoff_us?: number | null;
+            /**
+             * Format: uint64
+             * @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+             */
+            deadline_at_us?: number | null;
+            /**
+             * Format: uint64
+             * @description The same, in microseconds from the time at which the job may start.
+             */
+            deadline_in_us?: number | null;
+            /** @description Files go into this folder of the first place, like `2026/june`. */
+            folder?: string | null;
+            /** @description The realm counts the jobs of a group together. */
+            group?: string | null;
+            /** @description While the realm keeps a job of the caller with this key, the answer is that job. */
+            idempotency_key?: string | null;
+            /**
+             * @description Paths of the capsules that the job reads.
+             * @default []
+             */
+            inputs: string[];
+            /**
+             * @description The result may write at and below these paths only. Files go to the first place.
+             * @default []
+             */
+            places: string[];
+            /**
+             * Format: int32
+             * @description Higher numbers run first. Default: 0.
+             */
+            priority?: number | null;
+            /**
+             * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+             * @default []
+             */
+            requires: string[];
+            /**
+             * Format: uint64
+             * @description The job waits until this time, in microseconds since the Unix epoch.
+             */
+            start_at_us?: number | null;
+            /**
+             * Format: uint64
+             * @description The same, in microseconds from the entry that makes the job.
+             */
+            start_in_us?: number | null;
+            /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+            type: string;
+        };
+        /**
+         * JobStatus
+         * @description A job after an action.
+         */
+        ActionJobsDispatchV1Output: {
+            /** @description Whether the idempotency key named an earlier job. */
+            existed: boolean;
+            /**
+             * Format: uint64
+             * @description The number of the job.
+             */
+            id: number;
+            /**
+             * Format: uint64
+             * @description Index of the log entry.
+             */
+            index: number;
+            /** @description The state of the job. */
+            state: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
+        };
+        /**
+         * IdsInput
+         * @description Names several jobs.
+         */
+        ActionJobsRetryManyV1Input: {
+            /** @description The numbers of 1 to 256 jobs. */
+            ids: number[];
+        };
+        /**
+         * JobsChanged
+         * @description The outcome of an action on several jobs.
+         */
+        ActionJobsRetryManyV1Output: {
+            /** @description The jobs that the realm accepted, in the order of the input. */
+            jobs: {
+                /** @description Whether the idempotency key named an earlier job. */
+                existed: boolean;
+                /**
+                 * Format: uint64
+                 * @description The number of the job.
+                 */
+                id: number;
+                /**
+                 * Format: uint64
+                 * @description Index of the log entry.
+                 */
+                index: number;
+                /** @description The state of the job. */
+                state: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
+            }[];
+            /** @description The other items of the input. */
+            refused: {
+                /** @description The kind of the error, like `exhausted` for a full queue. */
+                kind: string;
+                /** @description The reason and the remedy. */
+                message: string;
+                /**
+                 * Format: uint
+                 * @description The position of the item in the input, from 0.
+                 */
+                position: number;
+            }[];
+        };
+        /**
+         * IdInput
+         * @description Names a job.
+         */
+        ActionJobsRetryV1Input: {
+            /**
+             * Format: uint64
+             * @description The number of the job.
+             */
+            id: number;
+        };
+        /**
+         * JobStatus
+         * @description A job after an action.
+         */
+        ActionJobsRetryV1Output: {
+            /** @description Whether the idempotency key named an earlier job. */
+            existed: boolean;
+            /**
+             * Format: uint64
+             * @description The number of the job.
+             */
+            id: number;
+            /**
+             * Format: uint64
+             * @description Index of the log entry.
+             */
+            index: number;
+            /** @description The state of the job. */
+            state: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
+        };
+        /**
+         * ScheduleInput
+         * @description A schedule.
+         */
+        ActionJobsScheduleV1Input: {
+            /**
+             * @description The arguments, as the schema of the type describes them.
+             * @default {}
+             */
+            arguments: {
+                [key: string]: unknown;
+            };
+            /**
+             * Format: uint32
+             * @description After this number of failed attempts, the job is a dead letter. Default: 3.
+             */
+            attempts?: number | null;
+            /**
+             * Format: uint64
+             * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
+             *     doubles the wait. Default: 10 seconds.
+             */
+            backoff_us?: number | null;
+            /** @description Minute, hour, day, month and weekday, like `30 2 * * *`. */
+            cron: string;
+            /**
+             * Format: uint64
+             * @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+             */
+            deadline_at_us?: number | null;
+            /**
+             * Format: uint64
+             * @description The same, in microseconds from the time at which the job may start.
+             */
+            deadline_in_us?: number | null;
+            /** @description Files go into this folder of the first place, like `2026/june`. */
+            folder?: string | null;
+            /**
+             * @description Paths of the capsules that the job reads.
+             * @default []
+             */
+            inputs: string[];
+            /**
+             * @description Default: `one`.
+             * @default one
+             */
+            missed: "one" | "all" | "none";
+            /** @description The schedule replaces the schedule of the same name. */
+            name: string;
+            /**
+             * @description Default: `skip`.
+             * @default skip
+             */
+            overlap: "skip" | "queue" | "allow";
+            /**
+             * @description The result may write at and below these paths only. Files go to the first place.
+             * @default []
+             */
+            places: string[];
+            /**
+             * Format: int32
+             * @description Higher numbers run first. Default: 0.
+             */
+            priority?: number | null;
+            /**
+             * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+             * @default []
+             */
+            requires: string[];
+            /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+            type: string;
+            /** @description The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`. */
+            zone?: string | null;
+            /** @description The name of that zone, like `Europe/Berlin`. Only people read the name. */
+            zone_name?: string | null;
+        };
+        /**
+         * ShownSchedule
+         * @description A schedule.
+         */
+        ActionJobsScheduleV1Output: {
+            /**
+             * @description The arguments, as the schema of the type describes them.
+             * @default {}
+             */
+            arguments: {
+                [key: string]: unknown;
+            };
+            /**
+             * Format: uint32
+             * @description After this number of failed attempts, the job is a dead letter. Default: 3.
+             */
+            attempts: number | null;
+            /** @description The key whose grants count at each firing. */
+            author: string;
+            /**
+             * Format: uint64
+             * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
+             *     doubles the wait. Default: 10 seconds.
+             */
+            backoff_us: number | null;
+            /** @description The times of the firings. */
+            cron: string;
+            /**
+             * Format: uint64
+             * @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+             */
+            deadline_at_us: number | null;
+            /**
+             * Format: uint64
+             * @description The same, in microseconds from the time at which the job may start.
+             */
+            deadline_in_us: number | null;
+            /** @description Files go into this folder of the first place, like `2026/june`. */
+            folder: string | null;
+            /**
+             * @description Paths of the capsules that the job reads.
+             * @default []
+             */
+            inputs: string[];
+            /** @description Whether a person must mend the cause in `skipped`. */
+            is_refused: boolean;
+            /**
+             * Format: uint64
+             * @description The newest job of the schedule.
+             */
+            last_job: number | null;
+            /** @description Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them. */
+            later_us: number[];
+            /** @description The jobs for firings that passed while the realm was off. */
+            missed: "one" | "all" | "none";
+            /** @description The name of the schedule. */
+            name: string;
+            /**
+             * Format: uint64
+             * @description The next firing, if there is one, in microseconds since the Unix epoch.
+             */
+            next_us: number | null;
+            /** @description The fate of a firing while the previous job is open. */
+            overlap: "skip" | "queue" | "allow";
+            /**
+             * @description The result may write at and below these paths only. Files go to the first place.
+             * @default []
+             */
+            places: string[];
+            /**
+             * Format: int32
+             * @description Higher numbers run first. Default: 0.
+             */
+            priority: number | null;
+            /**
+             * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+             * @default []
+             */
+            requires: string[];
+            /** @description Why the last firing made no job. */
+            skipped: string | null;
+            /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+            type: string;
+            /** @description The POSIX rule of the time zone. */
+            zone: string;
+            /** @description The name of the time zone. */
+            zone_name: string | null;
+        };
+        /**
+         * NameInput
+         * @description Names a group or a schedule.
+         */
+        ActionJobsUnscheduleV1Input: {
+            /** @description The name. */
+            name: string;
+        };
+        /**
+         * Done
+         * @description The output of an action that has nothing else to say.
+         */
+        ActionJobsUnscheduleV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the log entry. A read with the freshness `at-least` this index sees the change.
+             */
+            index: number;
+        };
         /** Nothing */
         ActionKeysExportV1Input: Record<string, never>;
         /**
@@ -4211,14 +4948,21 @@ export interface components {
             modify: number;
         };
         /**
-         * KeyInput
+         * DeleteInput
          * @description A key.
          */
         ActionKvDeleteV1Input: {
+            /**
+             * Format: uint64
+             * @description The fence that the lease must have. Default: any fence.
+             */
+            fence?: number | null;
             /** @description The key, as text. Exactly one of key and key_base64. */
             key?: string | null;
             /** @description The key, in base64. */
             key_base64?: string | null;
+            /** @description The name of a lease. Unless the caller holds the lease, the call fails with a conflict. */
+            lease?: string | null;
         };
         /**
          * DeleteOutput
@@ -4238,10 +4982,19 @@ export interface components {
          * @description The key to write, and its value.
          */
         ActionKvPutV1Input: {
+            /** @description Whether the key disappears with the lease. Default, if there is a lease: true. */
+            bind?: boolean | null;
+            /**
+             * Format: uint64
+             * @description The fence that the lease must have. Default: any fence.
+             */
+            fence?: number | null;
             /** @description The key, as text. Exactly one of key and key_base64. */
             key?: string | null;
             /** @description The key, in base64. */
             key_base64?: string | null;
+            /** @description The name of a lease. Unless the caller holds the lease, the call fails with a conflict. */
+            lease?: string | null;
             /** @description The value, as text. Exactly one of value and value_base64. */
             value?: string | null;
             /** @description The value, in base64. */
@@ -4268,6 +5021,8 @@ export interface components {
          * @description Conditions, and the operations to run.
          */
         ActionKvTxnV1Input: {
+            /** @description Whether the keys that the transaction puts disappear with the lease. Default: false. */
+            bind?: boolean | null;
             /** @description Conditions that must all hold. An empty list always holds. */
             conditions?: {
                 /**
@@ -4325,6 +5080,13 @@ export interface components {
                     key_base64?: string | null;
                 };
             })[];
+            /**
+             * Format: uint64
+             * @description The fence that the lease must have. Default: any fence.
+             */
+            fence?: number | null;
+            /** @description The name of a lease. Unless the caller holds the lease, the call fails with a conflict. */
+            lease?: string | null;
             /** @description Operations to run if all conditions hold. */
             success?: ({
                 /** @description The key to write, and its value. */
@@ -4441,6 +5203,115 @@ export interface components {
              *     higher.
              */
             returns_to?: number | null;
+        };
+        /**
+         * AcquireInput
+         * @description The name to take.
+         */
+        ActionLeasesAcquireV1Input: {
+            /** @description The name. */
+            name: string;
+            /**
+             * @description Tells people which process holds the name.
+             * @default
+             */
+            note: string;
+            /**
+             * Format: uint64
+             * @description The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s.
+             */
+            ttl_us?: number | null;
+        };
+        /**
+         * ShownLease
+         * @description One key's hold on a name.
+         */
+        ActionLeasesAcquireV1Output: {
+            /**
+             * Format: uint64
+             * @description The end of the lease by the log's clock, in microseconds since the Unix epoch.
+             */
+            ends_us: number;
+            /**
+             * Format: uint64
+             * @description Index of the entry that gave the lease.
+             */
+            fence: number;
+            /** @description The key that holds the name, in hexadecimal. */
+            holder: string;
+            /** @description The name. */
+            name: string;
+            /** @description The holder's own words about itself. */
+            note: string;
+            /**
+             * Format: uint64
+             * @description The time that the lease lasts without a renewal, in microseconds.
+             */
+            ttl_us: number;
+        };
+        /**
+         * HeldInput
+         * @description A lease of the caller.
+         */
+        ActionLeasesReleaseV1Input: {
+            /**
+             * Format: uint64
+             * @description The fence that came with the lease.
+             */
+            fence: number;
+            /** @description The name. */
+            name: string;
+        };
+        /**
+         * Done
+         * @description The output of an action that has nothing else to say.
+         */
+        ActionLeasesReleaseV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the log entry. A read with the freshness `at-least` this index sees the change.
+             */
+            index: number;
+        };
+        /**
+         * HeldInput
+         * @description A lease of the caller.
+         */
+        ActionLeasesRenewV1Input: {
+            /**
+             * Format: uint64
+             * @description The fence that came with the lease.
+             */
+            fence: number;
+            /** @description The name. */
+            name: string;
+        };
+        /**
+         * ShownLease
+         * @description One key's hold on a name.
+         */
+        ActionLeasesRenewV1Output: {
+            /**
+             * Format: uint64
+             * @description The end of the lease by the log's clock, in microseconds since the Unix epoch.
+             */
+            ends_us: number;
+            /**
+             * Format: uint64
+             * @description Index of the entry that gave the lease.
+             */
+            fence: number;
+            /** @description The key that holds the name, in hexadecimal. */
+            holder: string;
+            /** @description The name. */
+            name: string;
+            /** @description The holder's own words about itself. */
+            note: string;
+            /**
+             * Format: uint64
+             * @description The time that the lease lasts without a renewal, in microseconds.
+             */
+            ttl_us: number;
         };
         /**
          * InviteInput
@@ -7865,6 +8736,944 @@ export interface components {
             state: "absent" | "present" | "compiling" | "ready" | "refused";
         };
         /**
+         * IdInput
+         * @description Names a job.
+         */
+        QueryJobsCheckpointV1Input: {
+            /**
+             * Format: uint64
+             * @description The number of the job.
+             */
+            id: number;
+        };
+        /**
+         * JobCheckpoint
+         * @description The bytes that the next attempt of a job begins with.
+         */
+        QueryJobsCheckpointV1Output: {
+            /** @description The bytes, if an attempt has saved any. */
+            checkpoint_base64: string | null;
+        };
+        /**
+         * NameInput
+         * @description Names a group or a schedule.
+         */
+        QueryJobsGroupV1Input: {
+            /** @description The name. */
+            name: string;
+        };
+        /**
+         * JobGroup
+         * @description Jobs that the realm counts together.
+         */
+        QueryJobsGroupV1Output: {
+            /**
+             * Format: uint64
+             * @description Time of the first request.
+             */
+            begun_us: number;
+            /**
+             * Format: uint64
+             * @description Time of the last change.
+             */
+            changed_us: number;
+            /** @description Jobs that the realm no longer keeps still count. */
+            counts: {
+                /**
+                 * Format: uint64
+                 * @description Jobs that wait for other jobs.
+                 */
+                blocked: number;
+                /**
+                 * Format: uint64
+                 * @description Cancelled jobs.
+                 */
+                cancelled: number;
+                /**
+                 * Format: uint64
+                 * @description Dead letters.
+                 */
+                dead: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs that wait for a time.
+                 */
+                delayed: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs with a result.
+                 */
+                done: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs that a worker may claim.
+                 */
+                queued: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs that a worker holds.
+                 */
+                running: number;
+            };
+            /** @description The name of the group. */
+            name: string;
+        };
+        /**
+         * ListInput
+         * @description A page of jobs. A job must match all given fields.
+         */
+        QueryJobsListV1Input: {
+            /** @description Only jobs of this group. */
+            group?: string | null;
+            /**
+             * Format: uint64
+             * @description Most jobs to return, up to 1,000. Default: 100.
+             */
+            limit?: number | null;
+            /** @description The field `next` of the previous page. */
+            next?: string | null;
+            /** @description Only jobs in this state. */
+            state?: ("queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled") | null;
+            /** @description Only jobs of this type. */
+            type?: string | null;
+        };
+        /**
+         * JobPage
+         * @description A page of jobs.
+         */
+        QueryJobsListV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the last entry that this read saw.
+             */
+            index: number;
+            /** @description The jobs, newest first. */
+            jobs: {
+                /** @description The jobs that this job still waits for. */
+                after: number[];
+                /**
+                 * @description The arguments, as the schema of the type describes them.
+                 * @default {}
+                 */
+                arguments: {
+                    [key: string]: unknown;
+                };
+                /**
+                 * Format: uint32
+                 * @description Claims so far.
+                 */
+                attempt: number;
+                /**
+                 * Format: uint32
+                 * @description After this number of failed attempts, the job is a dead letter. Default: 3.
+                 */
+                attempts: number | null;
+                /** @description The key that asked for the job. */
+                author: string;
+                /**
+                 * Format: uint64
+                 * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
+                 *     doubles the wait. Default: 10 seconds.
+                 */
+                backoff_us: number | null;
+                /**
+                 * Format: uint64
+                 * @description Index of the entry that gave the job its state.
+                 */
+                changed: number;
+                /**
+                 * Format: uint64
+                 * @description Time of that entry.
+                 */
+                changed_us: number;
+                /**
+                 * Format: uint64
+                 * @description Time of the last claim.
+                 */
+                claimed_us: number | null;
+                /**
+                 * Format: uint64
+                 * @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+                 */
+                deadline_at_us: number | null;
+                /**
+                 * Format: uint64
+                 * @description The same, in microseconds from the time at which the job may start.
+                 */
+                deadline_in_us: number | null;
+                /** @description Why the last attempt failed, or why the job is dead. */
+                error: string | null;
+                /** @description Files go into this folder of the first place, like `2026/june`. */
+                folder: string | null;
+                /** @description The group of the job. */
+                group: string | null;
+                /** @description Whether the next attempt begins at a checkpoint. */
+                has_checkpoint: boolean;
+                /**
+                 * Format: uint64
+                 * @description The number of the job.
+                 */
+                id: number;
+                /** @description The idempotency key of the request. */
+                idempotency_key: string | null;
+                /**
+                 * @description Paths of the capsules that the job reads.
+                 * @default []
+                 */
+                inputs: string[];
+                /**
+                 * Format: uint32
+                 * @description Attempts whose lease ran out.
+                 */
+                lost: number;
+                /**
+                 * @description The result may write at and below these paths only. Files go to the first place.
+                 * @default []
+                 */
+                places: string[];
+                /**
+                 * Format: int32
+                 * @description Higher numbers run first. Default: 0.
+                 */
+                priority: number | null;
+                /** @description The last report of the worker. */
+                progress: {
+                    /**
+                     * Format: uint64
+                     * @description Finished steps.
+                     */
+                    done: number;
+                    /** @description The worker's words for the current step. */
+                    note: string;
+                    /**
+                     * Format: uint64
+                     * @description All steps; 0 if unknown.
+                     */
+                    total: number;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description Index of the entry that made the job.
+                 */
+                requested: number;
+                /**
+                 * Format: uint64
+                 * @description Time of that entry.
+                 */
+                requested_us: number;
+                /**
+                 * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+                 * @default []
+                 */
+                requires: string[];
+                /** @description The schedule that made the job. */
+                schedule: string | null;
+                /**
+                 * Format: uint64
+                 * @description If the job is delayed, the end of the delay.
+                 */
+                start_us: number | null;
+                /** @description The state of the job. */
+                state: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
+                /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+                type: string;
+                /** @description The answer of a job that is done. */
+                value: string | null;
+                /** @description If the job is queued, delayed or blocked, the reason. */
+                waits: {
+                    /** @description Whether the job waits until a person acts. */
+                    is_stuck: boolean;
+                    /**
+                     * @description `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+                     *     `next`, `silent`, `start`, `backoff` or `after`.
+                     */
+                    reason: string;
+                    /** @description A shell command that helps. */
+                    remedy: string | null;
+                    /** @description The reason in words, like `no worker has the label gpu=yes`. */
+                    text: string;
+                } | null;
+                /** @description The worker of the last claim. */
+                worker: string | null;
+                /** @description The first keys that the result put. Keys that are no text are only counted. */
+                written: string[];
+                /**
+                 * Format: uint32
+                 * @description The number of all keys that the result put.
+                 */
+                written_count: number;
+            }[];
+            /** @description For the next page, give this text as `next`. A page can be empty without being the last page. */
+            next: string | null;
+            /**
+             * Format: uint64
+             * @description The log's clock.
+             */
+            now_us: number;
+        };
+        /**
+         * LogsInput
+         * @description The text that a job printed.
+         */
+        QueryJobsLogsV1Input: {
+            /**
+             * Format: uint64
+             * @description Only text from this byte on: the field `next` of the previous answer.
+             * @default 0
+             */
+            from: number;
+            /**
+             * Format: uint64
+             * @description The number of the job.
+             */
+            id: number;
+        };
+        /**
+         * JobLogs
+         * @description The end of the text that the attempts of a job printed.
+         */
+        QueryJobsLogsV1Output: {
+            /**
+             * Format: uint64
+             * @description Bytes between `from` and `text` that the realm no longer keeps.
+             */
+            dropped: number;
+            /**
+             * Format: uint64
+             * @description To get only later text, give this number as `from`.
+             */
+            next: number;
+            /** @description The state of the job. */
+            state: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
+            /** @description The text. */
+            text: string;
+        };
+        /**
+         * Nothing
+         * @description No input.
+         */
+        QueryJobsOverviewV1Input: Record<string, never>;
+        /**
+         * JobsOverview
+         * @description The queue at a glance.
+         */
+        QueryJobsOverviewV1Output: {
+            /** @description The jobs that the realm keeps. */
+            counts: {
+                /**
+                 * Format: uint64
+                 * @description Jobs that wait for other jobs.
+                 */
+                blocked: number;
+                /**
+                 * Format: uint64
+                 * @description Cancelled jobs.
+                 */
+                cancelled: number;
+                /**
+                 * Format: uint64
+                 * @description Dead letters.
+                 */
+                dead: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs that wait for a time.
+                 */
+                delayed: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs with a result.
+                 */
+                done: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs that a worker may claim.
+                 */
+                queued: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs that a worker holds.
+                 */
+                running: number;
+            };
+            /** @description How often a job has entered each state. */
+            entered: {
+                /**
+                 * Format: uint64
+                 * @description Jobs that wait for other jobs.
+                 */
+                blocked: number;
+                /**
+                 * Format: uint64
+                 * @description Cancelled jobs.
+                 */
+                cancelled: number;
+                /**
+                 * Format: uint64
+                 * @description Dead letters.
+                 */
+                dead: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs that wait for a time.
+                 */
+                delayed: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs with a result.
+                 */
+                done: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs that a worker may claim.
+                 */
+                queued: number;
+                /**
+                 * Format: uint64
+                 * @description Jobs that a worker holds.
+                 */
+                running: number;
+            };
+            /** @description Up to 50 groups: groups with open jobs first, then the newest. */
+            groups: {
+                /**
+                 * Format: uint64
+                 * @description Time of the first request.
+                 */
+                begun_us: number;
+                /**
+                 * Format: uint64
+                 * @description Time of the last change.
+                 */
+                changed_us: number;
+                /** @description Jobs that the realm no longer keeps still count. */
+                counts: {
+                    /**
+                     * Format: uint64
+                     * @description Jobs that wait for other jobs.
+                     */
+                    blocked: number;
+                    /**
+                     * Format: uint64
+                     * @description Cancelled jobs.
+                     */
+                    cancelled: number;
+                    /**
+                     * Format: uint64
+                     * @description Dead letters.
+                     */
+                    dead: number;
+                    /**
+                     * Format: uint64
+                     * @description Jobs that wait for a time.
+                     */
+                    delayed: number;
+                    /**
+                     * Format: uint64
+                     * @description Jobs with a result.
+                     */
+                    done: number;
+                    /**
+                     * Format: uint64
+                     * @description Jobs that a worker may claim.
+                     */
+                    queued: number;
+                    /**
+                     * Format: uint64
+                     * @description Jobs that a worker holds.
+                     */
+                    running: number;
+                };
+                /** @description The name of the group. */
+                name: string;
+            }[];
+            /**
+             * Format: uint64
+             * @description Index of the last entry that this read saw.
+             */
+            index: number;
+            /**
+             * Format: uint64
+             * @description Attempts whose lease ran out.
+             */
+            lost: number;
+            /**
+             * Format: uint64
+             * @description The log's clock, in microseconds since the Unix epoch.
+             */
+            now_us: number;
+            /** @description The rules of the queue. */
+            rules: {
+                /**
+                 * Format: uint64
+                 * @description This number of jobs stays in each of the states done, dead and cancelled.
+                 */
+                keep_jobs: number;
+                /**
+                 * Format: uint64
+                 * @description A job that has ended stays for this time, in microseconds.
+                 */
+                keep_us: number;
+                /** @description The most jobs that run at once, by selector. */
+                limits: {
+                    [key: string]: number;
+                };
+                /** @description Selectors whose jobs no worker may claim. */
+                paused: string[];
+                /**
+                 * Format: uint64
+                 * @description The most open jobs of one author.
+                 */
+                queue_jobs: number;
+            };
+            /** @description The queued jobs, by type and by the reason why they wait. Stuck jobs come first. */
+            waiting: {
+                /**
+                 * Format: uint64
+                 * @description The number of the jobs.
+                 */
+                jobs: number;
+                /** @description The type of the jobs. */
+                type: string;
+                /** @description Why the first of these jobs waits. */
+                waits: {
+                    /** @description Whether the job waits until a person acts. */
+                    is_stuck: boolean;
+                    /**
+                     * @description `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+                     *     `next`, `silent`, `start`, `backoff` or `after`.
+                     */
+                    reason: string;
+                    /** @description A shell command that helps. */
+                    remedy: string | null;
+                    /** @description The reason in words, like `no worker has the label gpu=yes`. */
+                    text: string;
+                };
+            }[];
+            /** @description The workers, by name. */
+            workers: {
+                /** @description Whether the worker has stopped, or has missed two offers. */
+                is_away: boolean;
+                /** @description The key that signs the worker's results. */
+                key: string;
+                /** @description The labels that the worker claims to have. */
+                labels: {
+                    [key: string]: string;
+                };
+                /** @description The name of the worker. */
+                name: string;
+                /**
+                 * Format: uint64
+                 * @description Time of the last offer.
+                 */
+                offered_us: number;
+                /** @description The jobs that the worker holds. */
+                running: {
+                    /**
+                     * Format: uint64
+                     * @description Time of the claim.
+                     */
+                    claimed_us: number;
+                    /**
+                     * Format: uint64
+                     * @description The number of the job.
+                     */
+                    id: number;
+                    /** @description The first input of the job. */
+                    input: string | null;
+                    /** @description The last report of the worker. */
+                    progress: {
+                        /**
+                         * Format: uint64
+                         * @description Finished steps.
+                         */
+                        done: number;
+                        /** @description The worker's words for the current step. */
+                        note: string;
+                        /**
+                         * Format: uint64
+                         * @description All steps; 0 if unknown.
+                         */
+                        total: number;
+                    } | null;
+                    /** @description The type of the job. */
+                    type: string;
+                }[];
+                /** @description Whether the worker runs tasks. */
+                runs_tasks: boolean;
+                /**
+                 * Format: uint32
+                 * @description Jobs at once. 0 if the worker has stopped.
+                 */
+                slots: number;
+                /** @description The host commands of the worker. */
+                types: string[];
+            }[];
+        };
+        /**
+         * PollInput
+         * @description A worker waits for work.
+         */
+        QueryJobsPollV1Input: {
+            /**
+             * @description Whether the worker runs a job that may have killed workers.
+             * @default false
+             */
+            has_suspect: boolean;
+            /**
+             * @description The attempts that the worker runs, up to 4,096.
+             * @default []
+             */
+            held: {
+                /**
+                 * Format: uint64
+                 * @description The fence of the attempt's lease.
+                 */
+                fence: number;
+                /**
+                 * Format: uint64
+                 * @description The number of the job.
+                 */
+                id: number;
+            }[];
+            /**
+             * Format: uint32
+             * @description The free slots of the worker. With 0, the poll only watches `held`.
+             */
+            jobs_max: number;
+            /** @description The key that signed the offer. Default: the caller's key. Another key needs `sys/jobs.read`. */
+            key?: string | null;
+            /**
+             * @description The worker's own limits less the jobs that it runs, by selector.
+             * @default {}
+             */
+            room: {
+                [key: string]: number;
+            };
+            /**
+             * Format: uint64
+             * @description Index of the worker's last entry. The node answers from no older state.
+             * @default 0
+             */
+            seen: number;
+            /**
+             * Format: uint64
+             * @description The longest wait in milliseconds, up to 20,000. Default: no wait.
+             * @default 0
+             */
+            wait_ms: number;
+            /** @description The name in the worker's offer. */
+            worker: string;
+        };
+        /**
+         * Polled
+         * @description The news for a worker.
+         */
+        QueryJobsPollV1Output: {
+            /** @description Whether a claim would get a job. */
+            has_work: boolean;
+            /**
+             * Format: uint64
+             * @description Index of the last entry that this read saw.
+             */
+            index: number;
+            /** @description Whether the realm has no offer of the worker. */
+            needs_offer: boolean;
+            /** @description The jobs in `held` whose attempt is over. The worker should stop these jobs. */
+            over: number[];
+        };
+        /**
+         * Nothing
+         * @description No input.
+         */
+        QueryJobsSchedulesV1Input: Record<string, never>;
+        /**
+         * JobSchedules
+         * @description All schedules.
+         */
+        QueryJobsSchedulesV1Output: {
+            /** @description The schedules, by name. */
+            schedules: {
+                /**
+                 * @description The arguments, as the schema of the type describes them.
+                 * @default {}
+                 */
+                arguments: {
+                    [key: string]: unknown;
+                };
+                /**
+                 * Format: uint32
+                 * @description After this number of failed attempts, the job is a dead letter. Default: 3.
+                 */
+                attempts: number | null;
+                /** @description The key whose grants count at each firing. */
+                author: string;
+                /**
+                 * Format: uint64
+                 * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
+                 *     doubles the wait. Default: 10 seconds.
+                 */
+                backoff_us: number | null;
+                /** @description The times of the firings. */
+                cron: string;
+                /**
+                 * Format: uint64
+                 * @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+                 */
+                deadline_at_us: number | null;
+                /**
+                 * Format: uint64
+                 * @description The same, in microseconds from the time at which the job may start.
+                 */
+                deadline_in_us: number | null;
+                /** @description Files go into this folder of the first place, like `2026/june`. */
+                folder: string | null;
+                /**
+                 * @description Paths of the capsules that the job reads.
+                 * @default []
+                 */
+                inputs: string[];
+                /** @description Whether a person must mend the cause in `skipped`. */
+                is_refused: boolean;
+                /**
+                 * Format: uint64
+                 * @description The newest job of the schedule.
+                 */
+                last_job: number | null;
+                /** @description Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them. */
+                later_us: number[];
+                /** @description The jobs for firings that passed while the realm was off. */
+                missed: "one" | "all" | "none";
+                /** @description The name of the schedule. */
+                name: string;
+                /**
+                 * Format: uint64
+                 * @description The next firing, if there is one, in microseconds since the Unix epoch.
+                 */
+                next_us: number | null;
+                /** @description The fate of a firing while the previous job is open. */
+                overlap: "skip" | "queue" | "allow";
+                /**
+                 * @description The result may write at and below these paths only. Files go to the first place.
+                 * @default []
+                 */
+                places: string[];
+                /**
+                 * Format: int32
+                 * @description Higher numbers run first. Default: 0.
+                 */
+                priority: number | null;
+                /**
+                 * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+                 * @default []
+                 */
+                requires: string[];
+                /** @description Why the last firing made no job. */
+                skipped: string | null;
+                /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+                type: string;
+                /** @description The POSIX rule of the time zone. */
+                zone: string;
+                /** @description The name of the time zone. */
+                zone_name: string | null;
+            }[];
+        };
+        /**
+         * IdInput
+         * @description Names a job.
+         */
+        QueryJobsShowV1Input: {
+            /**
+             * Format: uint64
+             * @description The number of the job.
+             */
+            id: number;
+        };
+        /**
+         * ShownJob
+         * @description A job. Times are microseconds since the Unix epoch, by the log's clock.
+         */
+        QueryJobsShowV1Output: {
+            /** @description The jobs that this job still waits for. */
+            after: number[];
+            /**
+             * @description The arguments, as the schema of the type describes them.
+             * @default {}
+             */
+            arguments: {
+                [key: string]: unknown;
+            };
+            /**
+             * Format: uint32
+             * @description Claims so far.
+             */
+            attempt: number;
+            /**
+             * Format: uint32
+             * @description After this number of failed attempts, the job is a dead letter. Default: 3.
+             */
+            attempts: number | null;
+            /** @description The key that asked for the job. */
+            author: string;
+            /**
+             * Format: uint64
+             * @description The longest wait after the first failed attempt, in microseconds. Each further attempt
+             *     doubles the wait. Default: 10 seconds.
+             */
+            backoff_us: number | null;
+            /**
+             * Format: uint64
+             * @description Index of the entry that gave the job its state.
+             */
+            changed: number;
+            /**
+             * Format: uint64
+             * @description Time of that entry.
+             */
+            changed_us: number;
+            /**
+             * Format: uint64
+             * @description Time of the last claim.
+             */
+            claimed_us: number | null;
+            /**
+             * Format: uint64
+             * @description From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+             */
+            deadline_at_us: number | null;
+            /**
+             * Format: uint64
+             * @description The same, in microseconds from the time at which the job may start.
+             */
+            deadline_in_us: number | null;
+            /** @description Why the last attempt failed, or why the job is dead. */
+            error: string | null;
+            /** @description Files go into this folder of the first place, like `2026/june`. */
+            folder: string | null;
+            /** @description The group of the job. */
+            group: string | null;
+            /** @description Whether the next attempt begins at a checkpoint. */
+            has_checkpoint: boolean;
+            /**
+             * Format: uint64
+             * @description The number of the job.
+             */
+            id: number;
+            /** @description The idempotency key of the request. */
+            idempotency_key: string | null;
+            /**
+             * @description Paths of the capsules that the job reads.
+             * @default []
+             */
+            inputs: string[];
+            /**
+             * Format: uint32
+             * @description Attempts whose lease ran out.
+             */
+            lost: number;
+            /**
+             * @description The result may write at and below these paths only. Files go to the first place.
+             * @default []
+             */
+            places: string[];
+            /**
+             * Format: int32
+             * @description Higher numbers run first. Default: 0.
+             */
+            priority: number | null;
+            /** @description The last report of the worker. */
+            progress: {
+                /**
+                 * Format: uint64
+                 * @description Finished steps.
+                 */
+                done: number;
+                /** @description The worker's words for the current step. */
+                note: string;
+                /**
+                 * Format: uint64
+                 * @description All steps; 0 if unknown.
+                 */
+                total: number;
+            } | null;
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the job.
+             */
+            requested: number;
+            /**
+             * Format: uint64
+             * @description Time of that entry.
+             */
+            requested_us: number;
+            /**
+             * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+             * @default []
+             */
+            requires: string[];
+            /** @description The schedule that made the job. */
+            schedule: string | null;
+            /**
+             * Format: uint64
+             * @description If the job is delayed, the end of the delay.
+             */
+            start_us: number | null;
+            /** @description The state of the job. */
+            state: "queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled";
+            /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
+            type: string;
+            /** @description The answer of a job that is done. */
+            value: string | null;
+            /** @description If the job is queued, delayed or blocked, the reason. */
+            waits: {
+                /** @description Whether the job waits until a person acts. */
+                is_stuck: boolean;
+                /**
+                 * @description `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+                 *     `next`, `silent`, `start`, `backoff` or `after`.
+                 */
+                reason: string;
+                /** @description A shell command that helps. */
+                remedy: string | null;
+                /** @description The reason in words, like `no worker has the label gpu=yes`. */
+                text: string;
+            } | null;
+            /** @description The worker of the last claim. */
+            worker: string | null;
+            /** @description The first keys that the result put. Keys that are no text are only counted. */
+            written: string[];
+            /**
+             * Format: uint32
+             * @description The number of all keys that the result put.
+             */
+            written_count: number;
+        };
+        /** Nothing */
+        QueryJobsTypesV1Input: Record<string, never>;
+        /**
+         * JobTypes
+         * @description The catalogue of job types.
+         */
+        QueryJobsTypesV1Output: {
+            /** @description The types, by name. If workers describe a command differently, each description is listed. */
+            types: {
+                /** @description The purpose of the type. */
+                description: string;
+                /** @description `command` or `task`. */
+                kind: string;
+                /** @description The labels of these workers, like `gpu=yes`. */
+                labels: string[];
+                /** @description The name that a request gives as `type`. */
+                name: string;
+                /** @description The place that the package of a task suggests for results. */
+                place: string | null;
+                /** @description JSON Schema of the arguments. */
+                schema: unknown;
+                /** @description The workers that run the type and are not away. */
+                workers: string[];
+            }[];
+        };
+        /**
          * GetInput
          * @description A key.
          */
@@ -7965,6 +9774,99 @@ export interface components {
             }[];
             /** @description Whether there are more keys after this page. */
             more: boolean;
+        };
+        /**
+         * GetInput
+         * @description A name.
+         */
+        QueryLeasesGetV1Input: {
+            /** @description The name. */
+            name: string;
+        };
+        /**
+         * Found
+         * @description The lease on one name.
+         */
+        QueryLeasesGetV1Output: {
+            /** @description Null if the name is free. */
+            lease: {
+                /**
+                 * Format: uint64
+                 * @description The end of the lease by the log's clock, in microseconds since the Unix epoch.
+                 */
+                ends_us: number;
+                /**
+                 * Format: uint64
+                 * @description Index of the entry that gave the lease.
+                 */
+                fence: number;
+                /** @description The key that holds the name, in hexadecimal. */
+                holder: string;
+                /** @description The name. */
+                name: string;
+                /** @description The holder's own words about itself. */
+                note: string;
+                /**
+                 * Format: uint64
+                 * @description The time that the lease lasts without a renewal, in microseconds.
+                 */
+                ttl_us: number;
+            } | null;
+        };
+        /**
+         * ListInput
+         * @description A page of leases.
+         */
+        QueryLeasesListV1Input: {
+            /** @description Only names after this one. For the next page, give the last name of this page. */
+            after?: string | null;
+            /**
+             * Format: uint64
+             * @description Most leases to return, up to 500. Default: 100.
+             */
+            limit?: number | null;
+            /**
+             * @description Only names that start with this.
+             * @default
+             */
+            prefix: string;
+        };
+        /**
+         * Page
+         * @description A page of leases.
+         */
+        QueryLeasesListV1Output: {
+            /** @description The leases, in the order of their names. */
+            leases: {
+                /**
+                 * Format: uint64
+                 * @description The end of the lease by the log's clock, in microseconds since the Unix epoch.
+                 */
+                ends_us: number;
+                /**
+                 * Format: uint64
+                 * @description Index of the entry that gave the lease.
+                 */
+                fence: number;
+                /** @description The key that holds the name, in hexadecimal. */
+                holder: string;
+                /** @description The name. */
+                name: string;
+                /** @description The holder's own words about itself. */
+                note: string;
+                /**
+                 * Format: uint64
+                 * @description The time that the lease lasts without a renewal, in microseconds.
+                 */
+                ttl_us: number;
+            }[];
+            /** @description Whether there are more leases after this page. */
+            more: boolean;
+            /**
+             * Format: uint64
+             * @description The log's clock, in microseconds since the Unix epoch.
+             */
+            now_us: number;
         };
         /**
          * ExplainInput
@@ -8122,6 +10024,19 @@ export interface components {
                     /** @constant */
                     kind: "unknown";
                 })) | null;
+            }[];
+            /** @description The events of a tick, in order. The events of an instruction stand in its outcome. */
+            events?: {
+                /** @description The data, if it is JSON. */
+                data?: unknown;
+                /** @description The data in base64, if it is neither. */
+                data_base64?: string | null;
+                /** @description The data, if it is text and not JSON. */
+                data_text?: string | null;
+                /** @description Who emitted it. */
+                program: string;
+                /** @description What it is about. */
+                topic: string;
             }[];
             /**
              * Format: uint64

@@ -3,11 +3,12 @@
 //! The lists name the things that are allowed. So a method that is added to `sys` later stays closed.
 
 use althing_capsules::path::{RESERVED, SCRATCH};
-use althing_protocol::{ACTOR, Error, Need, Result, SYS, decode, is_prefix, v1};
+use althing_protocol::{ACTOR, Error, Need, Result, SYS, decode, is_prefix, jobs, v1};
 use v1::op::Op;
 
 /// The program in grants for the things that one node does.
 pub(crate) const NODE: &str = "node";
+const ARGS: &str = "args of sys";
 
 /// Refuses a need that would change the rules of the realm.
 pub(crate) fn check(need: &Need) -> Result<()> {
@@ -15,6 +16,8 @@ pub(crate) fn check(need: &Need) -> Result<()> {
         (SYS, "get" | "get_raw" | "list" | "events") => true,
         (SYS, "status" | "programs" | "members" | "grants" | "log_read" | "sessions") => true,
         (SYS, "put" | "put_raw" | "delete") => !is_prefix(RESERVED.as_bytes(), &need.path),
+        (SYS, jobs::REQUEST) => !is_prefix(RESERVED.as_bytes(), &need.path),
+        (SYS, jobs::READ | jobs::CANCEL | jobs::RETRY) => true,
         (SYS, "seal") => need.path == SCRATCH.as_bytes(),
         (NODE, "ocr" | "operation_list") => true,
         (SYS | NODE | "*", _) => false,
@@ -27,9 +30,28 @@ fn closed(need: &Need) -> Error {
     Error::denied(format!("{need}: no grant opens this to an extension; a person must do it"))
 }
 
+/// An extension could write a package itself, and so define a job type. An empty name would grant all types.
+pub(crate) fn check_job_type(name: &str) -> Result<()> {
+    if !name.is_empty() && !name.contains(['/', '*']) {
+        return Ok(());
+    }
+    Err(Error::denied(format!(
+        "job type {name:?}: an extension may use only the names that `althing job types` shows"
+    )))
+}
+
+/// The job that an instruction cancels or retries.
+pub(crate) fn changed_job(instruction: &v1::Instruction) -> Result<Option<u64>> {
+    match (instruction.program_id.as_str(), instruction.method.as_str()) {
+        (SYS, jobs::CANCEL | jobs::RETRY) => {
+            Ok(Some(decode::<v1::JobId>(ARGS, &instruction.args)?.id))
+        }
+        _ => Ok(None),
+    }
+}
+
 /// The needs of an instruction. The name of an operation proves nothing, so each instruction passes here.
 pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<Need>> {
-    const ARGS: &str = "args of sys";
     let v1::Instruction { program_id, method, args, .. } = instruction;
     let at = |method: &str, key: Vec<u8>| Need::new(SYS, method).at(key);
     let of_op = |op: v1::Op| {
@@ -51,6 +73,12 @@ pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<Need>> {
             let conditions = conditions.into_iter().map(|condition| at("get", condition.key));
             success.into_iter().chain(failure).filter_map(of_op).chain(conditions).collect()
         }
+        (SYS, jobs::REQUEST) => {
+            let spec = decode::<v1::JobRequest>(ARGS, args)?.spec.unwrap_or_default();
+            check_job_type(&spec.job_type)?;
+            spec.needs()
+        }
+        (SYS, jobs::CANCEL | jobs::RETRY) => vec![Need::new(SYS, method)],
         (SYS, _) => return Err(closed(&Need::new(SYS, method))),
         // No actor reaches `sys`. The door knows the paths of these needs.
         (ACTOR, _) => Vec::new(),

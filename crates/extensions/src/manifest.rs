@@ -47,6 +47,9 @@ pub struct Request {
     pub program: Option<String>,
     /// The method of that program. Default: all.
     pub method: Option<String>,
+    /// The job types, for operations that dispatch jobs. `path` is then the place for their results.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub job_types: Vec<String>,
     /// The purpose, in the author's words.
     pub reason: String,
 }

@@ -10,7 +10,7 @@ use crate::{
 use althing_capsules::path::{self, SCRATCH};
 use althing_operations::{GrantNeeded, Registry, text::steers};
 use althing_protocol::{
-    ACTOR, Error, Need, ProgramId, Result, SYS, is_prefix, limits::METHOD_BYTES_MAX, v1,
+    ACTOR, Error, Need, ProgramId, Result, SYS, is_prefix, jobs, limits::METHOD_BYTES_MAX, v1,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -107,6 +107,16 @@ impl Permit {
             (SYS, "members" | "grants" | "sessions") => {
                 return ("see", format!("the {method} of the realm"));
             }
+            (SYS, jobs::REQUEST) if prefix.is_empty() => {
+                ("start", "jobs of every type, which may write and delete in the whole realm")
+            }
+            (SYS, jobs::REQUEST) if prefix.starts_with('/') => {
+                return ("let", format!("its jobs write and delete {place}"));
+            }
+            (SYS, jobs::REQUEST) => return ("start", format!("jobs of the type {prefix}")),
+            (SYS, jobs::READ) => ("see", "all jobs, with their arguments, answers and logs"),
+            (SYS, jobs::CANCEL) => ("cancel", "its own jobs"),
+            (SYS, jobs::RETRY) => ("retry", "its own jobs"),
             (NODE, "ocr") => ("use", "text recognition (OCR)"),
             (NODE, "operation_list") => ("see", "the list of operations"),
             (ACTOR, _) => return ("use", format!("{method} on actors {place}")),
@@ -141,6 +151,8 @@ pub(crate) fn words<'a>(permits: impl IntoIterator<Item = &'a Permit>) -> Vec<St
 pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<Asked>> {
     let mut all = Vec::new();
     for request in &manifest.grants {
+        let types = request.job_types.iter().try_for_each(|name| fence::check_job_type(name));
+        types.map_err(|error| Error::invalid(format!("manifest: {}", error.message)))?;
         let mut permits = BTreeSet::new();
         for pattern in &request.operations {
             let of_pattern = of_pattern(pattern, request, registry);
@@ -170,6 +182,9 @@ fn of_pattern(pattern: &str, request: &Request, registry: &Registry) -> Result<V
         return of_grant(&registry.resolve(pattern)?.descriptor().grant, request);
     };
     let matching = registry.list().filter(|operation| operation.name.starts_with(start));
+    // A manifest from before jobs must not ask for more than it did.
+    let means_jobs = start.contains(":jobs") || !request.job_types.is_empty();
+    let matching = matching.filter(|operation| means_jobs || !operation.name.contains(":jobs."));
     let results: Vec<_> = matching.map(|operation| of_grant(&operation.grant, request)).collect();
     if results.iter().any(Result::is_ok) {
         return Ok(results.into_iter().flatten().flatten().collect());
@@ -179,9 +194,25 @@ fn of_pattern(pattern: &str, request: &Request, registry: &Registry) -> Result<V
     results.into_iter().next().unwrap_or_else(unknown)
 }
 
+fn lacks(line: &str) -> Error {
+    Error::invalid(format!("the request is incomplete; add a line like {line}"))
+}
+
+/// A request for a job needs its grant at the type, and at each place.
+fn of_dispatch(request: &Request) -> Result<Vec<Permit>> {
+    if request.job_types.is_empty() {
+        return Err(lacks("job_types = [\"photo-thumbnails\"]"));
+    }
+    let place = request.path.as_deref().map(|place| path::rooted(place.trim_end_matches('/')));
+    let prefixes = request.job_types.iter().chain(&place);
+    let permits: Vec<_> = prefixes.map(|prefix| Permit::new(SYS, jobs::REQUEST, prefix)).collect();
+    permits.iter().try_for_each(Permit::check).map(|()| permits)
+}
+
 fn of_grant(grant: &GrantNeeded, request: &Request) -> Result<Vec<Permit>> {
-    let lacks =
-        |line: &str| Error::invalid(format!("the request is incomplete; add a line like {line}"));
+    if grant.method == jobs::REQUEST {
+        return of_dispatch(request);
+    }
     let program = match grant.program.as_str() {
         "{program}" => request.program.as_deref().ok_or_else(|| lacks("program = \"counter\""))?,
         program => program,

@@ -12,6 +12,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 const RETRY_AFTER_MS: u64 = 50;
 /// A stream lasts; to try again at once is pointless.
 const STREAM_RETRY_AFTER_MS: u64 = 1_000;
+/// Polls of workers at once: four for each worker that a realm can have.
+const POLLS_MAX: usize = 4 * althing_protocol::limits::WORKERS_MAX;
 
 /// Held while a request or stream is worked on.
 pub(crate) type Permit = OwnedSemaphorePermit;
@@ -23,6 +25,7 @@ pub(crate) struct Admission {
     subjects: Vec<(String, RateLimit)>,
     requests: Arc<Semaphore>,
     streams: Arc<Semaphore>,
+    polls: Arc<Semaphore>,
     limits: Limits,
 }
 
@@ -37,6 +40,7 @@ impl Admission {
             rate: RateLimit::new(at_least_one(limits.rate_per_second), at_least_one(limits.burst)),
             requests: Arc::new(Semaphore::new(limits.requests_max)),
             streams: Arc::new(Semaphore::new(limits.streams_max)),
+            polls: Arc::new(Semaphore::new(POLLS_MAX)),
             limits: limits.clone(),
         }
     }
@@ -91,6 +95,20 @@ impl Admission {
             ))
             .retry_after_ms(RETRY_AFTER_MS)
         })
+    }
+
+    /// Room for one poll of a worker. Polls have room of their own, so waiting keeps no request out.
+    pub(crate) fn poll(&self) -> Result<Permit> {
+        Arc::clone(&self.polls).try_acquire_owned().map_err(|_| {
+            Error::exhausted(format!(
+                "node: {POLLS_MAX} polls of workers wait, the limit; try later"
+            ))
+            .retry_after_ms(STREAM_RETRY_AFTER_MS)
+        })
+    }
+
+    pub(crate) fn polls_in_use(&self) -> usize {
+        POLLS_MAX - self.polls.available_permits()
     }
 
     /// Room for one stream, for as long as the permit is held.
@@ -164,6 +182,14 @@ mod tests {
         assert!(refused.kind == Kind::Exhausted && refused.message.contains("role:guest"));
         ask(2, true).unwrap();
         ask(1, false).unwrap();
+    }
+
+    #[test]
+    fn polls_use_up_only_their_own_room() {
+        let admission = Admission::new(&Limits::default());
+        let _waiting: Vec<_> = (0..POLLS_MAX).map(|_| admission.poll().unwrap()).collect();
+        assert_eq!(admission.poll().unwrap_err().kind, Kind::Exhausted);
+        assert_eq!(admission.in_use(), (0, 0));
     }
 
     #[test]

@@ -5,6 +5,7 @@ use crate::callers::{Callers, LOCAL, revoked};
 use crate::catalog;
 use crate::config::Settings;
 use crate::house;
+use crate::job_types;
 use crate::membership;
 use crate::metrics::Metrics;
 use crate::names;
@@ -95,6 +96,7 @@ impl Host {
         operations.extend(althing_vdfs::operations(&capsules));
         operations.extend(althing_extensions::operations(&extensions));
         operations.extend(althing_ocr::operations(&capsules));
+        operations.push(job_types::operation(&capsules));
         operations.push(ping::operation());
         let tickets = Arc::default();
         operations.extend(board::operations(&tickets, drivers.as_ref()));
@@ -150,12 +152,16 @@ impl Host {
         let name = resolved.as_ref().map_or("unknown", |found| found.descriptor().name.as_str());
         let run = async {
             let operation = resolved.clone()?;
-            let _permit = self.admission.request()?;
+            let is_poll = name == althing_operations::jobs::POLL;
+            let _permit =
+                if is_poll { self.admission.poll()? } else { self.admission.request()? };
             self.rate(caller, &caller.key, 1)?;
-            let output = operation
-                .run(context.clone(), input)
-                .await
-                .map_err(|error| by_name(caller, error))?;
+            let output = tokio::select! {
+                biased;
+                () = self.stopping.cancelled(), if is_poll => Err(stopping()),
+                output = operation.run(context.clone(), input) => output,
+            };
+            let output = output.map_err(|error| by_name(caller, error))?;
             if ROTATIONS.contains(&name) && output["index"].is_u64() {
                 self.extensions.rekey(&context).boxed().await?;
             }
@@ -239,7 +245,7 @@ impl Host {
     /// Why the node is not ready, if it is not.
     pub(crate) fn not_ready(&self) -> Option<Error> {
         if self.stopping.is_cancelled() {
-            return Some(Error::unavailable("node: is stopping; try again once it is back"));
+            return Some(stopping());
         }
         if let Some(reason) = self.realm.stopped() {
             return Some(Error::unavailable(format!("realm: stopped: {reason}")));
@@ -261,6 +267,10 @@ impl Host {
             }
         }
     }
+}
+
+pub(crate) fn stopping() -> Error {
+    Error::unavailable("node: is stopping; try again once it is back")
 }
 
 /// The head of an envelope's body, if it can be read at all.

@@ -1,12 +1,13 @@
 //! What is counted, in the text format of Prometheus. A registry per node, not per process.
 
 use crate::host::Host;
+use althing_operations::jobs::{JobCounts, JobsOverview};
 use althing_protocol::{Error, Result};
 use prometheus_client::encoding::{EncodeLabelSet, text::encode};
 use prometheus_client::metrics::{
     counter::{ConstCounter, Counter},
     family::Family,
-    gauge::Gauge,
+    gauge::{ConstGauge, Gauge},
     histogram::Histogram,
 };
 use prometheus_client::registry::Registry;
@@ -76,7 +77,11 @@ impl Metrics {
 }
 
 /// Everything, as text.
-pub(crate) fn render(host: &Host, capsules: &althing_capsules::Report) -> Result<String> {
+pub(crate) fn render(
+    host: &Host,
+    capsules: &althing_capsules::Report,
+    jobs: Option<&JobsOverview>,
+) -> Result<String> {
     let mut registry = Registry::with_prefix("althing");
     let metrics = &host.metrics;
     registry.register("requests", "Requests by operation and result", metrics.requests.clone());
@@ -94,6 +99,7 @@ pub(crate) fn render(host: &Host, capsules: &althing_capsules::Report) -> Result
     let (requests, streams) = host.admission.in_use();
     let mut numbers = BTreeMap::from([
         ("requests_in_flight".to_owned(), requests as f64),
+        ("jobs_polls".to_owned(), host.admission.polls_in_use() as f64),
         ("streams_open".to_owned(), streams as f64),
     ]);
     let failed = |error: &dyn std::fmt::Display| Error::internal(format!("metrics: {error}"));
@@ -119,9 +125,46 @@ pub(crate) fn render(host: &Host, capsules: &althing_capsules::Report) -> Result
         gauge.set(number);
         registry.register(name, "A number of this node, see ARCHITECTURE.md", gauge);
     }
+    if let Some(jobs) = jobs {
+        register_jobs(&mut registry, jobs);
+    }
     let mut text = String::new();
     encode(&mut text, &registry).map_err(|error| failed(&error))?;
     Ok(text)
+}
+
+/// Authors choose the names of types and groups, so no label carries those.
+fn register_jobs(registry: &mut Registry, jobs: &JobsOverview) {
+    let (kept, entered) = (Family::<_, Gauge>::default(), Family::<_, Counter>::default());
+    for ((state, now), (_, ever)) in by_state(jobs.counts).into_iter().zip(by_state(jobs.entered)) {
+        kept.get_or_create(&[("state", state)]).set(now.cast_signed());
+        entered.get_or_create(&[("state", state)]).inc_by(ever);
+    }
+    registry.register("jobs", "Jobs that the realm keeps", kept);
+    registry.register("jobs_entered", "Times that a job entered a state", entered);
+    registry.register("jobs_lost", "Attempts whose lease ran out", ConstCounter::new(jobs.lost));
+    let stuck = jobs.waiting.iter().filter(|alike| alike.waits.is_stuck).map(|alike| alike.jobs);
+    let present = jobs.workers.iter().filter(|worker| !worker.is_away);
+    let slots = present.clone().map(|worker| u64::from(worker.slots));
+    for (name, help, number) in [
+        ("jobs_workers", "Workers that are not away", present.count() as u64),
+        ("jobs_slots", "Jobs that these workers can run at once", slots.sum()),
+        ("jobs_stuck", "Queued jobs that wait until a person acts", stuck.sum()),
+    ] {
+        registry.register(name, help, ConstGauge::new(number.cast_signed()));
+    }
+}
+
+fn by_state(counts: JobCounts) -> [(&'static str, u64); 7] {
+    [
+        ("queued", counts.queued),
+        ("delayed", counts.delayed),
+        ("blocked", counts.blocked),
+        ("running", counts.running),
+        ("done", counts.done),
+        ("dead", counts.dead),
+        ("cancelled", counts.cancelled),
+    ]
 }
 
 /// Every number in `value` under the path of its names; texts have no place here.

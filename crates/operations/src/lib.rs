@@ -13,6 +13,7 @@ pub mod actor;
 pub mod blob;
 mod context;
 mod descriptor;
+pub mod jobs;
 mod known;
 mod name;
 mod operation;
@@ -33,5 +34,6 @@ pub use registry::{Registry, RegistryError};
 pub fn actions() -> Vec<Operation> {
     let mut all = sys::actions();
     all.extend(actor::actions());
+    all.extend(jobs::actions());
     all
 }

@@ -17,7 +17,7 @@ type Render = Box<dyn Fn(&[v1::Outcome]) -> Result<Value> + Send + Sync>;
 
 enum Body {
     Direct(Direct),
-    Replicated { plan: Plan, render: Render },
+    Replicated { plan: Plan, render: Render, renders_failures: bool },
 }
 
 /// A named thing that the node can do.
@@ -81,7 +81,15 @@ impl Operation {
         let name = name.to_owned();
         let plan: Plan = Box::new(move |input| plan(decode(&name, input)?));
         let render: Render = Box::new(move |outcomes| encode(&render(outcomes)?));
-        Self { descriptor, body: Body::Replicated { plan, render } }
+        Self { descriptor, body: Body::Replicated { plan, render, renders_failures: false } }
+    }
+
+    /// The same action, whose `render` sees failures too.
+    pub(crate) fn rendering_failures(mut self) -> Self {
+        if let Body::Replicated { renders_failures, .. } = &mut self.body {
+            *renders_failures = true;
+        }
+        self
     }
 
     /// The same operation, with an input that works in its descriptor.
@@ -120,15 +128,15 @@ impl Operation {
     /// The first failure among the outcomes, with its position if there are several.
     pub fn render(&self, outcomes: &[v1::Outcome]) -> Result<Value> {
         let name = &self.descriptor.name;
-        let Body::Replicated { render, .. } = &self.body else {
+        let Body::Replicated { render, renders_failures, .. } = &self.body else {
             return Err(Error::internal(format!("{name}: has no instructions to render")));
         };
         if outcomes.is_empty() {
             return Err(Error::internal(format!("{name}: the realm returned no outcome")));
         }
         match first_failure(outcomes) {
-            Some(error) => Err(error),
-            None => render(outcomes),
+            Some(error) if !renders_failures => Err(error),
+            _ => render(outcomes),
         }
     }
 

@@ -50,6 +50,7 @@ mod status;
 #[cfg(test)]
 mod testing;
 pub mod transfer;
+mod unswitched;
 mod uploads;
 mod verifier;
 mod verify;
@@ -64,7 +65,7 @@ pub use divergence::{Beginning, ChainsShown, Divergence, ValuesShown};
 pub use door::now_us;
 pub use logs::LoggedLine;
 pub use observe::{FetchImage, Guide};
-pub use operations::{InviteShown, MemberList, MemberNow, MemberShown, blocking};
+pub use operations::{InviteShown, JobTroubles, MemberList, MemberNow, MemberShown, blocking};
 pub use options::{Elsewhere, Founding, Options};
 pub use reads::{Freshness, LogEntry};
 pub use realm::{Opening, Realm};

@@ -26,6 +26,11 @@ pub mod kv {
     pub use crate::operations::kv::{Item, Page};
 }
 
+/// Outputs of `leases.get` and `leases.list`.
+pub mod leases {
+    pub use crate::operations::leases::{Found, Page};
+}
+
 /// Outputs of `log.*`.
 pub mod log {
     pub use crate::{

@@ -242,7 +242,7 @@ impl Realm {
     /// What the door refuses, `exhausted` when too much is in flight, `unavailable` when the
     /// outcome is unknown: then the same envelope may be sent again and takes effect once.
     pub async fn submit(&self, envelope: v1::Envelope) -> Result<Vec<v1::Outcome>> {
-        self.core.route(envelope, &Origin::Elsewhere).await
+        self.naming_switch(self.core.route(envelope, &Origin::Elsewhere).await).await
     }
 
     /// Submits instructions in the name of a key that this node keeps for a caller. Calls that wait together may share
@@ -255,7 +255,7 @@ impl Realm {
         key: &SecretKey,
         instructions: Vec<v1::Instruction>,
     ) -> Result<Vec<v1::Outcome>> {
-        self.core.authors.enqueue(&self.core, key, instructions).await
+        self.naming_switch(self.core.authors.enqueue(&self.core, key, instructions).await).await
     }
 
     /// Content-addressed files of this node.

@@ -24,10 +24,15 @@ const OPERATIONS: &[(&str, &str, &str)] = &[
     ("action:kv.put.v1", "KvPut", "KvWritten"),
     ("action:kv.delete.v1", "KvDelete", "KvDeleted"),
     ("action:kv.cas.v1", "KvCas", "KvWritten"),
+    ("action:jobs.dispatch.v1", "DispatchJob", "JobStatus"),
+    ("action:jobs.cancel.v1", "CancelJob", "JobStatus"),
+    ("action:jobs.retry.v1", "RetryJob", "JobStatus"),
+    ("query:jobs.show.v1", "ShowJob", "Job"),
 ];
 
-/// Fields for clients that sign with a key of their own. The node signs for an extension.
-const LEFT_OUT: [&str; 2] = ["sign", "unsigned"];
+/// Fields for clients that sign with a key of their own. The node signs for an extension. And fields
+/// of leases, which are closed to extensions.
+const LEFT_OUT: [&str; 5] = ["sign", "unsigned", "lease", "fence", "bind"];
 
 const HEAD: &str = "\
 //! Inputs and outputs of operations, for [`Client::send`](super::Client::send).
@@ -63,8 +68,11 @@ fn inner_name(side: Side, field: &str) -> &'static str {
         (Side::Output, "items") => "KvItem",
         (Side::Output, "lines") => "OcrLine",
         (Side::Output, "pages") => "OcrPage",
+        (Side::Output, "progress") => "JobProgress",
         (Side::Output, "sidecars") => "Sidecar",
         (Side::Output, "source") => "OcrSource",
+        (Side::Output, "state") => "JobState",
+        (Side::Output, "waits") => "JobWait",
         _ => panic!("field {field}: its type has no name; add one to `inner_name`"),
     }
 }
@@ -154,6 +162,7 @@ impl Module {
             (Some("string"), _) => "String".into(),
             (Some("boolean"), _) => "bool".into(),
             (Some("number"), _) => "f64".into(),
+            (Some("integer"), Some("int32")) => "i32".into(),
             (Some("integer"), Some("uint32")) => "u32".into(),
             (Some("integer"), Some("uint64" | "uint")) => "u64".into(),
             (Some("array"), _) => format!("Vec<{}>", self.type_of(side, field, &schema["items"])),

@@ -78,6 +78,11 @@ async fn stage(
     let (capsules, StageInput { manifest, upload, signature }) = (&extensions.capsules, input);
     let received = capsules.uploaded(&context, FOLDER, &upload).await?;
     manifest.check()?;
+    // A binary without jobs cannot read such a manifest, and may run until the switch.
+    if manifest.grants.iter().any(|request| !request.job_types.is_empty()) {
+        let realm = extensions.realm();
+        realm.check_switched("jobs", &realm.view(Freshness::Linearizable).await?).await?;
+    }
     let asked = permit::resolve(&manifest, extensions.node()?.registry())?;
     let turn = extensions.turn_to_compile().await?;
     let bytes = collect("component", capsules.received_bytes(&received), IMAGE_BYTES_MAX).await?;

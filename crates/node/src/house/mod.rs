@@ -6,6 +6,7 @@
 mod along;
 mod capsules;
 mod extensions;
+mod jobs;
 mod machines;
 mod needs;
 mod read;
@@ -148,6 +149,7 @@ pub(crate) struct Facts {
     pub(crate) silences: Vec<Silence>,
     pub(crate) capsules: althing_capsules::Report,
     pub(crate) extensions: Vec<althing_extensions::Extension>,
+    pub(crate) jobs: althing_realm::JobTroubles,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,

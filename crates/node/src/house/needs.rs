@@ -1,6 +1,6 @@
 //! Things that need a person. A fault that ends by itself is not on this list.
 
-use super::{Facts, MemberFacts, Need, Quorum, capsules, extensions, words};
+use super::{Facts, MemberFacts, Need, Quorum, capsules, extensions, jobs, words};
 use althing_readings::Silence;
 
 /// An election takes a second or two, and nobody has to do anything about it.
@@ -23,6 +23,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
     needs.extend(capsules::needs(&facts.capsules));
     needs.extend(facts.extensions.iter().filter_map(extensions::need));
     needs.extend(letters(facts.letters));
+    needs.extend(jobs::needs(facts.jobs, facts.now_us));
     let by_node = facts.silences.chunk_by(|a, b| a.node == b.node);
     needs.extend(by_node.filter_map(|silences| silent(facts, silences)));
     needs.extend(facts.silences.iter().filter_map(|silence| failing(facts, silence)));

@@ -128,7 +128,9 @@ impl Reader {
         let has_diverged = self.realm.has_diverged();
         let capsules = self.capsules.report().await.unwrap_or_default();
         let extensions = self.extensions.list(Freshness::Local, None).await.unwrap_or_default();
-        Ok(Facts { silences, capsules, extensions, ..last.facts(status, members, has_diverged) })
+        let jobs = self.realm.job_troubles().await.unwrap_or_default();
+        let facts = last.facts(status, members, has_diverged);
+        Ok(Facts { silences, capsules, extensions, jobs, ..facts })
     }
 }
 
@@ -181,6 +183,7 @@ impl Last {
             silences: Vec::new(),
             capsules: Default::default(),
             extensions: Vec::new(),
+            jobs: Default::default(),
         }
     }
 }

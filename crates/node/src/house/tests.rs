@@ -41,6 +41,7 @@ fn well(voters: u64) -> Facts {
         silences: Vec::new(),
         capsules: Default::default(),
         extensions: Vec::new(),
+        jobs: Default::default(),
         leader: Some(1),
         leaderless_since_us: None,
         members: shown.into_iter().map(facts).collect(),

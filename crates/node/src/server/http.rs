@@ -164,7 +164,8 @@ async fn operations(
 
 async fn metrics(State(host): State<Arc<Host>>) -> Reply<Response> {
     let capsules = host.capsules.report().await.unwrap_or_default();
-    let text = off_reactor(move || metrics::render(&host, &capsules)).await??;
+    let jobs = host.realm.jobs_overview().await.ok();
+    let text = off_reactor(move || metrics::render(&host, &capsules, jobs.as_ref())).await??;
     Ok(([(header::CONTENT_TYPE, METRICS)], text).into_response())
 }
 

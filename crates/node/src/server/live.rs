@@ -8,7 +8,7 @@
 use super::refusal;
 use crate::admission::Permit;
 use crate::feed::stream_of;
-use crate::host::Host;
+use crate::host::{Host, stopping};
 use crate::house;
 use althing_operations::{Authority, Caller};
 use althing_protocol::{Error, Result};
@@ -165,8 +165,4 @@ impl Live {
     fn event(&self, name: &str) -> Event {
         Event::default().event(name).id(self.told.to_string())
     }
-}
-
-fn stopping() -> Error {
-    Error::unavailable("node: is stopping; try again once it is back")
 }

@@ -6,6 +6,7 @@
 mod grants;
 mod instructions;
 mod kv;
+mod leases;
 mod members;
 mod programs;
 mod semantics;
@@ -13,6 +14,7 @@ mod semantics;
 pub use grants::AddOutput;
 pub use instructions::{Given, SubmitOutput};
 pub use kv::{DeleteOutput, OpOutput, Pair, PutOutput, TxnOutput};
+pub use leases::ShownLease;
 pub use programs::{CallOutput, Emitted, RemoveOutput};
 pub use semantics::SwitchInput;
 
@@ -25,6 +27,7 @@ use serde::{Deserialize, Serialize};
 /// The actions of `sys`.
 pub fn actions() -> Vec<Operation> {
     let mut all = kv::actions();
+    all.extend(leases::actions());
     all.extend(grants::actions());
     all.extend(programs::actions());
     all.extend(members::actions());

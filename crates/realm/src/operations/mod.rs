@@ -8,13 +8,16 @@ pub(crate) mod admin;
 mod blobs;
 pub(crate) mod catalog;
 mod images;
+mod jobs;
 pub(crate) mod kv;
+pub(crate) mod leases;
 pub(crate) mod log;
 pub(crate) mod members;
 pub(crate) mod programs;
 pub(crate) mod semantics;
 
 pub(crate) use blobs::receive as receive_blob;
+pub use jobs::JobTroubles;
 pub use members::{InviteShown, MemberList, MemberNow, MemberShown};
 
 use crate::Realm;
@@ -29,7 +32,9 @@ impl Realm {
     pub fn operations(self: &Arc<Self>) -> Vec<Operation> {
         let mut all = althing_operations::actions();
         all.extend(actors::operations(self));
+        all.extend(jobs::operations(self));
         all.extend(kv::operations(self));
+        all.extend(leases::operations(self));
         all.extend(catalog::operations(self));
         all.extend(programs::operations(self));
         all.extend(images::operations(self));

@@ -12,6 +12,7 @@ mod damage;
 mod door;
 mod explain;
 mod images;
+mod jobs;
 mod joining;
 mod lifecycle;
 mod members;

@@ -716,3 +716,258 @@ impl Operation for KvCas {
     const NAME: &'static str = "action:kv.cas.v1";
     type Output = KvWritten;
 }
+
+/// Asks for a job. The caller also needs sys/get at each input.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DispatchJob {
+    /// The job waits until these jobs are done.
+    #[serde(default)]
+    pub after: Vec<u64>,
+    /// The arguments, as the schema of the type describes them.
+    #[serde(default)]
+    pub arguments: BTreeMap<String, Value>,
+    /// After this number of failed attempts, the job is a dead letter. Default: 3.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attempts: Option<u32>,
+    /// The longest wait after the first failed attempt, in microseconds. Each further attempt
+    /// doubles the wait. Default: 10 seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backoff_us: Option<u64>,
+    /// From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deadline_at_us: Option<u64>,
+    /// The same, in microseconds from the time at which the job may start.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deadline_in_us: Option<u64>,
+    /// Files go into this folder of the first place, like `2026/june`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub folder: Option<String>,
+    /// The realm counts the jobs of a group together.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
+    /// While the realm keeps a job of the caller with this key, the answer is that job.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub idempotency_key: Option<String>,
+    /// Paths of the capsules that the job reads.
+    #[serde(default)]
+    pub inputs: Vec<String>,
+    /// The result may write at and below these paths only. Files go to the first place.
+    #[serde(default)]
+    pub places: Vec<String>,
+    /// Higher numbers run first. Default: 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub priority: Option<i32>,
+    /// Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+    #[serde(default)]
+    pub requires: Vec<String>,
+    /// The job waits until this time, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub start_at_us: Option<u64>,
+    /// The same, in microseconds from the entry that makes the job.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub start_in_us: Option<u64>,
+    /// A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package.
+    pub r#type: String,
+}
+
+impl Operation for DispatchJob {
+    const NAME: &'static str = "action:jobs.dispatch.v1";
+    type Output = JobStatus;
+}
+
+/// A value of the field `state`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum JobState {
+    /// A worker may claim the job.
+    Queued,
+    /// The job waits for its start, or for its next attempt.
+    Delayed,
+    /// The job waits for other jobs.
+    Blocked,
+    /// A worker holds the job.
+    Running,
+    /// The realm has accepted the result.
+    Done,
+    /// A dead letter: only a retry runs the job again.
+    Dead,
+    /// A client has ended the job.
+    Cancelled,
+    /// A value that this version of the SDK does not know.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+/// A job after an action.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct JobStatus {
+    /// Whether the idempotency key named an earlier job.
+    pub existed: bool,
+    /// The number of the job.
+    pub id: u64,
+    /// Index of the log entry.
+    pub index: u64,
+    /// The state of the job.
+    pub state: JobState,
+}
+
+/// Ends an open job, or dismisses a dead letter.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct CancelJob {
+    /// The number of the job.
+    pub id: u64,
+}
+
+impl Operation for CancelJob {
+    const NAME: &'static str = "action:jobs.cancel.v1";
+    type Output = JobStatus;
+}
+
+/// Gives a dead or cancelled job all its attempts again, or ends a job's delay.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RetryJob {
+    /// The number of the job.
+    pub id: u64,
+}
+
+impl Operation for RetryJob {
+    const NAME: &'static str = "action:jobs.retry.v1";
+    type Output = JobStatus;
+}
+
+/// Shows a job, and says why it waits.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ShowJob {
+    /// The number of the job.
+    pub id: u64,
+}
+
+impl Operation for ShowJob {
+    const NAME: &'static str = "query:jobs.show.v1";
+    type Output = Job;
+}
+
+/// A value of the field `progress`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct JobProgress {
+    /// Finished steps.
+    pub done: u64,
+    /// The worker's words for the current step.
+    pub note: String,
+    /// All steps; 0 if unknown.
+    pub total: u64,
+}
+
+/// A value of the field `waits`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct JobWait {
+    /// Whether the job waits until a person acts.
+    pub is_stuck: bool,
+    /// `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+    /// `next`, `silent`, `start`, `backoff` or `after`.
+    pub reason: String,
+    /// A shell command that helps.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<String>,
+    /// The reason in words, like `no worker has the label gpu=yes`.
+    pub text: String,
+}
+
+/// A job. Times are microseconds since the Unix epoch, by the log's clock.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Job {
+    /// The jobs that this job still waits for.
+    pub after: Vec<u64>,
+    /// The arguments, as the schema of the type describes them.
+    #[serde(default)]
+    pub arguments: BTreeMap<String, Value>,
+    /// Claims so far.
+    pub attempt: u32,
+    /// After this number of failed attempts, the job is a dead letter. Default: 3.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attempts: Option<u32>,
+    /// The key that asked for the job.
+    pub author: String,
+    /// The longest wait after the first failed attempt, in microseconds. Each further attempt
+    /// doubles the wait. Default: 10 seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backoff_us: Option<u64>,
+    /// Index of the entry that gave the job its state.
+    pub changed: u64,
+    /// Time of that entry.
+    pub changed_us: u64,
+    /// Time of the last claim.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub claimed_us: Option<u64>,
+    /// From this time on, an open job is a dead letter. In microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deadline_at_us: Option<u64>,
+    /// The same, in microseconds from the time at which the job may start.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deadline_in_us: Option<u64>,
+    /// Why the last attempt failed, or why the job is dead.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+    /// Files go into this folder of the first place, like `2026/june`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub folder: Option<String>,
+    /// The group of the job.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
+    /// Whether the next attempt begins at a checkpoint.
+    pub has_checkpoint: bool,
+    /// The number of the job.
+    pub id: u64,
+    /// The idempotency key of the request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub idempotency_key: Option<String>,
+    /// Paths of the capsules that the job reads.
+    #[serde(default)]
+    pub inputs: Vec<String>,
+    /// Attempts whose lease ran out.
+    pub lost: u32,
+    /// The result may write at and below these paths only. Files go to the first place.
+    #[serde(default)]
+    pub places: Vec<String>,
+    /// Higher numbers run first. Default: 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub priority: Option<i32>,
+    /// The last report of the worker.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub progress: Option<JobProgress>,
+    /// Index of the entry that made the job.
+    pub requested: u64,
+    /// Time of that entry.
+    pub requested_us: u64,
+    /// Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
+    #[serde(default)]
+    pub requires: Vec<String>,
+    /// The schedule that made the job.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<String>,
+    /// If the job is delayed, the end of the delay.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub start_us: Option<u64>,
+    /// The state of the job.
+    pub state: JobState,
+    /// A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package.
+    pub r#type: String,
+    /// The answer of a job that is done.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub value: Option<String>,
+    /// If the job is queued, delayed or blocked, the reason.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub waits: Option<JobWait>,
+    /// The worker of the last claim.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub worker: Option<String>,
+    /// The first keys that the result put. Keys that are no text are only counted.
+    pub written: Vec<String>,
+    /// The number of all keys that the result put.
+    pub written_count: u32,
+}

@@ -42,7 +42,7 @@ fn need(method: &str, actor: &str) -> Result<Need> {
     Ok(Need::new(ACTOR, method).at(actor))
 }
 
-fn outcome(fault: Fault) -> Error {
+pub(super) fn outcome(fault: Fault) -> Error {
     match fault {
         Fault::Outcome(error) => error,
         Fault::Halt(halt) => internal(halt),

@@ -127,11 +127,13 @@ impl World {
 
 /// Runs an operation as `key`.
 pub async fn call(realm: &Arc<Realm>, key: &SecretKey, name: &str, input: Value) -> Result<Value> {
-    let registry = Registry::new(realm.operations()).unwrap();
+    Registry::new(realm.operations()).unwrap().dispatch(context(realm, key), name, input).await
+}
+
+pub fn context(realm: &Arc<Realm>, key: &SecretKey) -> Context {
     let caller = Caller { key: key.public(), name: "founder".into() };
     let authority = Arc::new(Founder(Arc::clone(realm), key.clone()));
-    let context = Context { caller, read: Freshness::Local, authority };
-    registry.dispatch(context, name, input).await
+    Context { caller, read: Freshness::Local, authority }
 }
 
 /// A contract whose `apply` does `apply`, and whose `query` does `query`; they return `$done`.

@@ -1,0 +1,262 @@
+//! The queue, its workers, types and schedules, as JSON shows them.
+
+use super::{JobProgress, JobWait, JobWork, Missed, Overlap, job::filled};
+use althing_protocol::v1::{self, JobState};
+use data_encoding::HEXLOWER;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// The queue at a glance.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct JobsOverview {
+    /// The jobs that the realm keeps.
+    pub counts: JobCounts,
+    /// How often a job has entered each state.
+    pub entered: JobCounts,
+    /// Attempts whose lease ran out.
+    pub lost: u64,
+    /// The workers, by name.
+    pub workers: Vec<ShownWorker>,
+    /// The queued jobs, by type and by the reason why they wait. Stuck jobs come first.
+    pub waiting: Vec<JobsWaiting>,
+    /// Up to 50 groups: groups with open jobs first, then the newest.
+    pub groups: Vec<JobGroup>,
+    /// The rules of the queue.
+    pub rules: JobRules,
+    /// The log's clock, in microseconds since the Unix epoch.
+    pub now_us: u64,
+    /// Index of the last entry that this read saw.
+    pub index: u64,
+}
+
+/// Numbers of jobs by state.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct JobCounts {
+    /// Jobs that a worker may claim.
+    pub queued: u64,
+    /// Jobs that wait for a time.
+    pub delayed: u64,
+    /// Jobs that wait for other jobs.
+    pub blocked: u64,
+    /// Jobs that a worker holds.
+    pub running: u64,
+    /// Jobs with a result.
+    pub done: u64,
+    /// Dead letters.
+    pub dead: u64,
+    /// Cancelled jobs.
+    pub cancelled: u64,
+}
+
+impl JobCounts {
+    /// The jobs that have not ended.
+    pub fn open(&self) -> u64 {
+        self.queued + self.delayed + self.blocked + self.running
+    }
+}
+
+impl From<v1::JobCounts> for JobCounts {
+    fn from(counts: v1::JobCounts) -> Self {
+        let [queued, delayed, blocked, running] = JobState::OPEN.map(|state| counts.of(state));
+        let [done, dead, cancelled] = JobState::ENDS.map(|state| counts.of(state));
+        Self { queued, delayed, blocked, running, done, dead, cancelled }
+    }
+}
+
+/// Queued jobs of one type that wait for the same reason.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct JobsWaiting {
+    /// The type of the jobs.
+    #[serde(rename = "type")]
+    pub job_type: String,
+    /// The number of the jobs.
+    pub jobs: u64,
+    /// Why the first of these jobs waits.
+    pub waits: JobWait,
+}
+
+/// A worker, as its last offer describes it.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ShownWorker {
+    /// The name of the worker.
+    pub name: String,
+    /// The key that signs the worker's results.
+    pub key: String,
+    /// The labels that the worker claims to have.
+    pub labels: BTreeMap<String, String>,
+    /// The host commands of the worker.
+    pub types: Vec<String>,
+    /// Whether the worker runs tasks.
+    pub runs_tasks: bool,
+    /// Jobs at once. 0 if the worker has stopped.
+    pub slots: u32,
+    /// Whether the worker has stopped, or has missed two offers.
+    pub is_away: bool,
+    /// Time of the last offer.
+    pub offered_us: u64,
+    /// The jobs that the worker holds.
+    pub running: Vec<RunningJob>,
+}
+
+/// A job that a worker holds.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct RunningJob {
+    /// The number of the job.
+    pub id: u64,
+    /// The type of the job.
+    #[serde(rename = "type")]
+    pub job_type: String,
+    /// The first input of the job.
+    pub input: Option<String>,
+    /// Time of the claim.
+    pub claimed_us: u64,
+    /// The last report of the worker.
+    pub progress: Option<JobProgress>,
+}
+
+/// Jobs that the realm counts together.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct JobGroup {
+    /// The name of the group.
+    pub name: String,
+    /// Jobs that the realm no longer keeps still count.
+    pub counts: JobCounts,
+    /// Time of the first request.
+    pub begun_us: u64,
+    /// Time of the last change.
+    pub changed_us: u64,
+}
+
+impl JobGroup {
+    /// The row of the group `name`.
+    pub fn new(name: String, group: v1::JobGroup) -> Self {
+        let counts = group.counts.unwrap_or_default().into();
+        Self { name, counts, begun_us: group.begun_us, changed_us: group.changed_us }
+    }
+}
+
+/// The rules of the queue.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct JobRules {
+    /// A job that has ended stays for this time, in microseconds.
+    pub keep_us: u64,
+    /// This number of jobs stays in each of the states done, dead and cancelled.
+    pub keep_jobs: u64,
+    /// The most open jobs of one author.
+    pub queue_jobs: u64,
+    /// The most jobs that run at once, by selector.
+    pub limits: BTreeMap<String, u32>,
+    /// Selectors whose jobs no worker may claim.
+    pub paused: Vec<String>,
+}
+
+impl From<v1::JobRules> for JobRules {
+    fn from(v1::JobRules { keep_us, keep_jobs, queue_jobs, limits, paused }: v1::JobRules) -> Self {
+        let limits = limits.into_iter().map(|limit| (limit.selector, limit.jobs_max)).collect();
+        Self { keep_us, keep_jobs, queue_jobs, limits, paused }
+    }
+}
+
+/// The catalogue of job types.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct JobTypes {
+    /// The types, by name. If workers describe a command differently, each description is listed.
+    pub types: Vec<JobType>,
+}
+
+/// A type of job.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct JobType {
+    /// The name that a request gives as `type`.
+    pub name: String,
+    /// `command` or `task`.
+    pub kind: String,
+    /// The purpose of the type.
+    pub description: String,
+    /// JSON Schema of the arguments.
+    pub schema: Option<Value>,
+    /// The place that the package of a task suggests for results.
+    pub place: Option<String>,
+    /// The workers that run the type and are not away.
+    pub workers: Vec<String>,
+    /// The labels of these workers, like `gpu=yes`.
+    pub labels: Vec<String>,
+}
+
+/// All schedules.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct JobSchedules {
+    /// The schedules, by name.
+    pub schedules: Vec<ShownSchedule>,
+}
+
+/// A schedule.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ShownSchedule {
+    /// The name of the schedule.
+    pub name: String,
+    /// The times of the firings.
+    pub cron: String,
+    /// The POSIX rule of the time zone.
+    pub zone: String,
+    /// The name of the time zone.
+    pub zone_name: Option<String>,
+    /// The jobs for firings that passed while the realm was off.
+    pub missed: Missed,
+    /// The fate of a firing while the previous job is open.
+    pub overlap: Overlap,
+    /// The work of each firing.
+    #[serde(flatten)]
+    pub work: JobWork,
+    /// The key whose grants count at each firing.
+    pub author: String,
+    /// The next firing, if there is one, in microseconds since the Unix epoch.
+    pub next_us: Option<u64>,
+    /// Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them.
+    pub later_us: Vec<u64>,
+    /// The newest job of the schedule.
+    pub last_job: Option<u64>,
+    /// Why the last firing made no job.
+    pub skipped: Option<String>,
+    /// Whether a person must mend the cause in `skipped`.
+    pub is_refused: bool,
+}
+
+same_variants!(Missed, v1::job_schedule::Missed: One, All, None);
+same_variants!(Overlap, v1::job_schedule::Overlap: Skip, Queue, Allow);
+
+impl From<v1::JobScheduled> for ShownSchedule {
+    fn from(row: v1::JobScheduled) -> Self {
+        let schedule = row.schedule.unwrap_or_default();
+        Self {
+            missed: schedule.missed().into(),
+            overlap: schedule.overlap().into(),
+            name: schedule.name,
+            cron: schedule.cron,
+            zone: schedule.zone,
+            zone_name: filled(schedule.zone_name),
+            work: schedule.spec.unwrap_or_default().into(),
+            author: HEXLOWER.encode(&row.author),
+            next_us: row.next_us,
+            later_us: Vec::new(),
+            last_job: (row.last_job != 0).then_some(row.last_job),
+            skipped: filled(row.skipped),
+            is_refused: row.is_refused,
+        }
+    }
+}
+
+/// The news for a worker.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Polled {
+    /// Whether a claim would get a job.
+    pub has_work: bool,
+    /// The jobs in `held` whose attempt is over. The worker should stop these jobs.
+    pub over: Vec<u64>,
+    /// Whether the realm has no offer of the worker.
+    pub needs_offer: bool,
+    /// Index of the last entry that this read saw.
+    pub index: u64,
+}

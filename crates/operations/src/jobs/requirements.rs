@@ -1,0 +1,90 @@
+//! Requirements as people write them: `gpu=yes`, `cores>=4`, `memory>=8GiB`.
+
+use crate::text::{on_one_line, steers};
+use althing_protocol::{Error, Result, check_labels, v1};
+use v1::job_requirement::Test;
+
+/// This label counts MiB.
+const MEMORY: &str = "memory";
+const MIB: u64 = 1 << 20;
+const UNITS: [(&str, u64); 7] = [
+    ("", MIB),
+    ("MiB", MIB),
+    ("GiB", 1 << 30),
+    ("TiB", 1 << 40),
+    ("MB", 1_000_000),
+    ("GB", 1_000_000_000),
+    ("TB", 1_000_000_000_000),
+];
+
+/// Reads `LABEL=VALUE` or `LABEL>=NUMBER`.
+///
+/// # Errors
+/// `invalid`, with the form that would work.
+pub fn requirement(text: &str) -> Result<v1::JobRequirement> {
+    parse(text).map_err(|reason| {
+        Error::invalid(format!("requirement {:?}: {reason}", on_one_line(text, 100)))
+    })
+}
+
+/// The text that [`requirement`] reads as `requirement`.
+pub fn requirement_text(requirement: &v1::JobRequirement) -> String {
+    match (requirement.label.as_str(), &requirement.test) {
+        (MEMORY, Some(Test::AtLeast(mib))) if mib.is_multiple_of(1_024) => {
+            format!("{MEMORY}>={}GiB", mib / 1_024)
+        }
+        (MEMORY, Some(Test::AtLeast(_))) => format!("{requirement}MiB"),
+        _ => requirement.to_string(),
+    }
+}
+
+/// Refuses a selector that can match no job: its pause or limit would silently do nothing.
+pub(super) fn check_selector(selector: &str) -> Result<()> {
+    let is_value = |value: &str| !value.is_empty() && value == value.trim();
+    match selector.split_once('=') {
+        Some((label, value)) if is_label(label) && is_value(value) => Ok(()),
+        None if selector == "*" || is_label(selector) => Ok(()),
+        _ => Err(Error::invalid(format!(
+            "selector {:?}: matches no job; write *, type=NAME, LABEL or LABEL=VALUE",
+            on_one_line(selector, 100)
+        ))),
+    }
+}
+
+fn is_label(name: &str) -> bool {
+    check_labels(&[v1::Label { name: name.into(), value: String::new() }]).is_ok()
+}
+
+fn parse(text: &str) -> Result<v1::JobRequirement, &'static str> {
+    const FORM: &str = "wants LABEL=VALUE or LABEL>=NUMBER, like gpu=yes or memory>=8GiB; a label \
+                        has only a-z 0-9 - _ . in its name; a shell needs quotes around >=";
+    let (left, value) = text.split_once('=').ok_or(FORM)?;
+    let (label, value) = (left.strip_suffix('>').unwrap_or(left).trim(), value.trim());
+    let is_value = !value.is_empty() && !value.starts_with(['=', '<', '>']);
+    if !is_label(label) || !is_value || value.contains(steers) {
+        return Err(FORM);
+    }
+    let test = match (label, left.ends_with('>')) {
+        _ if value.contains('=') && value.contains([',', ' ']) => {
+            return Err("looks like several requirements; give each on its own");
+        }
+        (MEMORY, false) => return Err("no machine has an exact size; write it like memory>=8GiB"),
+        (MEMORY, true) => Test::AtLeast(
+            mib(value).ok_or("wants a whole number of MiB, GiB, TiB, MB, GB or TB, like 8GiB")?,
+        ),
+        (_, true) => Test::AtLeast(
+            value.parse().map_err(|_| "wants a whole number; only memory takes a unit")?,
+        ),
+        (_, false) => Test::Equals(value.to_owned()),
+    };
+    Ok(v1::JobRequirement { label: label.to_owned(), test: Some(test) })
+}
+
+/// Rounds up, so that a worker never has less than the job asked for.
+fn mib(size: &str) -> Option<u64> {
+    let digits = size.bytes().take_while(u8::is_ascii_digit).count();
+    let (number, unit) = size.split_at(digits);
+    let (_, bytes) = UNITS.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit.trim()))?;
+    let bytes = number.parse::<u128>().ok()?.checked_mul(u128::from(*bytes))?;
+    bytes.div_ceil(MIB.into()).try_into().ok()
+}

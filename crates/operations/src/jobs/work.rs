@@ -1,0 +1,128 @@
+//! From the JSON of a request to the messages of the log, and back. The machine checks the limits.
+
+use super::{DispatchInput, JobWork, ScheduleInput, job::filled, requirement, requirement_text};
+use althing_protocol::{Error, Result, v1};
+use serde_json::Value;
+use v1::{job_moment::Moment, job_schedule};
+
+/// The years 2001 to 2286. A present time in seconds, milliseconds or nanoseconds lies outside.
+const TIMES_US: std::ops::Range<u64> = 1_000_000_000_000_000..10_000_000_000_000_000;
+
+impl DispatchInput {
+    /// The argument of `sys/jobs.request`.
+    ///
+    /// # Errors
+    /// `invalid`, naming the field.
+    pub fn request(self) -> Result<v1::JobRequest> {
+        Ok(v1::JobRequest {
+            spec: Some(self.work.spec()?),
+            idempotency_key: named("idempotency_key", self.idempotency_key)?,
+            after: self.after,
+            start: moment("start", self.start_at_us, self.start_in_us)?,
+            group: named("group", self.group)?,
+        })
+    }
+}
+
+impl ScheduleInput {
+    pub(super) fn schedule(self) -> Result<v1::JobSchedule> {
+        if self.zone.is_none() && self.zone_name.as_ref().is_some_and(|name| name != "UTC") {
+            return Err(Error::invalid(
+                "zone_name: the realm knows no names of zones; give the POSIX rule in zone too",
+            ));
+        }
+        if self.work.deadline_at_us.is_some() {
+            return Err(Error::invalid(
+                "deadline_at_us: each later firing would be a dead letter; give deadline_in_us",
+            ));
+        }
+        Ok(v1::JobSchedule {
+            name: self.name,
+            cron: self.cron,
+            zone: self.zone.unwrap_or_else(|| "UTC0".into()),
+            zone_name: self.zone_name.unwrap_or_default(),
+            missed: job_schedule::Missed::from(self.missed).into(),
+            overlap: job_schedule::Overlap::from(self.overlap).into(),
+            spec: Some(self.work.spec()?),
+        })
+    }
+}
+
+impl JobWork {
+    fn spec(self) -> Result<v1::JobSpec> {
+        let usual = v1::JobSpec::of(self.job_type);
+        let arguments = Some(self.arguments).filter(|fields| !fields.is_empty()).map(Value::Object);
+        Ok(v1::JobSpec {
+            arguments: arguments.map(|json| json.to_string()).unwrap_or_default(),
+            inputs: paths("inputs", &self.inputs, |input| input)?,
+            places: paths("places", &self.places, |folder| folder.trim_end_matches('/'))?,
+            folder: self.folder.unwrap_or_default(),
+            requires: self.requires.iter().map(|text| requirement(text)).collect::<Result<_>>()?,
+            attempts: self.attempts.unwrap_or(usual.attempts),
+            priority: self.priority.unwrap_or(usual.priority),
+            backoff_us: self.backoff_us.unwrap_or(usual.backoff_us),
+            deadline: moment("deadline", self.deadline_at_us, self.deadline_in_us)?,
+            ..usual
+        })
+    }
+}
+
+impl From<v1::JobSpec> for JobWork {
+    fn from(spec: v1::JobSpec) -> Self {
+        let (deadline_at_us, deadline_in_us) = match spec.deadline.and_then(|when| when.moment) {
+            Some(Moment::AtUs(us)) => (Some(us), None),
+            Some(Moment::InUs(us)) => (None, Some(us)),
+            None => (None, None),
+        };
+        Self {
+            job_type: spec.job_type,
+            // The machine accepts only an object, or the empty text for `{}`.
+            arguments: serde_json::from_str(&spec.arguments).unwrap_or_default(),
+            inputs: spec.inputs,
+            places: spec.places,
+            folder: filled(spec.folder),
+            requires: spec.requires.iter().map(requirement_text).collect(),
+            attempts: Some(spec.attempts),
+            priority: Some(spec.priority),
+            backoff_us: Some(spec.backoff_us),
+            deadline_at_us,
+            deadline_in_us,
+        }
+    }
+}
+
+/// The log reads an empty text as none. An unset variable of a script must not pass as that.
+fn named(field: &str, text: Option<String>) -> Result<String> {
+    match text.as_deref() {
+        Some("") => Err(Error::invalid(format!("{field}: is empty; give a text, or leave it out"))),
+        _ => Ok(text.unwrap_or_default()),
+    }
+}
+
+/// As for capsules, `photos` means `/photos`.
+fn paths(field: &str, given: &[String], trim: fn(&str) -> &str) -> Result<Vec<String>> {
+    if given.iter().any(String::is_empty) {
+        return Err(Error::invalid(format!("{field}: has an empty path; write it like /photos")));
+    }
+    Ok(given
+        .iter()
+        .map(|path| format!("/{}", trim(path.strip_prefix('/').unwrap_or(path))))
+        .collect())
+}
+
+fn moment(field: &str, at_us: Option<u64>, in_us: Option<u64>) -> Result<Option<v1::JobMoment>> {
+    let reason = match (at_us, in_us) {
+        (Some(_), Some(_)) => format!("{field}: given twice; give {field}_at_us or {field}_in_us"),
+        (Some(us), _) if !TIMES_US.contains(&us) => format!(
+            "{field}_at_us {us}: is not between 2001 and 2286; give microseconds since the Unix epoch"
+        ),
+        (_, Some(us)) if us >= TIMES_US.start => {
+            format!("{field}_in_us {us}: is more than 31 years; give a date as {field}_at_us")
+        }
+        _ => {
+            let moment = at_us.map(Moment::AtUs).or(in_us.map(Moment::InUs));
+            return Ok(moment.is_some().then_some(v1::JobMoment { moment }));
+        }
+    };
+    Err(Error::invalid(reason))
+}

@@ -1,0 +1,123 @@
+//! The queries of jobs. `althing_operations::jobs` has their JSON, and the actions.
+//!
+//! ```text
+//!   lists     single jobs, and pages of jobs
+//!   overview  the whole queue, for the page, the house and the metrics
+//!   survey    finds out why a queued job waits; `reasons` has the words
+//!   poll      lets a worker wait for work; `pulse` keeps the polls of a node cheap
+//! ```
+//!
+//! `query:jobs.types.v1` reads capsules, so the node has that query.
+
+mod lists;
+mod overview;
+mod poll;
+mod pulse;
+mod reasons;
+mod survey;
+#[cfg(test)]
+mod tests;
+
+pub use overview::JobTroubles;
+
+use super::{blocking, need_sys, on_sys};
+use crate::{Realm, halt::internal};
+use althing_machine::{Fault, GrantTable, jobs::Books};
+use althing_operations::{Context, Freshness, Need, Operation, jobs::IdInput, with};
+use althing_protocol::{Result, SYS, jobs};
+use althing_state::View;
+use schemars::JsonSchema;
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::json;
+use std::sync::Arc;
+
+pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
+    vec![
+        query(realm, "list", "Lists jobs, newest first, and says why they wait.", lists::list)
+            .example(json!({"state": "dead"})),
+        query(realm, "show", "Shows a job, and says why it waits.", lists::show)
+            .example(json!({"id": 7})),
+        query(realm, "logs", "Gives the end of the text that a job printed.", lists::logs)
+            .example(json!({"id": 7})),
+        query(realm, "overview", "Shows counts, workers, groups and rules.", overview::overview),
+        query(realm, "group", "Counts the jobs of a group by state.", overview::group)
+            .example(json!({"name": "holiday"})),
+        query(realm, "schedules", "Lists the schedules of jobs.", overview::schedules),
+        Operation::query(
+            "query:jobs.checkpoint.v1",
+            "Gives a worker the bytes that the next attempt of a job begins with.",
+            on_sys(jobs::CLAIM),
+            |_: &IdInput| need_sys(jobs::CLAIM),
+            with(realm, |realm, context: Context, IdInput { id }| async move {
+                let may_read =
+                    context.authority.allow(&context.caller, &Need::new(SYS, jobs::READ));
+                let key = context.caller.key;
+                let look = move |queue: &Queue| lists::checkpoint(queue, id, &key, may_read);
+                realm.queue(context.read).await?.read(look).await
+            }),
+        )
+        .example(json!({"id": 7})),
+        poll::operation(realm),
+    ]
+}
+
+fn query<I, O>(
+    realm: &Arc<Realm>,
+    name: &str,
+    summary: &str,
+    answer: fn(&Queue, I) -> Result<O, Fault>,
+) -> Operation
+where
+    I: DeserializeOwned + JsonSchema + Send + 'static,
+    O: Serialize + JsonSchema + Send + 'static,
+{
+    Operation::query(
+        &format!("query:jobs.{name}.v1"),
+        summary,
+        on_sys(jobs::READ),
+        |_: &I| need_sys(jobs::READ),
+        with(realm, move |realm, context: Context, input| async move {
+            realm.queue(context.read).await?.read(move |queue| answer(queue, input)).await
+        }),
+    )
+}
+
+/// The jobs of one view, with its grants and the log's clock.
+#[derive(Clone)]
+struct Queue {
+    view: View,
+    grants: Arc<GrantTable>,
+    now_us: u64,
+}
+
+impl Realm {
+    async fn queue(&self, read: Freshness) -> Result<Queue> {
+        let view = self.view(read).await?;
+        self.check_switched("jobs", &view).await?;
+        Queue::of(self, view)
+    }
+}
+
+impl Queue {
+    fn of(realm: &Realm, view: View) -> Result<Self> {
+        let grants = realm.core.machine.grants(&view).map_err(internal)?;
+        let now_us = realm.core.clock.now_us().max(view.applied().timestamp_us);
+        Ok(Self { view, grants, now_us })
+    }
+
+    fn books(&self) -> Books<'_> {
+        Books::of(&self.view)
+    }
+
+    fn index(&self) -> u64 {
+        self.view.applied().index
+    }
+
+    /// Runs `look` off the reactor.
+    async fn read<T: Send + 'static>(
+        self,
+        look: impl FnOnce(&Self) -> Result<T, Fault> + Send + 'static,
+    ) -> Result<T> {
+        blocking(move || look(&self).map_err(super::actors::outcome)).await
+    }
+}

@@ -1,0 +1,160 @@
+//! The whole queue: for the page, and for the node's house, metrics and catalogue.
+
+use super::{
+    Queue,
+    survey::{Survey, Worker},
+};
+use crate::{Realm, operations::Nothing};
+use althing_machine::{Calendar, Fault, Halt};
+use althing_operations::{
+    Freshness,
+    jobs::{
+        JobGroup, JobSchedules, JobsOverview, JobsWaiting, NameInput, ShownSchedule, ShownWorker,
+    },
+    text::on_one_line,
+};
+use althing_protocol::{Error, PublicKey, Result, limits::NAME_BYTES_MAX, v1};
+use data_encoding::HEXLOWER;
+use std::{cmp::Reverse, collections::BTreeMap, iter};
+
+/// An overview shows this many groups, of the first [`GROUPS_READ_MAX`] by name.
+const GROUPS_SHOWN_MAX: usize = 50;
+const GROUPS_READ_MAX: usize = 10_000;
+/// A worker that restarts is back within this time, and nobody has to act.
+const STUCK_US_MIN: u64 = 60_000_000;
+
+pub(super) fn overview(queue: &Queue, _: Nothing) -> Result<JobsOverview, Fault> {
+    let (books, survey) = (queue.books(), Survey::of(queue)?);
+    let totals = books.totals()?;
+    let groups = books.groups(GROUPS_READ_MAX)?.into_iter();
+    let mut groups: Vec<_> = groups.map(|(name, group)| JobGroup::new(name, group)).collect();
+    groups.sort_by_key(|group| (group.counts.open() == 0, Reverse(group.begun_us)));
+    groups.truncate(GROUPS_SHOWN_MAX);
+    Ok(JobsOverview {
+        counts: totals.counts.unwrap_or_default().into(),
+        entered: totals.entered.unwrap_or_default().into(),
+        lost: totals.lost,
+        waiting: waiting(&survey)?,
+        workers: survey.workers.into_values().map(shown_worker).collect(),
+        groups,
+        rules: books.rules()?.into(),
+        now_us: queue.now_us,
+        index: queue.index(),
+    })
+}
+
+fn waiting(survey: &Survey<'_>) -> Result<Vec<JobsWaiting>, Halt> {
+    let mut alike = BTreeMap::new();
+    for (first, jobs) in survey.fronts()? {
+        let waits = survey.why(&first)?;
+        let job_type = first.spec.unwrap_or_default().job_type;
+        let key = (!waits.is_stuck, job_type.clone(), waits.text.clone());
+        alike.entry(key).or_insert(JobsWaiting { job_type, jobs: 0, waits }).jobs += jobs;
+    }
+    Ok(alike.into_values().collect())
+}
+
+fn shown_worker(Worker { row, name, slots, is_away, running }: Worker) -> ShownWorker {
+    let offer = row.offer.unwrap_or_default();
+    ShownWorker {
+        name,
+        key: HEXLOWER.encode(&row.key),
+        labels: offer.labels.into_iter().map(|label| (label.name, label.value)).collect(),
+        types: offer.types.into_iter().map(|command| command.name).collect(),
+        runs_tasks: offer.runs_tasks,
+        slots,
+        is_away,
+        offered_us: row.offered_us,
+        running,
+    }
+}
+
+pub(super) fn group(queue: &Queue, NameInput { name }: NameInput) -> Result<JobGroup, Fault> {
+    let group = queue.books().group(&name)?.ok_or_else(|| {
+        let name = on_one_line(&name, NAME_BYTES_MAX);
+        Error::not_found(format!(
+            "group {name}: the realm keeps no job of it; see `althing job list`"
+        ))
+    })?;
+    Ok(JobGroup::new(name, group))
+}
+
+pub(super) fn schedules(queue: &Queue, _: Nothing) -> Result<JobSchedules, Fault> {
+    let mut schedules = Vec::from_iter(queue.books().schedules()?.into_iter().map(Into::into));
+    for ShownSchedule { cron, zone, next_us, later_us, .. } in &mut schedules {
+        let calendar = Calendar::parse(cron, zone)?;
+        later_us.extend(iter::successors(*next_us, |us| calendar.next_after(*us)).skip(1).take(2));
+    }
+    Ok(JobSchedules { schedules })
+}
+
+/// The things about jobs that need a person.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct JobTroubles {
+    /// Dead letters.
+    pub dead: u64,
+    /// Number and time of the oldest job that heads a lane and that no worker can take.
+    pub stuck: Option<(u64, u64)>,
+    /// Schedules whose last firing was refused.
+    pub refused_schedules: u64,
+}
+
+pub(super) fn troubles(queue: &Queue) -> Result<JobTroubles, Fault> {
+    let counts = queue.books().totals()?.counts.unwrap_or_default();
+    let refused = queue.books().schedules()?.into_iter().filter(|schedule| schedule.is_refused);
+    Ok(JobTroubles {
+        dead: counts.of(v1::JobState::Dead),
+        stuck: if counts.of(v1::JobState::Queued) > 0 { oldest_stuck(queue)? } else { None },
+        refused_schedules: refused.count() as u64,
+    })
+}
+
+fn oldest_stuck(queue: &Queue) -> Result<Option<(u64, u64)>, Halt> {
+    let survey = Survey::of(queue)?;
+    let mut fronts = survey.fronts()?;
+    fronts.retain(|(job, _)| queue.now_us.saturating_sub(job.changed_us) >= STUCK_US_MIN);
+    fronts.sort_by_key(|(job, _)| job.changed_us);
+    for (job, _) in fronts {
+        let waits = survey.why(&job)?;
+        // A person has set the pauses and limits on purpose.
+        if waits.is_stuck && !matches!(waits.reason.as_str(), "paused" | "limit") {
+            return Ok(Some((job.id, job.changed_us)));
+        }
+    }
+    Ok(None)
+}
+
+/// These reads check no grant.
+impl Realm {
+    /// The things about jobs that need a person, as this node knows them.
+    pub async fn job_troubles(&self) -> Result<JobTroubles> {
+        Queue::of(self, self.view(Freshness::Local).await?)?.read(troubles).await
+    }
+
+    /// The answer of `query:jobs.overview.v1`, as this node knows it.
+    pub async fn jobs_overview(&self) -> Result<JobsOverview> {
+        let queue = Queue::of(self, self.view(Freshness::Local).await?)?;
+        queue.read(|queue| overview(queue, Nothing {})).await
+    }
+
+    /// The offers of all workers in `view`, each with whether its worker is away.
+    pub async fn job_offers(&self, view: crate::View) -> Result<Vec<(v1::JobOffer, bool)>> {
+        let offers = |queue: &Queue| {
+            let offer = |worker: v1::JobWorker| {
+                let is_away = worker.is_away(queue.now_us);
+                (worker.offer.unwrap_or_default(), is_away)
+            };
+            Ok(queue.books().workers()?.into_iter().map(offer).collect())
+        };
+        Queue::of(self, view)?.read(offers).await
+    }
+
+    /// Whether `key` asked for the job `id`.
+    ///
+    /// # Errors
+    /// `not-found` if this node knows no such job.
+    pub async fn is_job_of(&self, key: PublicKey, id: u64) -> Result<bool> {
+        let queue = self.queue(Freshness::Local).await?;
+        queue.read(move |queue| Ok(queue.job(id)?.author == key.0)).await
+    }
+}

@@ -1,0 +1,147 @@
+//! Finds out why a queued job waits. The machine's own rules for claims give the facts.
+
+use super::{Queue, reasons};
+use althing_machine::{
+    Halt,
+    jobs::{Brakes, Listed, Misfit, PASSED_JOBS_MAX},
+};
+use althing_operations::jobs::{JobWait, RunningJob};
+use althing_protocol::{jobs, v1};
+use althing_state::Key;
+use std::collections::BTreeMap;
+
+/// An idle worker that lives claims a fitting job within this time.
+const CLAIM_US_MAX: u64 = 10_000_000;
+
+/// A worker with the jobs that it holds.
+pub(super) struct Worker {
+    pub(super) row: v1::JobWorker,
+    pub(super) name: String,
+    pub(super) slots: u32,
+    pub(super) is_away: bool,
+    pub(super) running: Vec<RunningJob>,
+}
+
+/// The workers, lanes and brakes of a queue.
+pub(super) struct Survey<'a> {
+    queue: &'a Queue,
+    /// By name and key.
+    pub(super) workers: BTreeMap<(String, Vec<u8>), Worker>,
+    lanes: BTreeMap<Vec<u8>, v1::JobLane>,
+    brakes: Brakes,
+    /// The last time that any job changed its state.
+    changed_us: u64,
+}
+
+impl<'a> Survey<'a> {
+    pub(super) fn of(queue: &'a Queue) -> Result<Self, Halt> {
+        let books = queue.books();
+        let lanes = books.lanes()?;
+        Ok(Self {
+            queue,
+            workers: workers(queue)?,
+            brakes: Brakes::new(books.rules()?, &lanes),
+            lanes: lanes.into_iter().collect(),
+            changed_us: books.totals()?.changed_us,
+        })
+    }
+
+    /// The first queued job of each lane, and the number of the lane's queued jobs.
+    pub(super) fn fronts(&self) -> Result<Vec<(v1::Job, u64)>, Halt> {
+        let mut fronts = Vec::new();
+        for (key, lane) in self.lanes.iter().filter(|(_, lane)| lane.queued > 0) {
+            let first = self.queue.books().front(key, lane, 1)?.pop();
+            fronts.extend(first.map(|job| (job, lane.queued)));
+        }
+        Ok(fronts)
+    }
+
+    /// A reason that needs a person goes before a reason that passes.
+    pub(super) fn why(&self, job: &v1::Job) -> Result<JobWait, Halt> {
+        let brake = self.lanes.get(&job.lane).and_then(|lane| self.brakes.brake(lane));
+        Ok(match (brake.map(reasons::brake), self.fitting(job)?) {
+            (Some(brake), fitting) if brake.is_stuck || fitting.is_ok() => brake,
+            (_, Err(nobody)) => nobody,
+            (_, Ok(workers)) => self.unclaimed(job, &workers)?,
+        })
+    }
+
+    /// The workers that fit `job` and are not away. The inner error says why there is none.
+    fn fitting(&self, job: &v1::Job) -> Result<Result<Vec<&Worker>, JobWait>, Halt> {
+        let Queue { grants, now_us, .. } = self.queue;
+        let spec = job.spec.clone().unwrap_or_default();
+        let (mut present, mut away, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
+        for worker in self.workers.values() {
+            match self.queue.books().misfit(grants, &worker.row, &spec, *now_us)? {
+                Some(misfit) => misfits.push((worker, misfit)),
+                None if worker.is_away => away.push(worker),
+                None => present.push(worker),
+            }
+        }
+        if !present.is_empty() {
+            return Ok(Ok(present));
+        }
+        // The worker that came nearest to the job has the smallest remedy.
+        let nearest = misfits.into_iter().max_by_key(|(worker, misfit)| {
+            (matches!(misfit, Misfit::Grant(_)), *misfit != Misfit::Type, !worker.is_away)
+        });
+        Ok(Err(match nearest {
+            _ if !away.is_empty() => reasons::away(&away),
+            None => reasons::no_worker(),
+            Some((worker, Misfit::Grant(need))) => reasons::grant(worker, &need),
+            Some((_, Misfit::Label(_))) => reasons::labels(&spec),
+            Some((_, Misfit::Type)) => reasons::no_type(&spec.job_type, self.has_package(&spec)?),
+        }))
+    }
+
+    fn has_package(&self, spec: &v1::JobSpec) -> Result<bool, Halt> {
+        let path = jobs::package_path(&spec.job_type);
+        Ok(self.queue.view.get(&Key::new(althing_protocol::SYS, path.as_bytes()))?.is_some())
+    }
+
+    /// Why none of the `fitting` workers has claimed `job`.
+    fn unclaimed(&self, job: &v1::Job, fitting: &[&Worker]) -> Result<JobWait, Halt> {
+        // A worker with a free slot may have reached a limit of its own, which the realm does not know.
+        if fitting.iter().all(|worker| !worker.running.is_empty()) {
+            return Ok(reasons::busy(fitting));
+        }
+        let idle = Vec::from_iter(fitting.iter().copied().filter(|one| one.running.is_empty()));
+        // While jobs change, an idle worker may be between two jobs.
+        let last_us = idle.iter().map(|one| one.row.offered_us).fold(self.changed_us, u64::max);
+        if self.queue.now_us.saturating_sub(last_us) < CLAIM_US_MAX {
+            return Ok(reasons::next(&idle));
+        }
+        if let Some(lane) = self.lanes.get(&job.lane)
+            && lane.queued > PASSED_JOBS_MAX as u64
+            && let Some(first) = self.queue.books().front(&job.lane, lane, 1)?.pop()
+            && self.fitting(&first)?.is_err()
+        {
+            return Ok(reasons::behind(first.id));
+        }
+        Ok(reasons::silent(&idle))
+    }
+}
+
+fn workers(queue: &Queue) -> Result<BTreeMap<(String, Vec<u8>), Worker>, Halt> {
+    let mut workers = BTreeMap::new();
+    for row in queue.books().workers()? {
+        let Some(offer) = &row.offer else { continue };
+        let (name, slots, is_away) = (offer.name.clone(), offer.slots, row.is_away(queue.now_us));
+        let key = (name.clone(), row.key.clone());
+        workers.insert(key, Worker { row, name, slots, is_away, running: Vec::new() });
+    }
+    queue.walk(Listed::State(v1::JobState::Running), None, |job| {
+        let (lease, spec) = (job.lease.unwrap_or_default(), job.spec.unwrap_or_default());
+        if let Some(worker) = workers.get_mut(&(job.worker, lease.holder)) {
+            worker.running.push(RunningJob {
+                id: job.id,
+                job_type: spec.job_type,
+                input: spec.inputs.into_iter().next(),
+                claimed_us: job.claimed_us,
+                progress: job.advance.map(Into::into),
+            });
+        }
+        true
+    })?;
+    Ok(workers)
+}

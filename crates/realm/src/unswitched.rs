@@ -1,0 +1,51 @@
+//! Names the switch to a client that asks a realm at semantics 1 for jobs or leases.
+//!
+//! The machine's refusal belongs to number 1 and never changes. So the node that the client asked
+//! replaces the words, after the door has refused. No outcome and no other node sees them.
+
+use crate::{Realm, cluster::left_behind, halt::internal};
+use althing_protocol::{Error, Kind, Result};
+use althing_state::View;
+use futures::FutureExt;
+
+/// The families of methods of `sys` that begin at [`SINCE`].
+const FAMILIES: [&str; 2] = ["jobs", "leases"];
+const SINCE: u32 = 2;
+
+impl Realm {
+    /// Checks that `view` is at a number of the semantics that has `family`.
+    ///
+    /// # Errors
+    /// `conflict`, with the command for the switch and the members that cannot follow.
+    pub async fn check_switched(&self, family: &str, view: &View) -> Result<()> {
+        // The table is cached, so this check seldom reads the disk.
+        let number = self.core.machine.grants(view).map_err(internal)?.semantics();
+        if number >= SINCE {
+            return Ok(());
+        }
+        let members = self.core.semantics_of_members().boxed().await.unwrap_or_default();
+        let ready = match left_behind(&members, SINCE, false) {
+            Ok(_) if members.is_empty() => "`althing semantics` shows the members that can".into(),
+            Ok(_) => "all members can switch".into(),
+            Err(obstacles) => format!("not all members are ready for {}", obstacles.message),
+        };
+        Err(Error::conflict(format!(
+            "{family}: this realm runs semantics {number}; `althing semantics {SINCE}` switches it; \
+             {ready}"
+        )))
+    }
+
+    /// Passes `answer` on, unless the door refused a method that the switch would bring.
+    pub(crate) async fn naming_switch<T>(&self, answer: Result<T>) -> Result<T> {
+        if let Some(family) = answer.as_ref().err().and_then(unknown_family) {
+            self.check_switched(family, &self.core.store.view()).await?;
+        }
+        answer
+    }
+}
+
+fn unknown_family(error: &Error) -> Option<&'static str> {
+    let (method, _) = error.message.strip_prefix("method ")?.split_once(" of sys: does not")?;
+    let (family, _) = method.split_once('.')?;
+    FAMILIES.into_iter().find(|known| *known == family && error.kind == Kind::NotFound)
+}

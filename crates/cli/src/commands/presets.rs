@@ -3,28 +3,42 @@
 use super::grant;
 use crate::context::Remote;
 use althing_node::outputs::admin::{Grant, Grants};
-use althing_protocol::{ACTOR, Result, SYS, is_prefix};
+use althing_protocol::{ACTOR, Result, SYS, is_prefix, jobs::TASKS};
 use serde_json::json;
 
-/// A grant: program and methods.
-type May = (&'static str, &'static str);
+/// A grant: program, methods, and perhaps a path.
+type May = (&'static str, &'static str, Option<&'static str>);
 
+/// The log holds all jobs and leases, so their queries show a reader nothing more.
 const READS: [May; 3] = [
-    (SYS, "get|list|status|programs|log_read|members|grants|sessions|blob_stat"),
-    (ACTOR, "list|state|history|logs|letters|timers|subscriptions"),
-    ("*", "events"),
+    (
+        SYS,
+        "get|list|status|programs|log_read|members|grants|sessions|blob_stat|jobs.read|leases.read",
+        None,
+    ),
+    (ACTOR, "list|state|history|logs|letters|timers|subscriptions", None),
+    ("*", "events", None),
 ];
 const WRITES: [May; 2] = [
-    (SYS, "put|delete|compare_and_swap|txn|session_open|session_close"),
-    (ACTOR, "send|request|spawn|send_at|send_every|cancel|subscribe|unsubscribe"),
+    (SYS, "put|delete|compare_and_swap|txn|session_open|session_close", None),
+    (ACTOR, "send|request|spawn|send_at|send_every|cancel|subscribe|unsubscribe", None),
 ];
+/// A client that signs by itself asks for these.
+const SIGNS: May = (SYS, "status|sessions|session_open|session_close", None);
+/// Inputs and places are left out: their grants decide which jobs a worker is trusted with.
+const WORKS: [May; 3] = [(SYS, "jobs.claim|seal", None), (SYS, "get", Some(TASKS)), SIGNS];
+const SUBMITS: May = (SYS, "jobs.request|jobs.cancel|jobs.retry|jobs.schedule|jobs.read", None);
+const LOCKS: May = (SYS, "leases.hold|leases.read", None);
 
 /// Each role with the grants that it begins with.
 fn preset(role: &str) -> Vec<May> {
     match role {
         "reader" => READS.to_vec(),
         "writer" => [&READS[..], &WRITES].concat(),
-        "operator" => vec![("*", "*")],
+        "operator" => vec![("*", "*", None)],
+        "worker" => WORKS.to_vec(),
+        "submitter" => vec![SUBMITS, SIGNS],
+        "locker" => vec![LOCKS, SIGNS],
         _ => Vec::new(),
     }
 }
@@ -40,7 +54,10 @@ pub(super) async fn grants_of(remote: &Remote, role: &str) -> Result<(Vec<Grant>
     if !there.is_empty() {
         return Ok((there, true));
     }
-    let draft = |(program, method): May| grant::draft(&subject, program, method);
+    let draft = |(program, method, path): May| Grant {
+        prefix: path.map(Into::into),
+        ..grant::draft(&subject, program, method)
+    };
     Ok((preset(role).into_iter().map(draft).collect(), false))
 }
 
@@ -59,7 +76,10 @@ pub(super) async fn prepare(remote: &Remote, role: &str) -> Result<Option<String
     for grant in &grants {
         grant::add(remote, grant).await?;
     }
-    let may = grants.iter().map(|g| format!("{}/{}", g.program, g.method));
+    let may = grants.iter().map(|Grant { program, method, prefix, .. }| match prefix {
+        Some(path) => format!("{program}/{method} at {path}"),
+        None => format!("{program}/{method}"),
+    });
     Ok(Some(format!("role {role} is new, and may use {}", may.collect::<Vec<_>>().join(", "))))
 }
 
@@ -84,10 +104,10 @@ mod tests {
 
     #[test]
     fn a_preset_is_one_that_the_realm_takes() {
-        for role in ["reader", "writer", "operator"] {
+        for role in ["reader", "writer", "operator", "worker", "submitter", "locker"] {
             let may = preset(role);
             assert!(!may.is_empty());
-            assert!(may.iter().all(|(_, methods)| methods.len() <= limits::METHOD_BYTES_MAX));
+            assert!(may.iter().all(|(_, methods, _)| methods.len() <= limits::METHOD_BYTES_MAX));
         }
         assert!(preset("photographer").is_empty());
     }

@@ -15,9 +15,10 @@ const ADD: &str = "action:role.add.v1";
 /// Give roles to keys: each key of a role holds the grants of the role
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-The roles reader, writer and operator are ready to use: the realm gets their grants when somebody
-first has the role. A reader sees everything. A writer changes keys and sends messages to actors as
-well. An operator may do everything. `althing grants` shows the details.
+Six roles are ready to use: the realm gets their grants when somebody first has the role. A reader
+sees everything. A writer changes keys and sends messages to actors as well. An operator may do
+everything. A submitter asks for jobs, a worker takes jobs, and a locker holds leases.
+`althing grants` shows the details.
 
 Examples:
   althing role add reader guest

@@ -53,7 +53,7 @@ pub(crate) struct New {
     /// Only at this path and below it. Of a role, the token gets the grants that hold there
     #[arg(long, value_name = "PATH")]
     prefix: Option<String>,
-    /// A role, with all that it may do: reader, writer and operator are ready to use
+    /// A role, with its grants. Ready to use: reader, writer, operator, submitter, worker, locker
     #[arg(long, value_name = "ROLE")]
     role: Option<String>,
     /// End the token after this time: 90s, 12h, 30d

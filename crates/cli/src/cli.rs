@@ -3,10 +3,10 @@
 use crate::{
     commands::{
         actor, board, build, capsule, completions, deploy, describe, entry, explain, extension,
-        grant, ingest, init, inspect, invite, join, key, keys, kv, leave, lifecycle, log, members,
-        models, new, observe, ocr, ops, packages, page, plugins, policy, program, programs,
-        readings, receipts, repair, role, semantics, sidecar, sign, snapshot, status, test, token,
-        transform, trust, up,
+        grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave, lifecycle,
+        lock, log, members, models, new, observe, ocr, ops, outbox, packages, page, plugins,
+        policy, program, programs, readings, receipts, repair, role, semantics, sidecar, sign,
+        snapshot, status, test, token, transform, trust, up, worker,
     },
     context::{Context, Globals},
     exit::{self, Outcome, Stop},
@@ -28,6 +28,7 @@ Examples:
   althing new contract shop --lang python a project of your own: build, test, deploy it
   althing deploy counter.wasm             upload, stage and activate a program
   althing actor spawn bank/alice ledger   an actor of a program that is deployed
+  althing job submit backup --wait        let a worker of the realm do a job
   althing invite                          let another machine join the realm
   althing ingest /usr/share/doc           put a tree's file metadata into the realm";
 
@@ -65,6 +66,11 @@ enum Command {
     Extension(extension::Command),
     #[command(subcommand)]
     Receipts(receipts::Command),
+    #[command(subcommand)]
+    Job(job::Command),
+    Worker(worker::Args),
+    Lock(lock::Args),
+    Leases(leases::Args),
     Ocr(ocr::Args),
     #[command(subcommand)]
     Models(models::Command),
@@ -119,6 +125,8 @@ enum Command {
     #[command(subcommand)]
     Key(key::Command),
     #[command(subcommand)]
+    Outbox(outbox::Command),
+    #[command(subcommand)]
     Keys(keys::Command),
     #[command(subcommand)]
     Ops(ops::Command),
@@ -150,6 +158,7 @@ pub(crate) fn main() -> ExitCode {
 
 async fn run(cli: Cli) -> Outcome {
     let context = Context::new(cli.globals);
+    outbox::later::check(&context)?;
     match cli.command {
         Command::Up(args) => up::run(&context, args).await,
         Command::Init(args) => init::run(&context, &args),
@@ -163,6 +172,10 @@ async fn run(cli: Cli) -> Outcome {
         Command::Sidecar(command) => sidecar::run(&context, command).await,
         Command::Extension(command) => extension::run(&context, command).await,
         Command::Receipts(command) => receipts::run(&context, command).await,
+        Command::Job(command) => job::run(&context, command).await,
+        Command::Worker(args) => worker::run(&context, args).await,
+        Command::Lock(args) => lock::run(&context, args).await,
+        Command::Leases(args) => leases::run(&context, args).await,
         Command::Ocr(args) => ocr::run(&context, args).await,
         Command::Models(command) => models::run(&context, command).await,
         Command::Readings(command) => readings::run(&context, command).await,
@@ -207,6 +220,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Snapshot(command) => snapshot::run(&context, command).await,
         Command::Repair(args) => repair::run(&context, args).await,
         Command::Key(command) => key::run(&context, command),
+        Command::Outbox(command) => outbox::run(&context, command).await,
         Command::Keys(command) => keys::run(&context, command).await,
         Command::Ops(command) => ops::run(&context, command).await,
         Command::Transform(args) => transform::run(&context, &args).await,
@@ -235,6 +249,7 @@ fn refuse(error: clap::Error) -> ExitCode {
 fn trace(cli: &Cli) {
     let level = match (cli.globals.verbose, &cli.command) {
         (0, Command::Up(_) | Command::Observe(_)) => "info",
+        (0, Command::Worker(_)) => "info",
         (0, _) => "warn",
         (1, _) => "info",
         (2, _) => "debug",

@@ -44,10 +44,13 @@ pages! {
     extensions: "docs/extensions.md",
     ingest: "docs/ingest.md",
     install: "docs/install.md",
+    jobs: "docs/jobs.md",
     keys_and_values: "docs/keys-and-values.md",
+    leases: "docs/leases.md",
     log: "docs/log.md",
     observer: "docs/observer.md",
     ocr: "docs/ocr.md",
+    outbox: "docs/outbox.md",
     page: "docs/page.md",
     policies: "docs/policies.md",
     programs: "docs/programs.md",
@@ -55,8 +58,11 @@ pages! {
     receipts: "docs/receipts.md",
     remote: "docs/remote.md",
     s3: "docs/s3.md",
+    schedules: "docs/schedules.md",
     storage: "docs/storage.md",
+    tasks: "docs/tasks.md",
     transforms: "docs/transforms.md",
+    workers: "docs/workers.md",
     upgrade: "docs/upgrade.md",
     writing_extensions: "docs/writing-extensions.md",
     writing_programs: "docs/writing-programs.md",
@@ -84,8 +90,8 @@ fn read(page: &str) -> String {
 fn follow(page: &str) {
     let user = User::new();
     fs::create_dir(user.path("target")).unwrap();
-    for built in ["target/extensions", "target/guests", "target/models", "target/transforms"] {
-        symlink(root().join(built), user.path(built)).unwrap();
+    for built in ["extensions", "guests", "models", "tasks", "transforms"] {
+        symlink(root().join("target").join(built), user.path("target").join(built)).unwrap();
     }
     fs::copy(root().join("docs/house.png"), user.path("photo.jpg")).unwrap();
     let commands = commands(&read(page)).join("\n");

@@ -17,6 +17,10 @@ althing() {
         answered extension install "$HOME/target/extensions/receipts.wasm" "$@"
         ;;
     *" extension install "* | *" extension grant "*) answered "$@" ;;
+    *" job install photo-thumbnails ") timeout 300 althing job install "$HOME/target/tasks/$3.wasm" ;;
+    # Here `worker` names a role, not the command.
+    *" role "* | *" --role "*) timeout 300 althing "$@" ;;
+    *" worker "* | *" job watch ") in_background althing "$@" ;;
     # No key changes while it runs, so it prints earlier changes.
     *" kv watch "*) in_background althing "$@" --from 1 ;;
     *" up "* | *" join "* | *" observe "* | *" --follow "* | *" --watch "*) in_background althing "$@" ;;

@@ -79,7 +79,7 @@ fn compare(description: &Value, by: By, input: &Value) -> Result<()> {
 }
 
 /// Compares the args with their schema, where there are any to look into.
-fn compare_args(schema: &Value, input: &Value) -> Result<(), String> {
+pub(super) fn compare_args(schema: &Value, input: &Value) -> Result<(), String> {
     let mut args = match input.get("args") {
         Some(Value::Object(args)) => args.clone(),
         None if input.get("args_base64").is_none() => Map::new(),

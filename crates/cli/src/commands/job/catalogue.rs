@@ -1,0 +1,114 @@
+//! `althing job types`, and the comparison of a request with these types.
+
+use crate::{
+    answer::Answer,
+    commands::arguments::compare_args,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{fields, or_blank, preview, printable, table},
+    schema,
+};
+use althing_client::shell_word;
+use althing_operations::jobs::{JobType, JobTypes, JobWork};
+use althing_protocol::{Error, Result};
+use serde_json::{Value, json};
+
+/// Two names that are this much alike differ by a slip of the hand.
+const LIKENESS_MIN: f64 = 0.7;
+
+pub(super) async fn ask(remote: &Remote) -> Result<Answer<JobTypes>> {
+    remote.ask("query:jobs.types.v1", json!({})).await
+}
+
+/// Refuses a misspelt type, and arguments that no worker of the type takes. Any other unknown type
+/// passes, because its worker may start later.
+pub(super) fn check(types: &[JobType], work: &JobWork) -> Result<()> {
+    let name = &work.job_type;
+    let input = json!({ "args": work.arguments });
+    let mut objection = None;
+    for known in types.iter().filter(|known| known.name == *name) {
+        match known.schema.as_ref().map(|schema| compare_args(schema, &input)) {
+            Some(Err(reason)) => objection = Some(reason),
+            _ => return Ok(()),
+        }
+    }
+    if let Some(reason) = objection {
+        return Err(Error::invalid(format!(
+            "arguments of {name}: {}; `althing job types {}` describes them",
+            printable(&reason),
+            shell_word(name)
+        )));
+    }
+    match nearest(types, name).filter(|_| !name.starts_with('/')) {
+        Some(near) => Err(Error::not_found(format!(
+            "job type {name:?}: is unknown; did you mean {near:?}? If the name is right, add \
+             --unchecked"
+        ))),
+        None => Ok(()),
+    }
+}
+
+fn nearest<'a>(types: &'a [JobType], wanted: &str) -> Option<&'a str> {
+    let wanted = wanted.to_lowercase();
+    let rated = types.iter().map(|known| {
+        (strsim::normalized_damerau_levenshtein(&wanted, &known.name), known.name.as_str())
+    });
+    let near = rated.filter(|(likeness, name)| {
+        *likeness >= LIKENESS_MIN || name.split(['-', '_']).any(|part| part == wanted)
+    });
+    near.max_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, name)| name)
+}
+
+pub(super) async fn types(context: &Context, name: Option<&str>) -> Outcome {
+    let all = ask(&context.remote().await?).await?;
+    let Some(name) = name else { return context.out.show(&all, || listed(&all.types)) };
+    let types = Vec::from_iter(all.types.iter().filter(|known| known.name == name));
+    if types.is_empty() {
+        let remedy = nearest(&all.types, name).map_or_else(
+            || "`althing job types` lists the types".to_owned(),
+            |near| format!("did you mean {near:?}?"),
+        );
+        return Err(Error::not_found(format!("job type {name:?}: is unknown; {remedy}")).into());
+    }
+    context.out.show(&json!({ "types": types }), || {
+        Vec::from_iter(types.into_iter().map(described)).join("\n\n")
+    })
+}
+
+fn listed(types: &[JobType]) -> String {
+    let row = |known: &JobType| {
+        let names = Vec::from_iter(arguments(known).map(|(name, _)| name.as_str())).join(", ");
+        let purpose = preview(known.description.as_bytes(), 60);
+        vec![known.name.clone(), known.kind.clone(), names, workers(known), purpose]
+    };
+    let none = "no job types; `althing job install` adds a task, and a worker offers its commands";
+    table(&["TYPE", "KIND", "ARGUMENTS", "WORKERS", "DESCRIPTION"], types.iter().map(row), none)
+}
+
+fn described(known: &JobType) -> String {
+    let mut pairs = vec![
+        ("type", known.name.clone()),
+        ("kind", known.kind.clone()),
+        ("description", known.description.clone()),
+        ("results go to", or_blank(known.place.as_ref())),
+        ("workers", workers(known)),
+        ("labels", known.labels.join(", ")),
+    ];
+    pairs.retain(|(_, value)| !value.is_empty());
+    let Some(whole) = &known.schema else { return fields(&pairs) };
+    let rows = arguments(known).map(|(name, rule)| {
+        let is_required = schema::list(whole, "required").iter().any(|one| one == name);
+        let default = if is_required { "(required)".into() } else { or_blank(rule.get("default")) };
+        vec![name.clone(), schema::words(rule), default, schema::text(rule, "description")]
+    });
+    let titles = ["ARGUMENT", "TAKES", "DEFAULT", "DESCRIPTION"];
+    format!("{}\n\n{}", fields(&pairs), table(&titles, rows, "no named arguments"))
+}
+
+fn arguments(known: &JobType) -> impl Iterator<Item = (&String, &Value)> {
+    known.schema.iter().filter_map(|schema| schema["properties"].as_object()).flatten()
+}
+
+fn workers(known: &JobType) -> String {
+    if known.workers.is_empty() { "none".to_owned() } else { known.workers.join(", ") }
+}

@@ -1,0 +1,105 @@
+//! `althing job cancel` and `retry`.
+
+use super::{
+    list::{Filter, PAGE_JOBS},
+    show,
+};
+use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{counted, printable},
+};
+use althing_operations::jobs::{JobRefusal, JobState, JobStatus, JobsChanged};
+use althing_protocol::{Error, Kind, Result, limits::BATCH_PAYLOADS_MAX};
+use serde_json::json;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Numbers of the jobs. Instead, --group, --type and --state select jobs
+    #[arg(value_name = "ID", required_unless_present = "filter", conflicts_with = "filter")]
+    ids: Vec<u64>,
+    #[command(flatten)]
+    filter: Filter,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Change {
+    Cancel,
+    Retry,
+}
+
+impl Change {
+    /// The operations for one job and for several, and the word for success.
+    fn names(self) -> (&'static str, &'static str, &'static str) {
+        match self {
+            Self::Cancel => ("action:jobs.cancel.v1", "action:jobs.cancel_many.v1", "cancelled"),
+            Self::Retry => ("action:jobs.retry.v1", "action:jobs.retry_many.v1", "retried"),
+        }
+    }
+
+    /// Some jobs are changed only if the user names their state.
+    fn suits(self, state: JobState, filter: &Filter) -> bool {
+        match (self, state) {
+            (Self::Cancel, JobState::Dead) => filter.state.is_some(),
+            (Self::Cancel, state) => state.is_open(),
+            // The retry of a group must not start a job that is meant for tomorrow.
+            (Self::Retry, JobState::Delayed) => filter.state.is_some(),
+            (Self::Retry, state) => matches!(state, JobState::Dead | JobState::Cancelled),
+        }
+    }
+}
+
+pub(super) async fn run(context: &Context, args: Args, change: Change) -> Outcome {
+    let (for_one, for_many, done) = change.names();
+    if let [id] = args.ids[..] {
+        let status: Answer<JobStatus> = context.act(for_one, json!({ "id": id })).await?;
+        return context.out.show(&status, || show::status(&status));
+    }
+    context.refuse_later("a change of several jobs")?;
+    let remote = context.remote().await?;
+    let is_named = !args.ids.is_empty();
+    let ids = if is_named { args.ids } else { select(&remote, &args.filter, change).await? };
+    let mut all = JobsChanged::default();
+    for (call, ids) in ids.chunks(BATCH_PAYLOADS_MAX).enumerate() {
+        let JobsChanged { jobs, refused } = remote.ask(for_many, json!({ "ids": ids })).await?;
+        all.jobs.extend(jobs);
+        all.refused.extend(refused.into_iter().map(|refusal| JobRefusal {
+            position: call * BATCH_PAYLOADS_MAX + refusal.position,
+            ..refusal
+        }));
+    }
+    if change == Change::Cancel && !is_named {
+        // A worker may have finished a job since the list.
+        all.refused.retain(|one| !matches!(one.error().kind, Kind::Conflict | Kind::NotFound));
+    }
+    context.out.show(&all, || format!("{done} {}", counted(all.jobs.len() as u64, "job")))?;
+    let Some(first) = all.refused.first().map(JobRefusal::error) else { return Ok(()) };
+    let jobs = counted(all.refused.len() as u64, "job");
+    let message = format!("{jobs}: not {done}; the first reason: {}", printable(&first.message));
+    Err(Error::new(first.kind, message).into())
+}
+
+async fn select(remote: &Remote, filter: &Filter, change: Change) -> Result<Vec<u64>> {
+    if let Some(name) = &filter.group {
+        // A misspelt group must not pass for a group without open jobs.
+        remote.call("query:jobs.group.v1", json!({ "name": name })).await?;
+    }
+    let (mut ids, mut next) = (Vec::new(), None);
+    loop {
+        let page = filter.page(remote, next, PAGE_JOBS).await?;
+        ids.extend(
+            page.jobs.iter().filter(|job| change.suits(job.state, filter)).map(|job| job.id),
+        );
+        next = page.next;
+        if next.is_none() {
+            // A job waits only for older jobs, and dies if one of them is dead or cancelled.
+            ids.sort_unstable();
+            ids.dedup();
+            if change == Change::Cancel {
+                ids.reverse();
+            }
+            return Ok(ids);
+        }
+    }
+}

@@ -1,0 +1,101 @@
+//! Waiting for jobs. A wait outlasts the absence of the node, as the jobs do.
+
+use super::{bar::Bar, plain, show};
+use crate::{
+    answer::Answer,
+    context::Remote,
+    exit::{Outcome, Stop},
+    output::{Output, or_blank, printable},
+};
+use althing_operations::jobs::{JobCounts, JobGroup, JobPage, JobState, ShownJob};
+use althing_protocol::{Error, Kind, Result};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+const PAUSE_MIN: Duration = Duration::from_millis(10);
+/// The longest pause between two questions.
+pub(super) const PAUSE_MAX: Duration = Duration::from_millis(500);
+
+/// Asks a node again and again.
+pub(super) struct Follower<'a> {
+    remote: &'a Remote,
+    pub bar: Bar,
+    begun: Instant,
+}
+
+impl<'a> Follower<'a> {
+    pub(super) fn new(remote: &'a Remote, bar: Bar) -> Self {
+        Self { remote, bar, begun: Instant::now() }
+    }
+
+    /// Runs an operation that is safe to repeat, until the node answers.
+    pub(super) async fn ask<T: DeserializeOwned>(
+        &self,
+        operation: &str,
+        input: Value,
+    ) -> Result<T> {
+        loop {
+            match self.remote.ask(operation, input.clone()).await {
+                Err(error) if error.kind == Kind::Unavailable || error.retry_after_ms.is_some() => {
+                    self.bar.note(format!("waiting for the node: {}", error.message));
+                    tokio::time::sleep(PAUSE_MAX).await;
+                }
+                answer => return answer,
+            }
+        }
+    }
+
+    /// The pauses grow with the wait, so a short job is not slowed, and a long job costs few reads.
+    pub(super) async fn pause(&self) {
+        tokio::time::sleep((self.begun.elapsed() / 10).clamp(PAUSE_MIN, PAUSE_MAX)).await;
+    }
+
+    /// The counts of a group. If its jobs wait for a person, says why.
+    pub(super) async fn group(&self, name: &str) -> Result<JobCounts> {
+        let JobGroup { counts, .. } =
+            self.ask("query:jobs.group.v1", json!({ "name": name })).await?;
+        if counts.running == 0 && counts.queued + counts.blocked > 0 {
+            let state = if counts.queued > 0 { JobState::Queued } else { JobState::Blocked };
+            let input = json!({ "group": name, "state": state, "limit": 1 });
+            let page: JobPage = self.ask("query:jobs.list.v1", input).await?;
+            page.jobs.iter().for_each(|job| self.note_if_stuck(job));
+        }
+        Ok(counts)
+    }
+
+    fn note_if_stuck(&self, job: &ShownJob) {
+        if let Some(waits) = job.waits.as_ref().filter(|waits| waits.is_stuck) {
+            self.bar.note(show::reason(waits));
+        }
+    }
+}
+
+/// Waits for the end of a job. Only the answer goes to stdout, and the exit code names the end.
+pub(super) async fn job(out: Output, remote: &Remote, id: u64) -> Outcome {
+    let job = ended(Follower::new(remote, Bar::spinner(out)), id).await?;
+    out.show(&job, || plain(job.value.as_deref().unwrap_or_default()))?;
+    if job.state == JobState::Dead {
+        let why = or_blank(job.error.as_deref().map(printable));
+        let message = format!("job {id}: is dead: {why}; see `althing job logs {id}`");
+        return Err(Error::new(Kind::GuestFailed, message).into());
+    }
+    out.note(&format!("job {id} is {}", job.state.word()));
+    show::written(&job).for_each(|path| out.note(&format!("wrote {path}")));
+    if job.state == JobState::Done { Ok(()) } else { Err(Stop::Refuted) }
+}
+
+async fn ended(follower: Follower<'_>, id: u64) -> Result<Answer<ShownJob>> {
+    loop {
+        let job: Answer<ShownJob> = follower.ask(show::SHOW, json!({ "id": id })).await?;
+        if !job.state.is_open() {
+            return Ok(job);
+        }
+        if let (JobState::Delayed, Some(error)) = (job.state, &job.error) {
+            follower.bar.note(format!("attempt {} failed: {error}", job.attempt));
+        }
+        follower.note_if_stuck(&job);
+        follower.bar.say(&format!("job {id} is {}  {}", job.state.word(), show::detail(&job)));
+        follower.pause().await;
+    }
+}

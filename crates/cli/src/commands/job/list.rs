@@ -1,0 +1,111 @@
+//! `althing job list` and `workers`.
+
+use super::{one_of, roughly, show};
+use crate::{
+    answer::Answer,
+    commands::names::Names,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{or_blank, preview, table},
+};
+use althing_operations::jobs::{JobPage, JobState, JobsOverview, ListInput, ShownJob, ShownWorker};
+use althing_protocol::{Result, v1};
+use clap::builder::NonEmptyStringValueParser;
+use serde_json::json;
+use std::time::Duration;
+
+/// Jobs of one page: as many as the node gives.
+pub(super) const PAGE_JOBS: u64 = 1_000;
+
+/// List jobs, newest first
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    #[command(flatten)]
+    filter: Filter,
+    /// The most jobs to list
+    #[arg(long, default_value_t = 50, value_parser = clap::value_parser!(u64).range(1..))]
+    limit: u64,
+}
+
+#[derive(Debug, clap::Args)]
+#[group(id = "filter")]
+pub(super) struct Filter {
+    /// The jobs in this state
+    #[arg(long, value_parser = one_of::<JobState>(states()))]
+    pub state: Option<JobState>,
+    /// The jobs of this group
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    pub group: Option<String>,
+    /// The jobs of this type
+    #[arg(long = "type", value_name = "TYPE", value_parser = NonEmptyStringValueParser::new())]
+    job_type: Option<String>,
+}
+
+fn states() -> impl Iterator<Item = &'static str> {
+    v1::JobState::OPEN.into_iter().chain(v1::JobState::ENDS).map(v1::JobState::word)
+}
+
+impl Filter {
+    pub(super) async fn page(
+        &self,
+        remote: &Remote,
+        next: Option<String>,
+        limit: u64,
+    ) -> Result<JobPage> {
+        let (state, group, job_type) = (self.state, self.group.clone(), self.job_type.clone());
+        let input = ListInput { state, group, job_type, next, limit: Some(limit.min(PAGE_JOBS)) };
+        remote.ask("query:jobs.list.v1", json!(input)).await
+    }
+}
+
+pub(super) async fn run(context: &Context, Args { filter, limit }: Args) -> Outcome {
+    let remote = context.remote().await?;
+    let mut all = filter.page(&remote, None, limit).await?;
+    while all.next.is_some() && (all.jobs.len() as u64) < limit {
+        let page = filter.page(&remote, all.next, limit - all.jobs.len() as u64).await?;
+        all.jobs.extend(page.jobs);
+        all.next = page.next;
+    }
+    let row = |job: &ShownJob| {
+        vec![
+            job.id.to_string(),
+            job.work.job_type.clone(),
+            job.state.word().to_owned(),
+            roughly(Duration::from_micros(all.now_us.saturating_sub(job.changed_us))),
+            or_blank(job.worker.as_ref()),
+            or_blank(job.work.inputs.first()),
+            preview(show::detail(job).as_bytes(), 80),
+        ]
+    };
+    context.out.show(&all, || {
+        let titles = ["ID", "TYPE", "STATE", "FOR", "WORKER", "INPUT", "DETAIL"];
+        let more = if all.next.is_some() { "\n(there may be more: --limit)" } else { "" };
+        table(&titles, all.jobs.iter().map(row), "no jobs") + more
+    })
+}
+
+pub(super) async fn overview(remote: &Remote) -> Result<Answer<JobsOverview>> {
+    remote.ask("query:jobs.overview.v1", json!({})).await
+}
+
+pub(super) async fn workers(context: &Context) -> Outcome {
+    let remote = context.remote().await?;
+    let overview = overview(&remote).await?;
+    let names = Names::of(context, &remote).await;
+    let row = |worker: &ShownWorker| {
+        let busy = format!("{} of {}", worker.running.len(), worker.slots);
+        let types = worker.types.iter().map(String::as_str);
+        let labels = worker.labels.iter().map(|(name, value)| format!("{name}={value}"));
+        vec![
+            worker.name.clone(),
+            names.or_short(&worker.key),
+            if worker.is_away { "away".to_owned() } else { busy },
+            Vec::from_iter(types.chain(worker.runs_tasks.then_some("all tasks"))).join(", "),
+            Vec::from_iter(labels).join(" "),
+        ]
+    };
+    context.out.show(&json!({ "workers": overview.json["workers"] }), || {
+        let titles = ["WORKER", "KEY", "JOBS", "RUNS", "LABELS"];
+        table(&titles, overview.workers.iter().map(row), "no workers; `althing worker` runs one")
+    })
+}

@@ -1,0 +1,57 @@
+//! `althing job logs`.
+
+use super::{bar::Bar, follow::Follower, plain};
+use crate::{
+    answer::Answer,
+    context::Context,
+    exit::{Outcome, Stop},
+    output::{Output, size},
+};
+use althing_operations::jobs::{JobLogs, LogsInput};
+use serde_json::json;
+use std::io::{Write as _, stdout};
+
+const LOGS: &str = "query:jobs.logs.v1";
+
+/// Print the end of the text that a job printed
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// Number of the job
+    id: u64,
+    /// Print further text until the job ends
+    #[arg(short, long)]
+    follow: bool,
+}
+
+pub(super) async fn run(context: &Context, Args { id, follow }: Args) -> Outcome {
+    let remote = context.remote().await?;
+    let follower = Follower::new(&remote, Bar::hidden(context.out));
+    let mut logs: Answer<JobLogs> = remote.ask(LOGS, json!({ "id": id })).await?;
+    while follow && logs.state.is_open() {
+        if !logs.text.is_empty() {
+            print(context.out, &logs, false)?;
+        }
+        follower.pause().await;
+        logs = follower.ask(LOGS, json!(LogsInput { id, from: logs.next })).await?;
+    }
+    if logs.next == 0 {
+        context.out.note(&format!("job {id} is {}, and has printed nothing", logs.state.word()));
+    }
+    print(context.out, &logs, true)
+}
+
+fn print(out: Output, logs: &Answer<JobLogs>, is_last: bool) -> Outcome {
+    if out.json() {
+        return out.item(logs, String::new);
+    }
+    if logs.dropped > 0 {
+        out.note(&format!("the realm no longer keeps {} before this text", size(logs.dropped)));
+    }
+    let mut text = plain(&logs.text);
+    // A worker may report in the middle of a line.
+    if !is_last && !logs.text.ends_with('\n') {
+        text.pop();
+    }
+    let mut out = stdout().lock();
+    out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(|e| Stop::of_stdout(&e))
+}

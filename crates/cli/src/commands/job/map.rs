@@ -1,0 +1,245 @@
+//! `althing job map`. The command keeps nothing on this machine: a second run sends the same requests,
+//! and their idempotency keys name the jobs of the first run.
+
+use super::{
+    bar::{Bar, Tally},
+    follow::{Follower, PAUSE_MAX},
+    list::{self, PAGE_JOBS},
+    sources::{Mapping, Source},
+    work::{Files, Work},
+};
+use crate::{
+    context::Context,
+    exit::Outcome,
+    output::{Output, counted, number, or_blank},
+};
+use althing_client::shell_word;
+use althing_operations::jobs::{JobCounts, JobPage, JobState, JobsChanged};
+use althing_protocol::{Kind, Result, limits};
+use clap::builder::NonEmptyStringValueParser;
+use serde::Serialize;
+use serde_json::json;
+use std::{
+    collections::{HashSet, VecDeque},
+    time::{Duration, Instant},
+};
+
+/// The JSON of one call stays well below the size of an envelope.
+const CALL_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX / 8;
+/// Failures that the command names.
+const NAMED_MAX: u64 = 10;
+/// Each refused request is an entry of the log, so the tries at a full queue become rare.
+const FULL_PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// Ask for one job for each capsule of a folder, and show the progress
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Results keep the sub-folders of their inputs. After Ctrl-C, the queued jobs go on. A second run of
+the same command adds jobs only for new and changed capsules. A new --group does everything again.
+
+The exit code is 0 if all jobs are done, 8 if a job is dead, and 1 if a job was cancelled.
+
+Examples:
+  althing job map photo-thumbnails --over /photos --to /processed_photos --ending .jpg,.png
+  althing job map transcode --over /films --to /films/small --require gpu=yes --no-wait")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    work: Work,
+    /// The folder of the realm with the inputs
+    #[arg(long, value_name = "PREFIX", value_parser = NonEmptyStringValueParser::new())]
+    over: String,
+    /// The folder of the realm for the results
+    #[arg(long, value_name = "PREFIX")]
+    to: String,
+    /// Only capsules whose names end so, in upper or lower case; may be repeated
+    #[arg(long, value_name = "TEXT", value_delimiter = ',', value_parser = NonEmptyStringValueParser::new())]
+    ending: Vec<String>,
+    /// The group of the jobs [default: the type, and a hash of the work and the folders]
+    #[arg(long, value_name = "NAME", value_parser = NonEmptyStringValueParser::new())]
+    group: Option<String>,
+    /// End as soon as all jobs are in the queue
+    #[arg(long)]
+    no_wait: bool,
+}
+
+#[derive(Default, Serialize)]
+struct Summary {
+    group: String,
+    inputs: u64,
+    /// Inputs that got a job in this run.
+    new: u64,
+    #[serde(flatten)]
+    tally: Tally,
+}
+
+pub(super) async fn run(context: &Context, args: Args) -> Outcome {
+    let out = context.out;
+    let mut work = args.work.read(&Files { input: Vec::new(), to: vec![args.to.clone()] })?;
+    let remote = context.remote().await?;
+    args.work.check(out, &remote, &mut work).await?;
+    let mapping = Mapping::new(work, &args.over, &args.to, args.group)?;
+    let follower = Follower::new(&remote, Bar::new(out));
+    let mut run = Run::begin(follower, mapping, &args.ending).await?;
+    let kept = list::overview(&remote).await?.rules.keep_jobs;
+    if run.summary.inputs > kept {
+        run.follower.bar.note(format!(
+            "the realm keeps only {} done jobs, so a second run would repeat the others; see \
+             `althing job rules --keep-jobs`",
+            number(kept)
+        ));
+    }
+    run.send_all().await?;
+    while run.look().await?.open() > 0 && !args.no_wait {
+        run.follower.pause().await;
+    }
+    report(out, &run.finish().await?)
+}
+
+fn report(out: Output, summary: &Summary) -> Outcome {
+    let Summary { group, inputs, new, tally } = summary;
+    out.show(summary, || {
+        format!("{}, {}: {tally}", counted(*inputs, "input"), counted(*new, "new job"))
+    })?;
+    if tally.left > 0 {
+        out.note(&format!("to follow the jobs: althing job watch --group {}", shell_word(group)));
+    } else if *new == 0 && tally.done == *inputs {
+        out.note("an earlier run did this work; to do it again, name a new --group");
+    }
+    tally.verdict(out, group)
+}
+
+/// One run of the command. Its group may also hold jobs of capsules that have changed or gone since.
+struct Run<'a> {
+    follower: Follower<'a>,
+    mapping: Mapping,
+    unsent: VecDeque<Source>,
+    /// The jobs of this run's inputs.
+    jobs: HashSet<u64>,
+    /// The counts of the group before this run.
+    before: JobCounts,
+    /// The jobs in `jobs` that were dead or cancelled when this run asked for them.
+    found: Tally,
+    summary: Summary,
+}
+
+impl<'a> Run<'a> {
+    async fn begin(follower: Follower<'a>, mapping: Mapping, endings: &[String]) -> Result<Self> {
+        let unsent = mapping.sources(&follower, endings).await?;
+        let (group, inputs) = (mapping.group.clone(), unsent.len() as u64);
+        let before = match follower.group(&group).await {
+            Err(error) if error.kind == Kind::NotFound => JobCounts::default(),
+            counts => counts?,
+        };
+        follower.bar.note(format!("the jobs have the group {group}"));
+        let summary = Summary { group, inputs, ..Summary::default() };
+        let (jobs, found) = Default::default();
+        Ok(Self { follower, mapping, unsent, jobs, before, found, summary })
+    }
+
+    /// If the queue is full, waits for room.
+    async fn send_all(&mut self) -> Result<()> {
+        let (mut count, mut moved) = (limits::BATCH_PAYLOADS_MAX, Instant::now());
+        while !self.unsent.is_empty() {
+            let unsent = self.unsent.len();
+            let is_full = self.send(count).await?;
+            let sent = unsent - self.unsent.len();
+            count = (2 * sent).clamp(1, limits::BATCH_PAYLOADS_MAX);
+            if sent > 0 {
+                moved = Instant::now();
+            }
+            let open = self.look().await?.open();
+            let next_try = Instant::now() + moved.elapsed().clamp(PAUSE_MAX, FULL_PAUSE_MAX);
+            while is_full && Instant::now() < next_try && self.look().await?.open() >= open {
+                self.follower.pause().await;
+            }
+        }
+        Ok(())
+    }
+
+    /// Asks for up to `count` jobs. Gives whether the queue is full.
+    async fn send(&mut self, count: usize) -> Result<bool> {
+        let mut bytes = 0;
+        let requests = self.unsent.iter().take(count).map(|one| json!(self.mapping.request(one)));
+        let requests = Vec::from_iter(requests.take_while(|request| {
+            let has_room = bytes < CALL_BYTES_MAX;
+            bytes += request.to_string().len();
+            has_room
+        }));
+        let mut sent = Vec::from_iter(self.unsent.drain(..requests.len()).map(Some));
+        let changed: JobsChanged =
+            self.follower.ask("action:jobs.dispatch_many.v1", json!({ "jobs": requests })).await?;
+        for job in &changed.jobs {
+            self.jobs.insert(job.id);
+            self.summary.new += u64::from(!job.existed);
+            self.found.failed += u64::from(job.state == JobState::Dead);
+            self.found.cancelled += u64::from(job.state == JobState::Cancelled);
+        }
+        for refusal in changed.refused.iter().rev() {
+            if refusal.error().kind != Kind::Exhausted {
+                return Err(refusal.error());
+            }
+            if let Some(source) = sent.get_mut(refusal.position).and_then(Option::take) {
+                self.unsent.push_front(source);
+            }
+        }
+        let Some(full) = changed.refused.first() else { return Ok(false) };
+        self.follower.bar.note(format!("waiting for room: {}", full.message));
+        Ok(true)
+    }
+
+    /// Reads the counts of the group, and moves the bar.
+    async fn look(&mut self) -> Result<JobCounts> {
+        if self.jobs.is_empty() {
+            return Ok(self.before);
+        }
+        let counts = self.follower.group(&self.mapping.group).await?;
+        let failed = (counts.dead + self.found.failed).saturating_sub(self.before.dead);
+        let cancelled =
+            (counts.cancelled + self.found.cancelled).saturating_sub(self.before.cancelled);
+        self.follower.bar.show(self.tally(counts, failed, cancelled), counts);
+        Ok(counts)
+    }
+
+    fn tally(&self, counts: JobCounts, failed: u64, cancelled: u64) -> Tally {
+        let others = (self.jobs.len() as u64).saturating_sub(failed + cancelled);
+        let open = counts.open().min(others);
+        Tally { done: others - open, failed, cancelled, left: open + self.unsent.len() as u64 }
+    }
+
+    /// The bar estimates. The summary looks at each job that is not done.
+    async fn finish(mut self) -> Result<Summary> {
+        let counts = self.look().await?;
+        let failed = self.count(JobState::Dead, counts.dead, self.before.dead).await?;
+        let cancelled =
+            self.count(JobState::Cancelled, counts.cancelled, self.before.cancelled).await?;
+        Ok(Summary { tally: self.tally(counts, failed, cancelled), ..self.summary })
+    }
+
+    /// This run's jobs in `state`. The group has `now` jobs in that state, and had `before`.
+    async fn count(&self, state: JobState, now: u64, before: u64) -> Result<u64> {
+        if now == 0 {
+            return Ok(0);
+        }
+        let mut input = json!({ "group": self.mapping.group, "state": state, "limit": PAGE_JOBS });
+        let (mut own, mut others) = (0, 0);
+        loop {
+            let page: JobPage = self.follower.ask("query:jobs.list.v1", input.clone()).await?;
+            for job in page.jobs {
+                if !self.jobs.contains(&job.id) {
+                    others += 1;
+                    continue;
+                }
+                own += 1;
+                if own <= NAMED_MAX && state == JobState::Dead {
+                    let (path, why) = (job.work.inputs.concat(), or_blank(job.error));
+                    self.follower.bar.note(format!("job {}, {path}: {why}", job.id));
+                }
+            }
+            // A failure counts even if the realm no longer keeps its job.
+            let Some(next) = page.next else {
+                return Ok(own.max(now.saturating_sub(before.max(others))));
+            };
+            input["next"] = next.into();
+        }
+    }
+}

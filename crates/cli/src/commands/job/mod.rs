@@ -1,0 +1,114 @@
+//! `althing job`: work that one machine asks for and a worker does.
+
+mod bar;
+mod catalogue;
+mod change;
+mod follow;
+mod install;
+mod list;
+mod logs;
+mod map;
+mod rules;
+mod schedule;
+mod show;
+mod sources;
+mod submit;
+mod watch;
+mod work;
+mod zone;
+
+use crate::{context::Context, exit::Outcome, output::printable, values};
+use change::Change;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use serde::de::DeserializeOwned;
+use std::time::Duration;
+
+/// Ask for work that a worker of the realm does
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+A job waits in the realm until a worker takes it. `althing worker` runs a worker.
+
+Examples:
+  althing job install photo-thumbnails
+  althing job submit photo-thumbnails --input /photos/a.jpg --to /processed_photos --wait
+  althing job map photo-thumbnails --over /photos --to /processed_photos
+  althing job list --state dead
+  althing job show 7")]
+pub(crate) enum Command {
+    Submit(submit::Args),
+    Map(map::Args),
+    /// List the types of jobs, or describe one type and its arguments
+    Types {
+        /// The type to describe
+        name: Option<String>,
+    },
+    #[command(visible_alias = "ls")]
+    List(list::Args),
+    /// Describe a job, and say why it waits
+    Show {
+        /// Number of the job
+        id: u64,
+    },
+    Logs(logs::Args),
+    /// End jobs that wait or run, or dismiss dead jobs
+    Cancel(change::Args),
+    /// Run dead or cancelled jobs again, or end the wait of a delayed job
+    Retry(change::Args),
+    Watch(watch::Args),
+    #[command(subcommand)]
+    Schedule(schedule::Command),
+    /// List the workers, with their labels and their jobs
+    Workers,
+    /// Let no worker take further jobs. Running jobs go on
+    Pause(rules::Selected),
+    /// End one pause, or all pauses
+    Resume(rules::Selected),
+    Rules(rules::Args),
+    Install(install::Args),
+    Uninstall(install::Uninstall),
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    match command {
+        Command::Submit(args) => submit::run(context, args).await,
+        Command::Map(args) => map::run(context, args).await,
+        Command::Types { name } => catalogue::types(context, name.as_deref()).await,
+        Command::List(args) => list::run(context, args).await,
+        Command::Show { id } => show::run(context, id).await,
+        Command::Logs(args) => logs::run(context, args).await,
+        Command::Cancel(args) => change::run(context, args, Change::Cancel).await,
+        Command::Retry(args) => change::run(context, args, Change::Retry).await,
+        Command::Watch(args) => watch::run(context, args).await,
+        Command::Schedule(command) => schedule::run(context, command).await,
+        Command::Workers => list::workers(context).await,
+        Command::Pause(args) => rules::pause(context, args).await,
+        Command::Resume(args) => rules::resume(context, args).await,
+        Command::Rules(args) => rules::run(context, args).await,
+        Command::Install(args) => install::run(context, args).await,
+        Command::Uninstall(args) => install::uninstall(context, args).await,
+    }
+}
+
+/// Reads a flag as the enum whose JSON has these words.
+fn one_of<T: DeserializeOwned + Clone + Send + Sync + 'static>(
+    words: impl IntoIterator<Item = &'static str>,
+) -> impl TypedValueParser<Value = T> {
+    PossibleValuesParser::new(words).try_map(|word| serde_json::from_value(word.into()))
+}
+
+/// Reads a duration as microseconds.
+fn duration_us(text: &str) -> Result<u64, String> {
+    u64::try_from(values::duration(text)?.as_micros()).map_err(|_| "is too long".to_owned())
+}
+
+/// A duration in its two largest units, like `3h 20m`.
+fn roughly(duration: Duration) -> String {
+    let text = humantime::format_duration(Duration::from_secs(duration.as_secs())).to_string();
+    Vec::from_iter(text.split(' ').take(2)).join(" ")
+}
+
+/// Text of a job for a terminal. Only tabs and line ends keep their effect.
+fn plain(text: &str) -> String {
+    let line = |line: &str| Vec::from_iter(line.split('\t').map(printable)).join("\t") + "\n";
+    text.lines().map(line).collect()
+}

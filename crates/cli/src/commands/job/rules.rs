@@ -1,0 +1,139 @@
+//! `althing job rules`, `pause` and `resume`.
+
+use super::{catalogue, duration_us, list};
+use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{Output, counted, fields, printable},
+};
+use althing_operations::jobs::{ConfigureInput, JobRules, JobType};
+use serde_json::json;
+use std::time::Duration;
+
+const SELECTORS: &str = "\
+A selector is '*' for all jobs, type=NAME for the jobs of a type, and gpu or gpu=yes for the jobs
+that require this label.";
+
+/// Show or change the rules of the queue
+#[derive(Debug, clap::Args)]
+#[command(after_help = format!("{SELECTORS}
+
+Examples:
+  althing job rules --limit gpu=1 --limit type=transcode=2
+  althing job rules --keep 30d"))]
+pub(crate) struct Args {
+    /// Keep a job that has ended, and its idempotency key, for this time
+    #[arg(long, value_name = "DURATION", value_parser = duration_us)]
+    keep: Option<u64>,
+    /// Keep at most this number of jobs in each of the states done, dead and cancelled
+    #[arg(long, value_name = "NUMBER")]
+    keep_jobs: Option<u64>,
+    /// The most open jobs of one author
+    #[arg(long, value_name = "NUMBER")]
+    queue_jobs: Option<u64>,
+    /// The most such jobs that run at once in the whole realm; may be repeated
+    #[arg(long, value_name = "SELECTOR=NUMBER", value_parser = limit)]
+    limit: Vec<(String, u32)>,
+    /// End a limit; may be repeated
+    #[arg(long, value_name = "SELECTOR")]
+    unlimit: Vec<String>,
+}
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = SELECTORS)]
+pub(crate) struct Selected {
+    /// The jobs of the pause [default: all jobs]
+    selector: Option<String>,
+}
+
+fn limit(text: &str) -> Result<(String, u32), &'static str> {
+    let parts = text.rsplit_once('=');
+    let limit = parts.and_then(|(selector, jobs)| Some((selector.to_owned(), jobs.parse().ok()?)));
+    limit.ok_or("wants SELECTOR=NUMBER, like gpu=1 or type=transcode=2")
+}
+
+pub(super) async fn run(context: &Context, args: Args) -> Outcome {
+    let Args { keep: keep_us, keep_jobs, queue_jobs, limit, unlimit } = args;
+    if keep_us.or(keep_jobs).or(queue_jobs).is_none() && limit.is_empty() && unlimit.is_empty() {
+        let overview = list::overview(&context.remote().await?).await?;
+        return context.out.show(&overview.json["rules"], || described(&overview.rules));
+    }
+    let limit = limit.into_iter().collect();
+    let input = ConfigureInput {
+        keep_us,
+        keep_jobs,
+        queue_jobs,
+        limit,
+        unlimit,
+        ..ConfigureInput::default()
+    };
+    configure(context.out, &context.remote().await?, input, described).await
+}
+
+pub(super) async fn pause(context: &Context, Selected { selector }: Selected) -> Outcome {
+    let pause = vec![selector.unwrap_or_else(|| "*".to_owned())];
+    let input = ConfigureInput { pause, ..ConfigureInput::default() };
+    configure(context.out, &context.remote().await?, input, pauses).await
+}
+
+pub(super) async fn resume(context: &Context, Selected { selector }: Selected) -> Outcome {
+    let remote = context.remote().await?;
+    let resume = match selector {
+        Some(selector) => vec![selector],
+        None => list::overview(&remote).await?.output.rules.paused,
+    };
+    let input = ConfigureInput { resume, ..ConfigureInput::default() };
+    configure(context.out, &remote, input, pauses).await
+}
+
+async fn configure(
+    out: Output,
+    remote: &Remote,
+    input: ConfigureInput,
+    words: fn(&JobRules) -> String,
+) -> Outcome {
+    let rules: Answer<JobRules> = remote.ask("action:jobs.configure.v1", json!(input)).await?;
+    out.show(&rules, || words(&rules))?;
+    // The rules have changed, so a failed read must not fail the command.
+    for JobType { name, .. } in catalogue::ask(remote).await.iter().flat_map(|all| &all.types) {
+        if input.pause.contains(name) || input.limit.contains_key(name) {
+            out.note(&format!(
+                "{name} selects a label; for the jobs of that type, write type={name}"
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn pauses(rules: &JobRules) -> String {
+    if rules.paused.is_empty() {
+        return "no job is paused".to_owned();
+    }
+    let paused = Vec::from_iter(rules.paused.iter().map(|selector| meaning(selector)));
+    format!("paused: {}", printable(&paused.join("; ")))
+}
+
+fn described(rules: &JobRules) -> String {
+    let keep = humantime::format_duration(Duration::from_micros(rules.keep_us));
+    let mut pairs = vec![
+        ("keep", format!("{keep}, and up to {} of each end", counted(rules.keep_jobs, "job"))),
+        ("queue", format!("up to {} of each author", counted(rules.queue_jobs, "open job"))),
+    ];
+    let limits = rules.limits.iter();
+    pairs.extend(
+        limits
+            .map(|(selector, jobs)| ("limit", format!("{jobs} at once of {}", meaning(selector)))),
+    );
+    pairs.extend(rules.paused.iter().map(|selector| ("paused", meaning(selector))));
+    fields(&pairs)
+}
+
+/// In words, so that a user sees if the name of a type was read as a label.
+fn meaning(selector: &str) -> String {
+    match selector {
+        "*" => "all jobs".to_owned(),
+        _ if selector.starts_with("type=") => format!("the jobs with {selector}"),
+        _ => format!("the jobs that require the label {selector}"),
+    }
+}

@@ -1,0 +1,151 @@
+//! `althing job schedule`.
+
+use super::{
+    one_of, show,
+    work::{Files, Work},
+    zone::Zone,
+};
+use crate::{
+    answer::Answer,
+    commands::inline,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{fields, or_blank, printable, table, time},
+};
+use althing_operations::jobs::{JobSchedules, Missed, Overlap, ScheduleInput, ShownSchedule};
+use althing_protocol::{Error, Result};
+use serde_json::json;
+
+/// Ask for a job at fixed times, as cron does
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+Examples:
+  althing job schedule set nightly '30 2 * * *' backup --zone Europe/Berlin
+  althing job schedule set meter '*/15 * * * *' read-meter --missed none
+  althing job schedule list
+  althing job schedule rm nightly")]
+pub(crate) enum Command {
+    /// Make a schedule, or replace the schedule of the same name
+    Set(Box<Set>),
+    /// List the schedules
+    #[command(visible_alias = "ls")]
+    List,
+    /// Describe a schedule, with its next firings
+    Show {
+        /// Name of the schedule
+        name: String,
+    },
+    /// Remove a schedule. Its jobs stay
+    #[command(visible_alias = "remove")]
+    Rm {
+        /// Name of the schedule
+        name: String,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Set {
+    /// Name of the schedule
+    name: String,
+    /// Minute, hour, day, month and weekday in quotes, like '30 2 * * mon-fri'; or @daily
+    cron: String,
+    #[command(flatten)]
+    work: Work,
+    #[command(flatten)]
+    files: Files,
+    /// A time zone like Europe/Berlin, or its POSIX rule [default: the zone of this machine]
+    #[arg(long)]
+    zone: Option<String>,
+    /// The jobs for firings that pass while the realm is off
+    #[arg(long, default_value = "one", value_parser = one_of::<Missed>(["one", "all", "none"]))]
+    missed: Missed,
+    /// The fate of a firing while the previous job is open
+    #[arg(long, default_value = "skip", value_parser = one_of::<Overlap>(["skip", "queue", "allow"]))]
+    overlap: Overlap,
+}
+
+pub(super) async fn run(context: &Context, command: Command) -> Outcome {
+    let remote = context.remote().await?;
+    match command {
+        Command::Set(args) => set(context, &remote, *args).await,
+        Command::List => {
+            let all = all(&remote).await?;
+            let titles = ["NAME", "CRON", "ZONE", "TYPE", "NEXT (UTC)", "LAST JOB", "SKIPPED"];
+            context.out.show(&all, || table(&titles, all.schedules.iter().map(row), "no schedules"))
+        }
+        Command::Show { name } => {
+            let schedule = find(&remote, &name).await?;
+            context.out.show(&schedule, || described(&schedule))
+        }
+        Command::Rm { name } => {
+            let done = remote.call("action:jobs.unschedule.v1", json!({ "name": name })).await?;
+            context.out.show(&done, || format!("removed schedule {}", printable(&name)))
+        }
+    }
+}
+
+async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
+    let zone = args.zone.as_deref().map_or_else(Zone::of_machine, Zone::of_flag)?;
+    if zone.is_irregular {
+        context.out.note(&format!(
+            "this zone has changes of the clock that no POSIX rule can express; the schedule follows \
+             {} only",
+            zone.rule
+        ));
+    }
+    let mut work = args.work.read(&args.files)?;
+    args.work.check(context.out, remote, &mut work).await?;
+    let Set { name, cron, missed, overlap, .. } = args;
+    let (zone, zone_name) = (Some(zone.rule), zone.name);
+    let input = ScheduleInput { name, cron, zone, zone_name, missed, overlap, work };
+    let set: ShownSchedule = remote.ask("action:jobs.schedule.v1", json!(input)).await?;
+    // Only the query has the later firings, and the caller may lack its grant.
+    let schedule = find(remote, &input.name).await.unwrap_or(set);
+    context.out.show(&schedule, || described(&schedule))
+}
+
+async fn all(remote: &Remote) -> Result<Answer<JobSchedules>> {
+    remote.ask("query:jobs.schedules.v1", json!({})).await
+}
+
+async fn find(remote: &Remote, name: &str) -> Result<ShownSchedule> {
+    all(remote).await?.output.schedules.into_iter().find(|one| one.name == name).ok_or_else(|| {
+        Error::not_found(format!("schedule {name:?}: not there; see `althing job schedule list`"))
+    })
+}
+
+fn row(schedule: &ShownSchedule) -> Vec<String> {
+    vec![
+        schedule.name.clone(),
+        schedule.cron.clone(),
+        schedule.zone_name.as_ref().unwrap_or(&schedule.zone).clone(),
+        schedule.work.job_type.clone(),
+        next(schedule),
+        or_blank(schedule.last_job),
+        or_blank(schedule.skipped.as_ref()),
+    ]
+}
+
+fn described(schedule: &ShownSchedule) -> String {
+    let mut pairs = vec![
+        ("schedule", schedule.name.clone()),
+        ("cron", schedule.cron.clone()),
+        ("zone", or_blank(schedule.zone_name.as_ref())),
+        ("zone rule", schedule.zone.clone()),
+        ("missed", inline(&json!(schedule.missed))),
+        ("overlap", inline(&json!(schedule.overlap))),
+    ];
+    pairs.extend(show::work(&schedule.work));
+    pairs.extend([
+        ("last job", or_blank(schedule.last_job)),
+        ("skipped", or_blank(schedule.skipped.as_ref())),
+        ("next (UTC)", next(schedule)),
+    ]);
+    pairs.extend(schedule.later_us.iter().map(|us| ("then", time(*us))));
+    pairs.retain(|(_, value)| !value.is_empty());
+    fields(&pairs)
+}
+
+fn next(schedule: &ShownSchedule) -> String {
+    schedule.next_us.map_or_else(|| "never".to_owned(), time)
+}

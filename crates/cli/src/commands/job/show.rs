@@ -1,0 +1,105 @@
+//! `althing job show`, and the words for one job.
+
+use crate::{
+    answer::Answer,
+    commands::names::Names,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{fields, number, or_blank, time},
+};
+use althing_operations::jobs::{JobProgress, JobState, JobStatus, JobWait, JobWork, ShownJob};
+use althing_protocol::Result;
+use serde_json::json;
+
+pub(super) const SHOW: &str = "query:jobs.show.v1";
+
+pub(super) async fn ask(remote: &Remote, id: u64) -> Result<Answer<ShownJob>> {
+    remote.ask(SHOW, json!({ "id": id })).await
+}
+
+pub(super) async fn run(context: &Context, id: u64) -> Outcome {
+    let remote = context.remote().await?;
+    let job = ask(&remote, id).await?;
+    let names = Names::of(context, &remote).await;
+    context.out.show(&job, || described(&job, &names))
+}
+
+fn described(job: &ShownJob, names: &Names) -> String {
+    let waits = job.waits.as_ref();
+    let lost = if job.lost > 0 { format!(", {} lost the lease", job.lost) } else { String::new() };
+    let mut pairs = vec![
+        ("job", job.id.to_string()),
+        ("state", format!("{} since {}", job.state.word(), time(job.changed_us))),
+        ("waits", or_blank(waits.map(|waits| &waits.text))),
+        ("remedy", or_blank(waits.and_then(|waits| waits.remedy.as_ref()))),
+    ];
+    pairs.extend(work(&job.work));
+    pairs.extend([
+        ("author", names.or_key(&job.author)),
+        ("requested", format!("{}, entry {}", time(job.requested_us), job.requested)),
+        ("group", or_blank(job.group.as_ref())),
+        ("schedule", or_blank(job.schedule.as_ref())),
+        ("starts", or_blank(job.start_us.map(time))),
+        ("attempts", format!("{} of {}{lost}", job.attempt, or_blank(job.work.attempts))),
+        ("worker", or_blank(job.worker.as_ref())),
+        ("progress", or_blank(job.progress.as_ref().map(progress))),
+    ]);
+    for (name, text) in [("error", &job.error), ("answer", &job.value)] {
+        pairs.extend(text.iter().flat_map(|text| text.lines()).map(|line| (name, line.into())));
+    }
+    pairs.extend(written(job).map(|path| ("wrote", path)));
+    pairs.retain(|(_, value)| !value.is_empty());
+    fields(&pairs)
+}
+
+/// Names and values; a value is empty if the work does not have it.
+pub(super) fn work(work: &JobWork) -> Vec<(&'static str, String)> {
+    let arguments = (!work.arguments.is_empty()).then(|| json!(work.arguments));
+    let mut pairs = vec![("type", work.job_type.clone()), ("arguments", or_blank(arguments))];
+    pairs.extend(work.inputs.iter().map(|input| ("input", input.clone())));
+    pairs.extend(work.places.iter().map(|place| ("to", place.clone())));
+    pairs.extend([
+        ("folder", or_blank(work.folder.as_ref())),
+        ("requires", work.requires.join(", ")),
+        ("priority", or_blank(work.priority.filter(|priority| *priority != 0))),
+        ("deadline", or_blank(work.deadline_at_us.map(time))),
+    ]);
+    pairs
+}
+
+/// The paths that the result put.
+pub(super) fn written(job: &ShownJob) -> impl Iterator<Item = String> {
+    let more = (job.written_count as usize).saturating_sub(job.written.len());
+    job.written.iter().cloned().chain((more > 0).then(|| format!("{more} more")))
+}
+
+pub(super) fn status(status: &JobStatus) -> String {
+    let existed = if status.existed { "exists already, and " } else { "" };
+    format!("job {} {existed}is {}", status.id, status.state.word())
+}
+
+pub(super) fn reason(waits: &JobWait) -> String {
+    match &waits.remedy {
+        Some(remedy) => format!("{}; try: {remedy}", waits.text),
+        None => waits.text.clone(),
+    }
+}
+
+/// The most useful fact about a job in its state.
+pub(super) fn detail(job: &ShownJob) -> String {
+    match job.state {
+        JobState::Running => or_blank(job.progress.as_ref().map(progress)),
+        JobState::Done => or_blank(job.written.first().or(job.value.as_ref())).trim_end().into(),
+        JobState::Dead | JobState::Cancelled => or_blank(job.error.as_ref()),
+        _ => or_blank(job.waits.as_ref().map(|waits| &waits.text)),
+    }
+}
+
+fn progress(JobProgress { done, total, note }: &JobProgress) -> String {
+    let steps = match (*done, *total) {
+        (0, 0) => String::new(),
+        (done, 0) => number(done),
+        (done, total) => format!("{} of {}", number(done), number(total)),
+    };
+    format!("{steps} {note}").trim().to_owned()
+}

@@ -1,0 +1,99 @@
+//! The capsules that `althing job map` works on, and the request for each of them.
+
+use super::follow::Follower;
+use crate::{commands::capsule::select::folder, output::counted};
+use althing_capsules::{
+    limits::PAGE_ITEMS_MAX, operations::capsule::CapsulePage, path::is_reserved,
+};
+use althing_operations::jobs::{DispatchInput, JobWork};
+use althing_protocol::{Error, Result};
+use serde_json::{Value, json};
+use std::collections::VecDeque;
+
+/// One version of a capsule.
+pub(super) struct Source {
+    pub path: String,
+    /// A hash would not do: if a file changes and changes back, its result is out of date.
+    revision: u64,
+}
+
+/// The same work for each capsule of a folder.
+pub(super) struct Mapping {
+    pub group: String,
+    work: JobWork,
+    /// Both folders end with a slash.
+    over: String,
+    to: String,
+    /// The hash of everything that decides the results, without the inputs.
+    recipe: String,
+}
+
+impl Mapping {
+    pub(super) fn new(work: JobWork, over: &str, to: &str, group: Option<String>) -> Result<Self> {
+        let (over, to) = (folder(over.trim_end_matches('/')), folder(to.trim_end_matches('/')));
+        if over == to {
+            return Err(Error::invalid(format!(
+                "--to {to}: is the folder of --over, so the next run would take results for inputs; \
+                 name another folder, like {to}results"
+            )));
+        }
+        let recipe = digest(json!([work.job_type, work.arguments, work.requires, over, to]));
+        let name = work.job_type.rsplit('/').next().unwrap_or_default();
+        let group = group.unwrap_or_else(|| format!("{name:.40}-{recipe:.8}"));
+        Ok(Self { group, work, over, to, recipe })
+    }
+
+    /// The capsules to work on. With `endings`, only the capsules whose names end so, in any case.
+    pub(super) async fn sources(
+        &self,
+        follower: &Follower<'_>,
+        endings: &[String],
+    ) -> Result<VecDeque<Source>> {
+        let endings = Vec::from_iter(endings.iter().map(|ending| ending.to_lowercase()));
+        let mut input = json!({ "prefix": self.over, "recursive": true, "limit": PAGE_ITEMS_MAX });
+        let mut sources = VecDeque::new();
+        loop {
+            let page: CapsulePage = follower.ask("query:capsule.list.v1", input.clone()).await?;
+            let taken = page.capsules.into_iter().filter(|one| self.takes(&one.path, &endings));
+            sources.extend(taken.map(|one| Source { path: one.path, revision: one.revision }));
+            follower.bar.say(&format!("found {}", counted(sources.len() as u64, "capsule")));
+            let Some(next) = page.next else { break };
+            input["after"] = next.into();
+        }
+        if sources.is_empty() {
+            let such = if endings.is_empty() { "" } else { " with such an ending" };
+            return Err(Error::not_found(format!(
+                "folder {}: has no capsules{such}; `althing capsule list` shows the realm's folders",
+                self.over
+            )));
+        }
+        Ok(sources)
+    }
+
+    fn takes(&self, path: &str, endings: &[String]) -> bool {
+        let is_result = self.to.starts_with(&self.over) && path.starts_with(&self.to);
+        // Clients of S3 mark a folder by an empty capsule whose path ends with a slash.
+        if is_result || is_reserved(path) || path.ends_with('/') {
+            return false;
+        }
+        let path = path.to_lowercase();
+        endings.is_empty() || endings.iter().any(|ending| path.ends_with(ending))
+    }
+
+    pub(super) fn request(&self, Source { path, revision }: &Source) -> DispatchInput {
+        let below = path.strip_prefix(&self.over).and_then(|rest| rest.rsplit_once('/'));
+        let folder = below.map(|(folder, _)| folder.to_owned());
+        DispatchInput {
+            work: JobWork { inputs: vec![path.clone()], folder, ..self.work.clone() },
+            idempotency_key: Some(digest(json!([self.recipe, self.group, path, revision]))),
+            group: Some(self.group.clone()),
+            ..DispatchInput::default()
+        }
+    }
+}
+
+/// 128 bits, whatever the order of the fields.
+fn digest(mut value: Value) -> String {
+    value.sort_all_objects();
+    blake3::hash(value.to_string().as_bytes()).to_hex()[..32].to_owned()
+}

@@ -1,0 +1,123 @@
+//! `althing job submit`.
+
+use super::{
+    duration_us, follow, show,
+    work::{Files, Work},
+};
+use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::Output,
+};
+use althing_operations::jobs::{DispatchInput, JobStatus};
+use althing_protocol::Kind;
+use serde_json::json;
+use std::time::UNIX_EPOCH;
+
+const DISPATCH: &str = "action:jobs.dispatch.v1";
+
+/// Ask for one job
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+With --wait, the exit code is 0 if the job is done, 8 if it is dead, and 1 if it was cancelled.
+Ctrl-C ends only the wait.
+
+Examples:
+  althing job submit photo-thumbnails '{\"size\": 128}' --input /photos/a.jpg --to /small --wait
+  althing job submit transcode --input /films/a.mov --to /small --require gpu=yes
+  althing job submit report --after 7 --after 8
+  althing --key phone --later job submit backup")]
+pub(crate) struct Args {
+    #[command(flatten)]
+    work: Work,
+    #[command(flatten)]
+    files: Files,
+    /// Start only when this job is done; may be repeated
+    #[arg(long, value_name = "ID", value_delimiter = ',')]
+    after: Vec<u64>,
+    /// Start no sooner than this long after the request: 90s, 12h, 30d
+    #[arg(long = "in", value_name = "DURATION", value_parser = duration_us, conflicts_with = "at")]
+    delay: Option<u64>,
+    /// Start no sooner than at this time in UTC, like 2030-12-24T18:00:00Z
+    #[arg(long, value_name = "TIME", value_parser = time_us)]
+    at: Option<u64>,
+    /// If the realm keeps a job of yours with this key, make no second job
+    #[arg(long, value_name = "TEXT")]
+    idempotency_key: Option<String>,
+    /// Put the job into this group, for list, watch, cancel and retry
+    #[arg(long, value_name = "NAME")]
+    group: Option<String>,
+    /// Wait for the end of the job, and print its answer
+    #[arg(long)]
+    wait: bool,
+}
+
+/// A time without a zone is refused, because the user may mean local time.
+fn time_us(text: &str) -> Result<u64, &'static str> {
+    let since =
+        humantime::parse_rfc3339(text).ok().and_then(|at| at.duration_since(UNIX_EPOCH).ok());
+    let us = since.and_then(|since| u64::try_from(since.as_micros()).ok());
+    us.ok_or("is no time in UTC; write it like 2030-12-24T18:00:00Z, or use --in")
+}
+
+pub(super) async fn run(context: &Context, args: Args) -> Outcome {
+    let out = context.out;
+    let mut input = DispatchInput {
+        work: args.work.read(&args.files)?,
+        idempotency_key: args.idempotency_key,
+        after: args.after,
+        start_at_us: args.at,
+        start_in_us: args.delay,
+        group: args.group,
+    };
+    if args.wait {
+        context.refuse_later("--wait")?;
+    }
+    if context.globals.later {
+        note_no_place(out, &input);
+    }
+    context.defer(DISPATCH, &json!(input))?;
+    let remote = context.remote().await?;
+    if args.wait {
+        // A caller who may not see jobs learns that before a job exists.
+        remote.call("query:jobs.list.v1", json!({ "limit": 1 })).await?;
+    }
+    args.work.check(out, &remote, &mut input.work).await?;
+    note_no_place(out, &input);
+    note_missing_inputs(out, &remote, &input).await;
+    let mut status: Answer<JobStatus> = remote.ask(DISPATCH, json!(input)).await?;
+    if args.wait {
+        out.note(&show::status(&status));
+        return follow::job(out, &remote, status.id).await;
+    }
+    // The job exists now, so a failed read must not fail the command.
+    let waits = show::ask(&remote, status.id).await.ok().and_then(|job| job.output.waits);
+    status.json["waits"] = json!(waits);
+    out.show(&status, || show::status(&status))?;
+    if let Some(waits) = waits.filter(|waits| waits.is_stuck) {
+        out.note(&show::reason(&waits));
+    }
+    Ok(())
+}
+
+fn note_no_place(out: Output, DispatchInput { work, .. }: &DispatchInput) {
+    if work.places.is_empty() && !work.inputs.is_empty() {
+        out.note("without --to, the job can write no files");
+    }
+}
+
+/// A missing input is no error: the capsule may arrive before a worker takes the job.
+async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput) {
+    if out.json() || !input.after.is_empty() {
+        return;
+    }
+    for path in &input.work.inputs {
+        let found = remote.call("query:capsule.stat.v1", json!({ "path": path })).await;
+        if found.is_err_and(|error| error.kind == Kind::NotFound) {
+            out.note(&format!(
+                "input {path} is not in the realm; `althing capsule put` adds a file"
+            ));
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! The flags that describe the work of a job, for `submit`, `map` and `schedule set`.
+
+use super::{catalogue, duration_us};
+use crate::{context::Remote, output::Output, values::Source};
+use althing_capsules::path;
+use althing_operations::jobs::JobWork;
+use althing_protocol::{Error, Kind, Result, json, limits::JOB_SPEC_BYTES_MAX};
+use serde_json::{Map, Value};
+
+/// A file may have indents, and two bytes a character.
+const ARGUMENTS_BYTES_MAX: usize = 8 * JOB_SPEC_BYTES_MAX;
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Work {
+    /// A name that `althing job types` lists, or the path of a capsule with a task package
+    #[arg(value_name = "TYPE")]
+    job_type: String,
+    /// A JSON object: text, @FILE, or @- for stdin
+    arguments: Option<Source>,
+    /// A label that the worker must have: gpu=yes, 'memory>=8GiB', member=desktop; may be repeated
+    #[arg(long, value_name = "CONDITION")]
+    require: Vec<String>,
+    /// After this number of failed attempts, the job is dead [default: 3]
+    #[arg(long, value_name = "NUMBER")]
+    attempts: Option<u32>,
+    /// Higher numbers run first [default: 0]
+    #[arg(long, value_name = "NUMBER", allow_negative_numbers = true)]
+    priority: Option<i32>,
+    /// The longest wait after the first failure; each further failure doubles it [default: 10s]
+    #[arg(long, value_name = "DURATION", value_parser = duration_us)]
+    backoff: Option<u64>,
+    /// If the job is not done this long after its earliest start, it is dead
+    #[arg(long, value_name = "DURATION", value_parser = duration_us)]
+    deadline: Option<u64>,
+    /// Do not compare type and arguments with `althing job types`
+    #[arg(long)]
+    unchecked: bool,
+}
+
+#[derive(Debug, clap::Args)]
+pub(super) struct Files {
+    /// A capsule that the job reads; may be repeated
+    #[arg(long, value_name = "PATH")]
+    pub input: Vec<String>,
+    /// A folder that the result may write; may be repeated. Files go to the first folder
+    #[arg(long, value_name = "PATH")]
+    pub to: Vec<String>,
+}
+
+impl Work {
+    /// Needs no node.
+    pub(super) fn read(&self, files: &Files) -> Result<JobWork> {
+        Ok(JobWork {
+            job_type: self.job_type.clone(),
+            arguments: self.arguments.as_ref().map(object).transpose()?.unwrap_or_default(),
+            inputs: files.input.iter().map(|input| path::parse(input)).collect::<Result<_>>()?,
+            places: files.to.iter().map(|to| place(to)).collect::<Result<_>>()?,
+            requires: self.require.clone(),
+            attempts: self.attempts,
+            priority: self.priority,
+            backoff_us: self.backoff,
+            deadline_in_us: self.deadline,
+            ..JobWork::default()
+        })
+    }
+
+    /// Compares `work` with the catalogue. If `work` has no place, it gets the place of its type.
+    pub(super) async fn check(
+        &self,
+        out: Output,
+        remote: &Remote,
+        work: &mut JobWork,
+    ) -> Result<()> {
+        let types = match catalogue::ask(remote).await {
+            Ok(answer) => answer.output.types,
+            // The grant for requests is enough to ask for a job.
+            Err(error) if error.kind == Kind::Denied => return Ok(()),
+            Err(error) => return Err(error),
+        };
+        if !self.unchecked {
+            catalogue::check(&types, work)?;
+        }
+        let mut named = types.into_iter().filter(|one| one.name == work.job_type);
+        if let Some(place) = named.find_map(|one| one.place).filter(|_| work.places.is_empty()) {
+            out.note(&format!("results go to {place}; --to names another folder"));
+            work.places.push(place);
+        }
+        Ok(())
+    }
+}
+
+fn object(source: &Source) -> Result<Map<String, Value>> {
+    let text = source.read_text(ARGUMENTS_BYTES_MAX)?;
+    let arguments = serde_json::from_str(&text).map_err(|e| {
+        Error::invalid(format!(
+            "arguments: are no JSON object ({e}); write them like '{{\"size\": 256}}', and name \
+             capsules with --input"
+        ))
+    })?;
+    // serde takes a field that comes twice, and drops one of its values.
+    json::parse("arguments", text.as_bytes())?;
+    Ok(arguments)
+}
+
+/// An empty text is refused: an unset variable of a script must not open the whole tree to a result.
+fn place(text: &str) -> Result<String> {
+    if text == "/" { Ok(text.into()) } else { path::parse(text.trim_end_matches('/')) }
+}

@@ -1,0 +1,18 @@
+//! Jobs, workers, leases and the outbox by the command line, against real nodes.
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
+
+#[path = "../common/mod.rs"]
+mod common;
+mod grants;
+mod house;
+mod leases;
+mod lock;
+mod map;
+mod operations;
+mod outbox;
+mod queue;
+mod schedules;
+mod tasks;
+mod workers;
+
+use house::House;

@@ -1,0 +1,63 @@
+//! `althing job map`.
+
+use crate::{House, common::Ran, queue::working};
+
+#[test]
+fn a_second_run_does_only_new_and_changed_files() {
+    let house = working();
+    for (path, text) in
+        [("a.txt", "good 1"), ("x y/ü/a.TXT", "good 2"), ("outer.txt", "bad"), ("b.md", "")]
+    {
+        house.put(&format!("/in/{path}"), text);
+    }
+    house.put("/inner/a.txt", "bad");
+    let map = "job map sift --over /in --to /in/out --ending .txt --attempts 1";
+    house.ends(map, 8, "3 inputs, 3 new jobs: 2 done, 1 failed, 0 left");
+    assert_eq!(house.says("capsule get '/in/out/x y/ü/a.TXT' -"), "good 2\n");
+    house.ends(map, 8, "/in/outer.txt: ");
+    // The dead job of the former version stays in the group, and no longer counts.
+    for text in ["good 3\n", "good 4\n", "good 3\n"] {
+        house.put("/in/outer.txt", text);
+        house.ends(map, 0, "3 inputs, 1 new job: 3 done, 0 failed, 0 left");
+        assert_eq!(house.says("capsule get /in/out/outer.txt -"), text);
+    }
+    house.ends("job map sift --over in/ --to /in/out/ --ending TXT", 0, "0 new jobs: 3 done");
+    house.ends(&format!("{map} --group again"), 0, "3 new jobs: 3 done");
+    house.ends("job map sift --over /in --to in/", 2, "take results for inputs");
+    house.ends("job map sift --over /none --to /out", 3, "has no capsules");
+}
+
+fn fill(house: &House, files: usize) {
+    (0..files).for_each(|n| house.user.write(&format!("in/{n}"), "good"));
+    house.says("capsule put in /");
+}
+
+#[test]
+fn a_run_waits_at_a_full_queue_and_a_killed_run_is_continued() {
+    let house = working();
+    fill(&house, 8);
+    house.says("job rules --queue-jobs 3");
+    house.says("job pause");
+    let map = || house.command("job map sift --over /in --to /out").spawn().unwrap();
+    let mut first = map();
+    house.soon("job show 3", "queued");
+    first.kill().unwrap();
+    first.wait().unwrap();
+    let second = map();
+    house.says("job resume");
+    let ran = Ran::from(second.wait_with_output().unwrap());
+    assert!(ran.code == 0 && ran.out.contains("8 done, 0 failed, 0 left"), "{ran:?}");
+    assert!(ran.err.contains("waiting for room"), "{ran:?}");
+    assert_eq!(house.json("job list")["jobs"].as_array().unwrap().len(), 8);
+    assert_eq!(house.json("capsule list /out")["capsules"].as_array().unwrap().len(), 8);
+}
+
+#[test]
+fn requests_that_exceed_an_envelope_go_in_several_calls() {
+    let house = House::new();
+    fill(&house, 260);
+    house.user.write("large.json", &format!(r#"{{"text": "{}"}}"#, "x".repeat(17_000)));
+    let map = "job map sift @large.json --over /in --to /out --group g --no-wait";
+    house.ends(map, 0, "260 new jobs: 0 done, 0 failed, 260 left");
+    house.ends("job cancel --group g", 0, "cancelled 260 jobs");
+}

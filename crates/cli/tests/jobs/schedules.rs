@@ -1,0 +1,36 @@
+//! `althing job schedule`, with this machine's table of time zones.
+
+use crate::House;
+use serde_json::Value;
+
+const HOUR_US: u64 = 3_600_000_000;
+
+#[test]
+fn the_zone_of_the_flag_or_of_the_machine_decides_the_hour() {
+    let house = House::new();
+    for (machine, flag, name, hour) in [
+        ("Asia/Tokyo", "", Some("Asia/Tokyo"), 3),
+        (":/usr/share/zoneinfo/Asia/Tokyo", "", Some("Asia/Tokyo"), 3),
+        ("", "", Some("UTC"), 12),
+        ("Asia/Tokyo", "--zone Europe/Berlin", Some("Europe/Berlin"), 10),
+        ("Asia/Tokyo", "--zone EST5EDT,M3.2.0/2,M11.1.0/2", None, 16),
+        ("Asia/Tokyo", "--zone <+02>-2", None, 10),
+    ] {
+        let line = format!("--json job schedule set noon '0 12 1 jul *' backup {flag}");
+        let ran = house.command(&line).env("TZ", machine).output().unwrap();
+        assert!(ran.status.success(), "{ran:?}");
+        let set: Value = serde_json::from_slice(&ran.stdout).unwrap();
+        assert_eq!(set["zone_name"].as_str(), name);
+        for firing in [&set["next_us"], &set["later_us"][1]] {
+            assert_eq!(firing.as_u64().unwrap() % (24 * HOUR_US), hour * HOUR_US, "{set}");
+        }
+    }
+    assert_eq!(house.json("job schedule list")["schedules"].as_array().unwrap().len(), 1);
+    house.says("job schedule rm noon");
+    for (zone, code, text) in
+        [("Europe/Berln", 3, "is not in"), ("UTC+2", 2, "west"), ("zone.tab", 2, "has no rule")]
+    {
+        house.ends(&format!("job schedule set noon @daily backup --zone {zone}"), code, text);
+    }
+    house.ends("job schedule show noon", 3, "not there");
+}

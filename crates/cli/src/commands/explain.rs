@@ -8,8 +8,8 @@ use crate::{
     output::{self, preview, printable},
 };
 use althing_node::outputs::log::{
-    BytesShown, CallShown, ChangeShown, DeliveryShown, InstructionShown, ShownExplanation,
-    ShownInstruction, ShownOutcome,
+    BytesShown, CallShown, ChangeShown, DeliveryShown, InstructionShown, ShownEvent,
+    ShownExplanation, ShownInstruction, ShownOutcome,
 };
 use althing_operations::actor::{ShownFailure, ShownStepKind};
 use serde_json::{Value, json};
@@ -64,6 +64,10 @@ fn page(told: &ShownExplanation) -> String {
     if !deliveries.is_empty() {
         lines.extend(["".to_owned(), "delivered to actors".to_owned()]);
         lines.extend(deliveries.iter().map(delivery));
+    }
+    if !told.events.is_empty() {
+        lines.extend(["".to_owned(), "emitted by the tick".to_owned()]);
+        events(&mut lines, &told.events);
     }
     let logs = &told.logs;
     if !logs.is_empty() {
@@ -209,7 +213,11 @@ fn outcome(lines: &mut Vec<String>, told: &ShownOutcome) {
     };
     lines.push(format!("  outcome  {done}"));
     lines.push(format!("  fuel     {}", output::number(told.fuel)));
-    for event in &told.events {
+    events(lines, &told.events);
+}
+
+fn events(lines: &mut Vec<String>, events: &[ShownEvent]) {
+    for event in events {
         let other = event.data_text.as_ref().or(event.data_base64.as_ref());
         lines.push(format!(
             "  event    {}  {}  {}",

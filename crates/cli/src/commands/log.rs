@@ -127,6 +127,9 @@ async fn show(context: &Context, args: Show) -> Outcome {
 fn line(entry: &ShownEntry, names: &Names) -> String {
     let instructions = entry.instructions.as_slice();
     let mut said = match (instructions, entry.summary.as_str()) {
+        ([], words) if is_about_jobs_or_leases(entry) => {
+            format!("{}  {}", entry.kind, output::printable(words))
+        }
         ([], _) => format!("{}  {}", entry.kind, emitted(entry)).trim_end().to_owned(),
         // A node of an older version has no words for it.
         (_, "") => {
@@ -150,18 +153,27 @@ fn time(entry: &ShownEntry) -> String {
     entry.timestamp_us.map(output::time).unwrap_or_default()
 }
 
+/// Such a tick may have hundreds of events, so a line has the node's words for them.
+fn is_about_jobs_or_leases(entry: &ShownEntry) -> bool {
+    let mut events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
+    events.any(|event| event.topic.starts_with("jobs.") || event.topic.starts_with("leases."))
+}
+
 /// Topics of what an entry without instructions emitted: a tick, at the end of an upgrade.
 fn emitted(entry: &ShownEntry) -> String {
     let topic = |event: &ShownEvent| format!("{}/{}", event.program, event.topic);
     let events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
-    events.map(topic).collect::<Vec<_>>().join(", ")
+    in_runs(events.map(topic))
 }
 
-/// What is called: neighbours that are alike are counted.
 fn calls(instructions: &[ShownInstruction]) -> String {
+    in_runs(instructions.iter().map(|called| format!("{}/{}", called.program, called.method)))
+}
+
+/// Neighbours that are alike are counted.
+fn in_runs(names: impl Iterator<Item = String>) -> String {
     let mut runs: Vec<(String, usize)> = Vec::new();
-    for instruction in instructions {
-        let name = format!("{}/{}", instruction.program, instruction.method);
+    for name in names {
         match runs.last_mut() {
             Some((last, count)) if *last == name => *count += 1,
             _ => runs.push((name, 1)),
@@ -186,6 +198,7 @@ fn page(entry: &ShownEntry, names: &Names) -> String {
         ("session", entry.session.map(|session| session.to_string())),
         ("sequence", entry.sequence.map(|sequence| sequence.to_string())),
         ("signature", entry.signature.clone()),
+        ("did", is_about_jobs_or_leases(entry).then(|| entry.summary.clone())),
         ("emitted", entry.outcome.is_some().then(|| emitted(entry))),
     ];
     pairs.extend(optional.into_iter().filter_map(|(name, value)| Some((name, value?))));

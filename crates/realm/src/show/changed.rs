@@ -1,9 +1,10 @@
 //! The keys of `sys` that an entry changed.
 //!
-//! Writes of keys emit no event. So this is where whoever watches keys learns of them.
+//! Writes of keys emit no event, so every follower of the log learns of them here. If a new method writes
+//! keys of `sys`, this file must know the method.
 
 use crate::{LogEntry, halt::internal};
-use althing_protocol::{Batch, Error, PublicKey, Result, SYS, decode, v1};
+use althing_protocol::{Batch, Error, PublicKey, Result, SYS, decode, leases::KEY_DELETED, v1};
 use prost::Message;
 use std::collections::BTreeMap;
 
@@ -14,9 +15,12 @@ pub struct ChangedKey {
     pub key: Vec<u8>,
     /// Its new value. None if the entry deleted it.
     pub value: Option<Vec<u8>>,
-    /// The key that signed the entry.
+    /// The key that signed the entry. If the key disappeared with a lease, the holder of that lease.
     pub author: PublicKey,
 }
+
+/// A key and its new value; none if the key is deleted.
+type Write = (Vec<u8>, Option<Vec<u8>>);
 
 /// The keys of `sys` that an entry changed, in order, each with what was done to it last. Instructions that
 /// failed changed nothing. Programs write keys of their own only.
@@ -26,7 +30,13 @@ pub struct ChangedKey {
 pub fn changed_keys(item: &LogEntry) -> Result<Vec<ChangedKey>> {
     let Some(bytes) = &item.entry else { return Ok(Vec::new()) };
     let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
-    let Some(v1::entry::Kind::Signed(signed)) = entry.kind else { return Ok(Vec::new()) };
+    let batch = match entry.kind {
+        Some(v1::entry::Kind::Signed(signed)) => {
+            Some(Batch::decode(&signed.envelope.unwrap_or_default()).map_err(internal)?)
+        }
+        Some(v1::entry::Kind::Tick(_)) => None,
+        Some(v1::entry::Kind::Checkpoint(_)) | None => return Ok(Vec::new()),
+    };
     let Some(result) = &item.result else {
         return Err(Error::not_found(format!(
             "result of entry {}: is no longer kept, so nobody can tell what the entry changed",
@@ -34,63 +44,72 @@ pub fn changed_keys(item: &LogEntry) -> Result<Vec<ChangedKey>> {
         )));
     };
     let outcomes = v1::Result::decode(result.as_slice()).map_err(internal)?.outcomes;
-    let batch = Batch::decode(&signed.envelope.unwrap_or_default()).map_err(internal)?;
     let mut changed = BTreeMap::new();
-    for (instruction, outcome) in batch.instructions.iter().zip(outcomes) {
-        // A retry has the outcome of the entry in which the instruction ran.
-        if let Some(v1::outcome::Result::Output(output)) = outcome.result
+    // A retry has the outcome of the entry in which the instruction ran.
+    for (at, outcome) in outcomes.iter().enumerate().filter(|(_, one)| one.index == item.index) {
+        let Some(v1::outcome::Result::Output(output)) = &outcome.result else { continue };
+        // A contract may emit any topic, but only under its own name.
+        let is_deletion = |event: &&v1::Event| event.program == SYS && event.topic == KEY_DELETED;
+        for event in outcome.events.iter().filter(is_deletion) {
+            let (holder, key) = holder_and_key(&event.data).ok_or_else(|| {
+                Error::internal(format!("entry {}: {KEY_DELETED} is malformed", item.index))
+            })?;
+            changed.insert(key.to_vec(), (None, holder));
+        }
+        if let Some(batch) = &batch
+            && let Some(instruction) = batch.instructions.get(at)
             && instruction.program_id == SYS
-            && outcome.index == item.index
         {
-            note(instruction, &output, &mut changed).map_err(internal)?;
+            let writes = writes(instruction, output).map_err(internal)?;
+            changed.extend(writes.into_iter().map(|(key, value)| (key, (value, batch.author))));
         }
     }
     Ok(changed
         .into_iter()
-        .map(|(key, value)| ChangedKey { key, value, author: batch.author })
+        .map(|(key, (value, author))| ChangedKey { key, value, author })
         .collect())
 }
 
-/// Notes what one instruction did that succeeded.
-fn note(
-    instruction: &v1::Instruction,
-    output: &[u8],
-    changed: &mut BTreeMap<Vec<u8>, Option<Vec<u8>>>,
-) -> Result<(), prost::DecodeError> {
+/// Reads the data of the event [`KEY_DELETED`].
+fn holder_and_key(data: &[u8]) -> Option<(PublicKey, &[u8])> {
+    let mut parts = data.splitn(2, |byte| *byte == b' ');
+    Some((str::from_utf8(parts.next()?).ok()?.parse().ok()?, parts.next()?))
+}
+
+/// The writes of an instruction that succeeded, in order.
+fn writes(instruction: &v1::Instruction, output: &[u8]) -> Result<Vec<Write>, prost::DecodeError> {
     let args = instruction.args.as_slice();
-    match instruction.method.as_str() {
+    let ran = |txn: Option<v1::Txn>| {
+        v1::TxnResult::decode(output).map(|result| writes_of_txn(txn.unwrap_or_default(), result))
+    };
+    Ok(match instruction.method.as_str() {
         "put" => {
             let put = v1::Put::decode(args)?;
-            changed.insert(put.key, Some(put.value));
+            vec![(put.key, Some(put.value))]
         }
         "compare_and_swap" => {
             let swap = v1::CompareAndSwap::decode(args)?;
-            changed.insert(swap.key, Some(swap.new_value));
+            vec![(swap.key, Some(swap.new_value))]
         }
         "delete" if v1::Deleted::decode(output)?.existed => {
-            changed.insert(v1::Delete::decode(args)?.key, None);
+            vec![(v1::Delete::decode(args)?.key, None)]
         }
-        "txn" => {
-            let (txn, ran) = (v1::Txn::decode(args)?, v1::TxnResult::decode(output)?);
-            let ops = if ran.succeeded { txn.success } else { txn.failure };
-            for (op, result) in ops.into_iter().zip(ran.results) {
-                match (op.op, result.result) {
-                    (Some(v1::op::Op::Put(put)), _) => {
-                        changed.insert(put.key, Some(put.value));
-                    }
-                    (
-                        Some(v1::op::Op::Delete(delete)),
-                        Some(v1::op_result::Result::Delete(done)),
-                    ) if done.existed => {
-                        changed.insert(delete.key, None);
-                    }
-                    _ => {}
-                }
-            }
-        }
-        _ => {}
-    }
-    Ok(())
+        "txn" => ran(Some(v1::Txn::decode(args)?))?,
+        "leases.txn" => ran(v1::LeaseTxn::decode(args)?.txn)?,
+        "jobs.complete" => ran(v1::JobComplete::decode(args)?.txn)?,
+        _ => Vec::new(),
+    })
+}
+
+fn writes_of_txn(txn: v1::Txn, ran: v1::TxnResult) -> Vec<Write> {
+    use v1::{op::Op, op_result::Result::Delete};
+    let ops = if ran.succeeded { txn.success } else { txn.failure };
+    let write = |(op, result): (v1::Op, v1::OpResult)| match (op.op?, result.result) {
+        (Op::Put(put), _) => Some((put.key, Some(put.value))),
+        (Op::Delete(delete), Some(Delete(done))) if done.existed => Some((delete.key, None)),
+        _ => None,
+    };
+    ops.into_iter().zip(ran.results).filter_map(write).collect()
 }
 
 #[cfg(test)]
@@ -141,5 +160,26 @@ mod tests {
         let first = realm.entries(1, 1, usize::MAX).await.unwrap().remove(0);
         assert_eq!(changed_keys(&first).unwrap(), []);
         realm.shutdown().await.unwrap();
+    }
+
+    #[test]
+    fn only_sys_says_that_a_key_went_with_its_lease_and_a_retry_says_nothing() {
+        let holder = key(2).public();
+        let outcome = |index, program: &str, key: &[u8]| {
+            let data = [format!("{holder} ").as_bytes(), key].concat();
+            let events =
+                vec![v1::Event { program: program.into(), topic: KEY_DELETED.into(), data }];
+            let result = Some(v1::outcome::Result::Output(Vec::new()));
+            v1::Outcome { index, result, events, fuel: 0 }
+        };
+        let gone = b"/a b\xff";
+        let outcomes =
+            vec![outcome(7, "shop", b"/b"), outcome(6, SYS, b"/c"), outcome(7, SYS, gone)];
+        let tick =
+            v1::Entry { kind: Some(v1::entry::Kind::Tick(v1::Tick {})), ..Default::default() };
+        let entry = Some(tick.encode_to_vec().into());
+        let result = Some(v1::Result { outcomes, writes: Vec::new() }.encode_to_vec());
+        let changed = changed_keys(&LogEntry { index: 7, term: 1, entry, result }).unwrap();
+        assert_eq!(changed, [ChangedKey { key: gone.into(), value: None, author: holder }]);
     }
 }

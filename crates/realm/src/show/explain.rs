@@ -1,6 +1,6 @@
 //! An explanation as JSON shows it.
 
-use super::{ShownInstruction, ShownOutcome, show_args, show_outcome};
+use super::{ShownEvent, ShownInstruction, ShownOutcome, show_args, show_event, show_outcome};
 use crate::{LogEntry, halt::internal};
 use althing_machine::{DeliveryExplained, Explained, HostCall, InstructionExplained};
 use althing_operations::{
@@ -31,6 +31,9 @@ pub struct ShownExplanation {
     /// Messages that were delivered to actors, behind the instructions or by a tick, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deliveries: Vec<DeliveryShown>,
+    /// The events of a tick, in order. The events of an instruction stand in its outcome.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub events: Vec<ShownEvent>,
     /// Why the envelope was refused as a whole, when it was: there are no instructions then.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refused: Option<String>,
@@ -193,6 +196,7 @@ pub(crate) fn show_explanation(
         replayed_from,
         instructions: Vec::new(),
         deliveries: Vec::new(),
+        events: Vec::new(),
         refused: None,
         writes_digest: None,
         logs: Vec::new(),
@@ -205,6 +209,8 @@ pub(crate) fn show_explanation(
     shown.writes_digest = Some(HEXLOWER.encode(&result.writes));
     if explained.instructions.is_empty() {
         shown.refused = result.outcomes.iter().find_map(failure);
+        let events = result.outcomes.iter().flat_map(|outcome| &outcome.events);
+        shown.events = events.cloned().map(show_event).collect();
     }
     let lines = explained.applied.logs.into_iter();
     shown.logs = lines

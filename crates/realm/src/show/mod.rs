@@ -3,6 +3,8 @@
 mod actor;
 mod changed;
 mod explain;
+mod jobs;
+mod leases;
 mod members;
 mod summary;
 mod sys;
@@ -194,12 +196,22 @@ fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
         }
         Some(v1::entry::Kind::Tick(_)) | None => {
             shown.kind = "tick".into();
-            let outcome = outcomes(item)?.next();
+            let outcome = outcomes(item)?.reduce(merged);
             shown.outcome =
                 outcome.map(|outcome| show_outcome(&v1::Instruction::default(), outcome));
         }
     }
     Ok(shown)
+}
+
+/// Actors, jobs and leases each have an outcome in a tick. The whole has all events, and the first failure.
+fn merged(mut whole: v1::Outcome, part: v1::Outcome) -> v1::Outcome {
+    whole.events.extend(part.events);
+    whole.fuel = whole.fuel.saturating_add(part.fuel);
+    if !matches!(whole.result, Some(v1::outcome::Result::Failure(_))) {
+        whole.result = part.result;
+    }
+    whole
 }
 
 fn show_instructions(
@@ -360,6 +372,22 @@ mod tests {
             ],
         });
         assert_eq!(shown(&logged(signed, outcomes)), expected);
+    }
+
+    #[test]
+    fn a_tick_shows_all_its_parts() {
+        let part = |topic: &str, data: &str| v1::Outcome {
+            result: Some(v1::outcome::Result::Output(Vec::new())),
+            events: vec![v1::Event { program: SYS.into(), topic: topic.into(), data: data.into() }],
+            ..Default::default()
+        };
+        let result = Some(v1::outcome::Result::Failure((&Error::conflict("no")).into()));
+        let failed = v1::Outcome { result, ..Default::default() };
+        let parts =
+            vec![part("jobs.dead", r#"{"id":4}"#), failed, part("leases.key_deleted", "ab /a b")];
+        let tick = shown(&logged(v1::entry::Kind::Tick(v1::Tick {}), parts));
+        assert_eq!(tick["summary"], "gave up on job 4, deleted /a b");
+        assert_eq!(tick["outcome"]["message"], "no");
     }
 
     #[test]

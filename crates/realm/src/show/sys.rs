@@ -1,6 +1,6 @@
 //! Args and outputs of `sys`, which are messages and not JSON.
 
-use super::members;
+use super::{jobs, leases, members};
 use althing_operations::text::text_or_base64;
 use althing_protocol::v1;
 use data_encoding::HEXLOWER;
@@ -43,7 +43,7 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
         "semantics" => {
             decode(bytes, |switch: v1::Semantics| json!({"to": switch.to, "anyway": switch.anyway}))
         }
-        _ => members::args(method, bytes),
+        _ => [members::args, jobs::args, leases::args].iter().find_map(|of| of(method, bytes)),
     }
 }
 
@@ -52,10 +52,7 @@ pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "put" | "compare_and_swap" => decode(bytes, written),
         "delete" => decode(bytes, deleted),
-        "txn" => decode(bytes, |result: v1::TxnResult| {
-            let results: Value = result.results.into_iter().map(op_result).collect();
-            json!({"succeeded": result.succeeded, "results": results})
-        }),
+        "txn" => decode(bytes, txn_result),
         "session_open" => {
             decode(bytes, |opened: v1::SessionOpened| json!({"session": opened.session}))
         }
@@ -67,7 +64,9 @@ pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
             bytes,
             |removed: v1::Removed| json!({"keys": removed.keys, "more": removed.more, "grants": removed.grants}),
         ),
-        _ => members::output(method, bytes),
+        _ => {
+            [members::output, jobs::output, leases::output].iter().find_map(|of| of(method, bytes))
+        }
     }
 }
 
@@ -117,7 +116,7 @@ fn compare_and_swap(args: v1::CompareAndSwap) -> Value {
     fields().bytes("key", args.key).with("expected", expected).bytes("value", args.new_value).done()
 }
 
-fn txn(txn: v1::Txn) -> Value {
+pub(super) fn txn(txn: v1::Txn) -> Value {
     let ops = |ops: Vec<v1::Op>| -> Value { ops.into_iter().map(op).collect() };
     let conditions: Value = txn.conditions.into_iter().map(condition).collect();
     json!({"conditions": conditions, "success": ops(txn.success), "failure": ops(txn.failure)})
@@ -145,6 +144,11 @@ fn op(op: v1::Op) -> Value {
         Some(Op::Get(get)) => json!({"get": fields().bytes("key", get.key).done()}),
         None => Value::Null,
     }
+}
+
+pub(super) fn txn_result(result: v1::TxnResult) -> Value {
+    let results: Value = result.results.into_iter().map(op_result).collect();
+    json!({"succeeded": result.succeeded, "results": results})
 }
 
 fn op_result(result: v1::OpResult) -> Value {

@@ -13,8 +13,8 @@ const MEASURED: [&[u8]; 4] = [
     b"/.althing/nodes/extensions/",
 ];
 
-/// Whether an entry only keeps the realm going: ticks, checkpoints, sessions, reports of members, and
-/// readings. What cannot be read is for a person to see.
+/// Whether an entry only keeps the realm going: ticks, checkpoints, sessions, reports of members and
+/// workers, renewals, and readings. What cannot be read is for a person to see.
 pub(crate) fn is_upkeep(item: &LogEntry) -> bool {
     let Some(entry) = item.entry.clone().map(v1::Entry::decode) else { return true };
     let Ok(v1::Entry { kind: Some(kind), .. }) = entry else { return false };
@@ -29,7 +29,8 @@ fn is_of_machines(instruction: &v1::Instruction) -> bool {
         return false;
     }
     let keys = match method {
-        "member_report" => return true,
+        "member_report" | "leases.renew" | "jobs.offer" | "jobs.claim" | "jobs.renew"
+        | "jobs.progress" => return true,
         _ if method.starts_with("session_") => return true,
         "put" => v1::Put::decode(args).map(|put| vec![put.key]),
         "delete" => v1::Delete::decode(args).map(|delete| vec![delete.key]),

@@ -2,6 +2,7 @@
 //! a reader can put a name in front: "phone" and "put /notes/first".
 
 mod capsules;
+mod jobs;
 
 use super::{ShownEntry, ShownInstruction};
 use althing_operations::text::on_one_line;
@@ -65,10 +66,15 @@ pub(super) fn of(entry: &ShownEntry) -> String {
 }
 
 fn signed(instructions: &[ShownInstruction]) -> String {
+    in_runs(instructions.iter().map(|instruction| {
+        (deed(instruction), instruction.outcome.as_ref().is_none_or(|outcome| outcome.ok))
+    }))
+}
+
+/// The words for deeds, each with whether it succeeded.
+fn in_runs(deeds: impl Iterator<Item = (Deed, bool)>) -> String {
     let mut runs: Vec<Run> = Vec::new();
-    for instruction in instructions {
-        let deed = deed(instruction);
-        let succeeded = instruction.outcome.as_ref().is_none_or(|outcome| outcome.ok);
+    for (deed, succeeded) in deeds {
         match runs.last_mut() {
             Some(run) if run.succeeded == succeeded && run.first.is_like(&deed) => {
                 run.count += 1;
@@ -102,14 +108,15 @@ impl Run {
 /// A tick has no author: the realm does what is due.
 fn tick(entry: &ShownEntry) -> String {
     let events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
-    let activated = events.filter(|event| event.program == SYS).find_map(|event| {
-        let program = event.data_text.as_deref()?;
-        (event.topic == "program.activated").then(|| named(program))
+    let deeds = events.filter(|event| event.program == SYS).filter_map(|event| {
+        if event.topic != "program.activated" {
+            return jobs::of_event(event);
+        }
+        let program = named(event.data_text.as_deref()?);
+        Some(Deed::new("finished", "finish", format!("the upgrade of {program}")))
     });
-    match activated {
-        Some(program) => format!("finished the upgrade of {program}"),
-        None => "did what was due".to_owned(),
-    }
+    let words = in_runs(deeds.map(|deed| (deed, true)));
+    if words.is_empty() { "did what was due".to_owned() } else { words }
 }
 
 fn deed(instruction: &ShownInstruction) -> Deed {
@@ -121,6 +128,8 @@ fn deed(instruction: &ShownInstruction) -> Deed {
             Some(Deed::new("raised", "raise", format!("the semantics to {}", args["to"])))
         }
         SYS => of_keys(&instruction.method, args, output)
+            .or_else(|| jobs::of_jobs(&instruction.method, args, output))
+            .or_else(|| jobs::of_leases(&instruction.method, args, output))
             .or_else(|| of_grants(&instruction.method, args))
             .or_else(|| of_programs(&instruction.method, args))
             .or_else(|| of_members(&instruction.method, args, output)),

@@ -19,8 +19,12 @@ pub(crate) enum Stop {
     Failed(Error),
     /// The answer is printed, and it is no: a log that does not verify, a question declined.
     Refuted,
+    /// The command of `althing lock` has ended with this exit code.
+    Code(u8),
     /// Nobody reads stdout any more.
     PipeClosed,
+    /// The command waits in the outbox, and has said so.
+    Deferred,
 }
 
 /// What a command gives.
@@ -60,7 +64,8 @@ pub(crate) fn code(kind: Kind) -> u8 {
 /// Tells stderr what `outcome` was, where there is something to tell, and gives the exit code.
 pub(crate) fn finish(outcome: Outcome, json: bool) -> ExitCode {
     match outcome {
-        Ok(()) | Err(Stop::PipeClosed) => ExitCode::SUCCESS,
+        Ok(()) | Err(Stop::PipeClosed | Stop::Deferred) => ExitCode::SUCCESS,
+        Err(Stop::Code(code)) => ExitCode::from(code),
         Err(Stop::Refuted) => ExitCode::from(1),
         Err(Stop::Failed(error)) => {
             eprintln!("{}", if json { document(&error).to_string() } else { text(&error) });

@@ -1,5 +1,6 @@
 //! `althing kv`: keys and values of `sys`.
 
+mod lease;
 mod watch;
 
 use super::confirm;
@@ -19,6 +20,7 @@ use althing_operations::{
     text,
 };
 use althing_protocol::{Error, Result, is_prefix, limits};
+use lease::Lease;
 use serde_json::{Map, Value, json};
 
 /// Read and write keys
@@ -28,6 +30,7 @@ Examples:
   althing kv put /notes/first hello
   althing kv put /photos/one @one.jpg
   althing kv put /leader desktop --if-absent
+  althing kv put /printer desktop --lease printer
   althing kv get /photos/one > one.jpg
   althing kv list /notes/
   althing kv del --prefix /notes/ --dry-run
@@ -57,6 +60,11 @@ pub(crate) struct Put {
     /// Write only if the entry with this index was the last to change the key
     #[arg(long, group = "expected", value_name = "INDEX")]
     if_modify: Option<u64>,
+    #[command(flatten)]
+    lease: Lease,
+    /// Keep the key when the lease ends [default: the key disappears with the lease]
+    #[arg(long, requires = "lease")]
+    keep: bool,
     /// KEY is in base64, for a key that is not text
     #[arg(long)]
     base64: bool,
@@ -86,6 +94,8 @@ pub(crate) struct Del {
     /// Only say what would be deleted
     #[arg(long)]
     dry_run: bool,
+    #[command(flatten)]
+    lease: Lease,
     /// KEY is in base64, for a key that is not text
     #[arg(long)]
     base64: bool,
@@ -118,10 +128,13 @@ The document has three lists. You can leave each of them out:
    \"failure\":    [{\"get\": {\"key\": \"/stock\"}}]}
 
 A comparison is equal, not-equal, less or greater. It compares one of value, create and modify.
-Write bytes that are not text as key_base64 and value_base64.")]
+Write bytes that are not text as key_base64 and value_base64.
+With --lease and \"bind\": true, the keys that the transaction puts disappear with the lease.")]
 pub(crate) struct Txn {
     /// The document: JSON text, @FILE, or @- for stdin
     document: Source,
+    #[command(flatten)]
+    lease: Lease,
 }
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
@@ -149,13 +162,18 @@ async fn put(context: &Context, args: Put) -> Outcome {
     if let Some(index) = args.if_modify {
         expected.insert("modify".into(), index.into());
     }
-    let operation = if expected.is_empty() {
-        "action:kv.put.v1"
+    let output: Answer<PutOutput> = if expected.is_empty() {
+        if args.keep {
+            input.insert("bind".into(), false.into());
+        }
+        context.act("action:kv.put.v1", args.lease.add_to(input.into())?).await?
+    } else if args.lease.is_named() {
+        expected.extend(named(&args.key, args.base64));
+        args.lease.put_if(context, input, expected, !args.keep).await?
     } else {
         input.insert("expected".into(), expected.into());
-        "action:kv.cas.v1"
+        context.act("action:kv.cas.v1", input.into()).await?
     };
-    let output: Answer<PutOutput> = context.remote().await?.ask(operation, input.into()).await?;
     context.out.show(&output, || {
         let PutOutput { create, modify } = *output;
         let made = if create == modify { "created" } else { "changed" };
@@ -188,10 +206,9 @@ async fn get(context: &Context, args: Get) -> Outcome {
 }
 
 async fn delete(context: &Context, args: Del) -> Outcome {
-    let remote = context.remote().await?;
     let input = Value::Object(named(&args.key, args.base64));
     if args.dry_run {
-        let existed = match remote.call("query:kv.get.v1", input).await {
+        let existed = match context.remote().await?.call("query:kv.get.v1", input).await {
             Ok(_) => true,
             Err(e) if e.kind == althing_protocol::Kind::NotFound => false,
             Err(e) => return Err(e.into()),
@@ -201,7 +218,8 @@ async fn delete(context: &Context, args: Del) -> Outcome {
             if existed { format!("would delete {}", args.key) } else { "nothing to delete".into() }
         });
     }
-    let output: Answer<DeleteOutput> = remote.ask("action:kv.delete.v1", input).await?;
+    let output: Answer<DeleteOutput> =
+        context.act("action:kv.delete.v1", args.lease.add_to(input)?).await?;
     context
         .out
         .show(&output, || if output.existed { "deleted".into() } else { "was not there".into() })
@@ -236,8 +254,8 @@ async fn delete_prefix(context: &Context, args: Del) -> Outcome {
         let page = deletable(&page, &start)?;
         for some in page.chunks(limits::TXN_OPS_MAX) {
             let ops: Vec<Value> = some.iter().map(|key| deletion(key)).collect();
-            let output: TxnOutput =
-                remote.ask("action:kv.txn.v1", json!({ "success": ops })).await?;
+            let txn = args.lease.add_to(json!({ "success": ops }))?;
+            let output: TxnOutput = remote.ask("action:kv.txn.v1", txn).await?;
             let there = |result: &&OpOutput| matches!(result, OpOutput::Delete { existed: true });
             deleted += output.results.iter().filter(there).count() as u64;
         }
@@ -313,7 +331,7 @@ async fn list(context: &Context, args: List) -> Outcome {
 async fn txn(context: &Context, args: Txn) -> Outcome {
     let document = args.document.read_json(4 * limits::INSTRUCTION_BYTES_MAX)?;
     let output: Answer<TxnOutput> =
-        context.remote().await?.ask("action:kv.txn.v1", document).await?;
+        context.act("action:kv.txn.v1", args.lease.add_to(document)?).await?;
     context.out.show(&output, || {
         let branch = if output.succeeded {
             "conditions held: success"

@@ -1,8 +1,16 @@
 //! Keys of `sys`: put, delete, compare-and-swap, transactions.
 
-use super::only_output;
+mod inputs;
+
+use super::{
+    leases::{Required, step_result},
+    only, only_output,
+};
 use crate::{GrantNeeded, Operation, text};
 use althing_protocol::{Error, Result, SYS, sys, v1};
+use inputs::{
+    CasInput, Comparison, Condition, DeleteInput, Expected, Op, PutInput, PutStep, TxnInput,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -13,7 +21,7 @@ pub(super) fn actions() -> Vec<Operation> {
             "action:kv.put.v1",
             "Writes a key.",
             GrantNeeded::new(SYS, "put").at("key"),
-            |input: PutInput| put(input).map(|put| vec![sys::put(put.key, put.value)]),
+            plan_put,
             written,
         )
         .example(json!({"key": "/notes/first", "value": "hello"})),
@@ -21,11 +29,7 @@ pub(super) fn actions() -> Vec<Operation> {
             "action:kv.delete.v1",
             "Deletes a key, if it exists.",
             GrantNeeded::new(SYS, "delete").at("key"),
-            |input: KeyInput| Ok(vec![sys::delete(input.bytes()?)]),
-            |outcomes| {
-                let (index, deleted): (_, v1::Deleted) = only_output(outcomes)?;
-                Ok(DeleteOutput { existed: deleted.existed, index })
-            },
+            plan_delete, deleted,
         )
         .example(json!({"key": "/notes/first"})),
         Operation::action(
@@ -40,7 +44,7 @@ pub(super) fn actions() -> Vec<Operation> {
             "action:kv.txn.v1",
             "Runs one list of operations if all conditions hold, else another list; all or nothing.",
             GrantNeeded::new(SYS, "get, put and delete").at("each key"),
-            |input: TxnInput| Ok(vec![sys::txn(&txn(input)?)]),
+            plan_txn,
             txn_output,
         )
         .example(json!({
@@ -49,125 +53,6 @@ pub(super) fn actions() -> Vec<Operation> {
             "failure": [{"get": {"key": "/stock"}}],
         })),
     ]
-}
-
-/// The key to write, and its value.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct PutInput {
-    /// The key, as text. Exactly one of key and key_base64.
-    key: Option<String>,
-    /// The key, in base64.
-    key_base64: Option<String>,
-    /// The value, as text. Exactly one of value and value_base64.
-    value: Option<String>,
-    /// The value, in base64.
-    value_base64: Option<String>,
-}
-
-/// A key.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct KeyInput {
-    /// The key, as text. Exactly one of key and key_base64.
-    key: Option<String>,
-    /// The key, in base64.
-    key_base64: Option<String>,
-}
-
-impl KeyInput {
-    fn bytes(self) -> Result<Vec<u8>> {
-        text::bytes("key", self.key, self.key_base64)
-    }
-}
-
-/// The key to write, the state in which it must be now, and its new value.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct CasInput {
-    /// The key, as text. Exactly one of key and key_base64.
-    key: Option<String>,
-    /// The key, in base64.
-    key_base64: Option<String>,
-    /// The state in which the key must be now.
-    expected: Expected,
-    /// The new value, as text. Exactly one of value and value_base64.
-    value: Option<String>,
-    /// The new value, in base64.
-    value_base64: Option<String>,
-}
-
-/// The state in which the key must be now: exactly one of absent, value, value_base64 and modify.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Expected {
-    /// The key does not exist. The only value is true.
-    absent: Option<bool>,
-    /// The key has this value, as text.
-    value: Option<String>,
-    /// The key has this value, in base64.
-    value_base64: Option<String>,
-    /// The entry with this index was the last to change the key.
-    modify: Option<u64>,
-}
-
-/// Conditions, and the operations to run.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct TxnInput {
-    /// Conditions that must all hold. An empty list always holds.
-    #[serde(default)]
-    conditions: Vec<Condition>,
-    /// Operations to run if all conditions hold.
-    #[serde(default)]
-    success: Vec<Op>,
-    /// Operations to run if one condition does not hold.
-    #[serde(default)]
-    failure: Vec<Op>,
-}
-
-/// A condition on a key. Give exactly one of value, value_base64, create and modify.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Condition {
-    /// The key, as text. Exactly one of key and key_base64.
-    key: Option<String>,
-    /// The key, in base64.
-    key_base64: Option<String>,
-    /// How the key's current state must compare with the one given here. Less: the current one is
-    /// less.
-    #[serde(default)]
-    comparison: Comparison,
-    /// The value, as text. An absent key has no value, so only not-equal holds.
-    value: Option<String>,
-    /// The value, in base64.
-    value_base64: Option<String>,
-    /// Index of the entry that created the key; 0 for an absent key.
-    create: Option<u64>,
-    /// Index of the entry that last changed the key; 0 for an absent key.
-    modify: Option<u64>,
-}
-
-#[derive(Clone, Copy, Default, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-enum Comparison {
-    #[default]
-    Equal,
-    NotEqual,
-    Less,
-    Greater,
-}
-
-/// One operation of a transaction.
-#[derive(Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case", deny_unknown_fields)]
-enum Op {
-    /// Writes a key.
-    Put(PutInput),
-    /// Deletes a key.
-    Delete(KeyInput),
-    /// Reads a key.
-    Get(KeyInput),
 }
 
 /// The entries that created the key and last changed it, by index.
@@ -238,7 +123,24 @@ pub struct Pair {
     pub modify: u64,
 }
 
-fn put(input: PutInput) -> Result<v1::Put> {
+fn plan_put(input: PutInput) -> Result<Vec<v1::Instruction>> {
+    let PutInput { key, key_base64, value, value_base64, lease, fence, bind } = input;
+    let put = put(PutStep { key, key_base64, value, value_base64 })?;
+    Ok(vec![match Required::of(lease, fence, bind)? {
+        Some(lease) => lease.step(v1::op::Op::Put(put)),
+        None => sys::put(put.key, put.value),
+    }])
+}
+
+fn plan_delete(input: DeleteInput) -> Result<Vec<v1::Instruction>> {
+    let key = text::bytes("key", input.key, input.key_base64)?;
+    Ok(vec![match Required::of(input.lease, input.fence, None)? {
+        Some(lease) => lease.step(v1::op::Op::Delete(v1::Delete { key })),
+        None => sys::delete(key),
+    }])
+}
+
+fn put(input: PutStep) -> Result<v1::Put> {
     Ok(v1::Put {
         key: text::bytes("key", input.key, input.key_base64)?,
         value: text::bytes("value", input.value, input.value_base64)?,
@@ -266,12 +168,16 @@ fn compare_and_swap(input: CasInput) -> Result<v1::CompareAndSwap> {
     })
 }
 
-fn txn(input: TxnInput) -> Result<v1::Txn> {
-    Ok(v1::Txn {
+fn plan_txn(input: TxnInput) -> Result<Vec<v1::Instruction>> {
+    let txn = v1::Txn {
         conditions: each("conditions", input.conditions, condition)?,
         success: each("success", input.success, op)?,
         failure: each("failure", input.failure, op)?,
-    })
+    };
+    Ok(vec![match Required::of(input.lease, input.fence, input.bind)? {
+        Some(lease) => lease.txn(txn),
+        None => sys::txn(&txn),
+    }])
 }
 
 /// Converts a list; an error says at which position.
@@ -319,8 +225,19 @@ fn op(input: Op) -> Result<v1::Op> {
 }
 
 fn written(outcomes: &[v1::Outcome]) -> Result<PutOutput> {
-    let (_, written): (_, v1::Written) = only_output(outcomes)?;
+    let written = match step_result(outcomes) {
+        Some(v1::op_result::Result::Put(written)) => written,
+        _ => only_output(outcomes)?.1,
+    };
     Ok(revision(&written))
+}
+
+fn deleted(outcomes: &[v1::Outcome]) -> Result<DeleteOutput> {
+    let deleted = match step_result(outcomes) {
+        Some(v1::op_result::Result::Delete(deleted)) => deleted,
+        _ => only_output(outcomes)?.1,
+    };
+    Ok(DeleteOutput { existed: deleted.existed, index: only(outcomes)?.index })
 }
 
 fn revision(written: &v1::Written) -> PutOutput {

@@ -1,0 +1,47 @@
+//! `althing leases`: the names that are held.
+
+use super::names::Names;
+use crate::{context::Context, exit::Outcome, output::table};
+use althing_node::outputs::leases::Page;
+use althing_operations::sys::ShownLease;
+use serde_json::json;
+use std::time::Duration;
+
+const LIST: &str = "query:leases.list.v1";
+const PAGE_LEASES: u64 = 500;
+
+/// List the names that are held, with their holders and fences
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// List only names that start with this
+    #[arg(default_value = "")]
+    prefix: String,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let remote = context.remote().await?;
+    let mut leases: Vec<ShownLease> = Vec::new();
+    let now_us = loop {
+        let after = leases.last().map(|lease| &lease.name);
+        let input = json!({ "prefix": args.prefix, "after": after, "limit": PAGE_LEASES });
+        let page: Page = remote.ask(LIST, input).await?;
+        leases.extend(page.leases);
+        if !page.more {
+            break page.now_us;
+        }
+    };
+    let names = Names::of(context, &remote).await;
+    let row = |lease: &ShownLease| {
+        let left = Duration::from_secs(lease.ends_us.saturating_sub(now_us) / 1_000_000);
+        vec![
+            lease.name.clone(),
+            names.or_short(&lease.holder),
+            lease.fence.to_string(),
+            humantime::format_duration(left).to_string(),
+            lease.note.clone(),
+        ]
+    };
+    context.out.show(&json!({ "leases": leases, "now_us": now_us }), || {
+        table(&["NAME", "HOLDER", "FENCE", "ENDS IN", "NOTE"], leases.iter().map(row), "no leases")
+    })
+}

@@ -1,0 +1,205 @@
+//! The lease of `althing lock`: the wait for the name, the renewals, and the time that is left.
+
+use super::{Args, guard::Deadline};
+use crate::{
+    context::{ANSWER_WAIT, Context, Remote},
+    output::printable,
+};
+use althing_jobs::uptime;
+use althing_node::outputs::leases::Found;
+use althing_operations::{Freshness, sys::ShownLease};
+use althing_protocol::{Error, Kind, Result, leases};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::time::Duration;
+use tokio::time::{sleep, timeout};
+
+/// Between two looks at a name that is held, and between two tries of a node that is away.
+const PAUSE: Duration = Duration::from_millis(100);
+/// Between two looks, after several lost races.
+const PAUSE_MAX: Duration = Duration::from_secs(4);
+/// The longest wait for one node. Then the next node is asked.
+const ANSWER_WAIT_MAX: Duration = Duration::from_secs(10);
+/// The longest time between SIGTERM and SIGKILL.
+const GRACE_MAX: Duration = Duration::from_secs(10);
+
+/// A lease that this process has, or had.
+pub(super) struct Holder<'a> {
+    link: Link<'a>,
+    args: &'a Args,
+    pub(super) fence: u64,
+    /// The uptime at which the last call that succeeded was sent. Its entry cannot be older.
+    renewed: Duration,
+    /// Why the calls since then have failed.
+    failure: Option<Error>,
+}
+
+impl<'a> Holder<'a> {
+    /// Waits for the name. While others hold the name, this function only reads.
+    pub(super) async fn acquire(context: &'a Context, args: &'a Args) -> Result<Self> {
+        let ttl_us = u64::try_from(args.ttl.as_micros()).unwrap_or(u64::MAX);
+        leases::check_ttl(ttl_us)?;
+        let input = json!({ "name": args.name, "ttl_us": ttl_us, "note": args.note() });
+        // A connection that signs holds the key's kept session, which the command may need.
+        let remote = Some(context.remote().await?).filter(|remote| !remote.signs());
+        let mut link = Link { context, remote, turn: 0, acquires: 0 };
+        let patience = if args.no_wait { Some(Duration::ZERO) } else { args.wait };
+        let (begun, mut told) = (uptime::now(), None);
+        loop {
+            let obstacle = match link.take(&args.name, &input).await {
+                Ok((fence, renewed)) => {
+                    let holder = Self { link, args, fence, renewed, failure: None };
+                    return holder.freshened().await;
+                }
+                Err(error) if is_worth_waiting(&error) => error,
+                Err(error) => return Err(error),
+            };
+            let left = patience.unwrap_or(Duration::MAX).saturating_sub(uptime::now() - begun);
+            if left.is_zero() {
+                return Err(Error::new(obstacle.kind, printable(&obstacle.message)));
+            }
+            if told.replace(obstacle.kind) != Some(obstacle.kind) {
+                context.out.note(&format!("{}; waiting", obstacle.message));
+            }
+            sleep(pause_after(link.acquires).min(left)).await;
+        }
+    }
+
+    /// If the answer to the acquire was slow, renews before the command starts.
+    async fn freshened(mut self) -> Result<Self> {
+        let sent = uptime::now();
+        if sent >= self.renewed + self.period() {
+            self.call("action:leases.renew.v1", ANSWER_WAIT_MAX).await?;
+            self.renewed = sent;
+        }
+        Ok(self)
+    }
+
+    fn period(&self) -> Duration {
+        self.args.ttl / 5
+    }
+
+    /// The command is dead one period before the lease ends, because the next leader's clock may be ahead.
+    pub(super) fn deadline(&self) -> Deadline {
+        // The realm has ended the lease, so another holder may run already.
+        if self.failure.as_ref().is_some_and(is_about_lease) {
+            return Deadline::default();
+        }
+        let grace = GRACE_MAX.min(self.period() / 2);
+        Deadline { term: self.renewed + self.args.ttl - self.period() - grace, grace }
+    }
+
+    /// Why the command may no longer run, if so. A loss is final.
+    pub(super) fn loss(&self) -> Option<&str> {
+        let reason = self.failure.as_ref().map(|error| error.message.as_str());
+        let late = "no renewal came in time; if the machine or the realm is slow, raise --ttl";
+        (uptime::now() >= self.deadline().term).then(|| reason.unwrap_or(late))
+    }
+
+    /// Waits until a renewal is due, and tries once.
+    pub(super) async fn renew(&mut self) {
+        if self.failure.is_some() {
+            sleep(PAUSE).await;
+        }
+        uptime::sleep_until(self.renewed + self.period()).await;
+        let sent = uptime::now();
+        match self.call("action:leases.renew.v1", ANSWER_WAIT_MAX.min(self.period())).await {
+            Err(error) => self.failure = Some(error),
+            // The guard has begun to end the command.
+            Ok(()) if self.loss().is_some() => {}
+            Ok(()) => (self.renewed, self.failure) = (sent, None),
+        }
+    }
+
+    pub(super) async fn release(mut self) -> Result<()> {
+        let has_run_out = uptime::now() >= self.renewed + self.args.ttl;
+        if has_run_out || self.failure.as_ref().is_some_and(is_about_lease) {
+            return Ok(());
+        }
+        self.call("action:leases.release.v1", ANSWER_WAIT_MAX.min(self.args.ttl)).await
+    }
+
+    async fn call(&mut self, operation: &str, wait: Duration) -> Result<()> {
+        let input = json!({ "name": self.args.name, "fence": self.fence });
+        self.link.ask::<Value>(operation, input, wait).await.map(drop)
+    }
+}
+
+/// Each lost race costs an entry of the log. So the losers look less often, and at different moments.
+fn pause_after(lost_races: u32) -> Duration {
+    let longest = PAUSE_MAX.min(PAUSE * 8_u32.saturating_pow(lost_races));
+    longest.mul_f64(0.5 + f64::from(uptime::now().subsec_micros() % 100) / 200.0)
+}
+
+/// An observer, a realm at semantics 1 and a session have conflicts too. Those say nothing about the name.
+fn is_about_lease(error: &Error) -> bool {
+    error.kind == Kind::Conflict && error.message.starts_with("lease ")
+}
+
+fn is_worth_waiting(error: &Error) -> bool {
+    is_about_lease(error) || error.kind == Kind::Unavailable
+}
+
+/// A connection that moves on to the next node when a node gives no answer.
+struct Link<'a> {
+    context: &'a Context,
+    remote: Option<Remote>,
+    turn: usize,
+    /// The acquires that were sent.
+    acquires: u32,
+}
+
+impl Link<'_> {
+    /// Acquires a free name. Gives the fence, and the uptime at which the call was sent.
+    async fn take(&mut self, name: &str, input: &Value) -> Result<(u64, Duration)> {
+        let wait = ANSWER_WAIT_MAX;
+        let found: Found = self.ask("query:leases.get.v1", json!({ "name": name }), wait).await?;
+        if let Some(ShownLease { fence, note, .. }) = found.lease {
+            let note = if note.is_empty() { note } else { format!(" ({note})") };
+            return Err(Error::conflict(format!(
+                "lease {name}: is held since entry {fence}{note}"
+            )));
+        }
+        self.acquires = self.acquires.saturating_add(1);
+        let sent = uptime::now();
+        let lease: ShownLease = self.ask("action:leases.acquire.v1", input.clone(), wait).await?;
+        Ok((lease.fence, sent))
+    }
+
+    async fn ask<T: DeserializeOwned>(
+        &mut self,
+        operation: &str,
+        input: Value,
+        wait: Duration,
+    ) -> Result<T> {
+        let asked = Box::pin(async { self.remote().await?.ask(operation, input).await });
+        let answer = timeout(wait, asked).await.unwrap_or_else(|_| {
+            Err(Error::unavailable(format!("node: no answer within {} ms", wait.as_millis())))
+        });
+        if answer.as_ref().is_err_and(|error| error.kind == Kind::Unavailable) {
+            (self.remote, self.turn) = (None, self.turn + 1);
+        }
+        answer
+    }
+
+    async fn remote(&mut self) -> Result<&Remote> {
+        let remote = match self.remote.take() {
+            Some(remote) => remote,
+            None => self.connect().await?,
+        };
+        Ok(self.remote.insert(remote))
+    }
+
+    async fn connect(&mut self) -> Result<Remote> {
+        // A node that has started again may have another port.
+        let (nodes, signer) = (self.context.endpoints()?, self.context.signer()?);
+        let last_turn = self.turn + nodes.len() - 1;
+        loop {
+            let node = &nodes[self.turn % nodes.len()];
+            match Remote::connect(node, signer.clone(), Freshness::default(), ANSWER_WAIT).await {
+                Err(_) if self.turn < last_turn => self.turn += 1,
+                connected => return connected,
+            }
+        }
+    }
+}

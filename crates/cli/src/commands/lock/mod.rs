@@ -1,0 +1,122 @@
+//! `althing lock`: runs a command while this process holds a name.
+//!
+//! ```text
+//! althing lock ── orders ──> guard ──> COMMAND ──> its children
+//! ```
+//!
+//! `althing lock` renews the lease, and each renewal moves the guard's deadline ahead. The guard needs no
+//! node. So if `althing lock` hangs, is stopped or is killed, COMMAND still ends in time.
+
+mod guard;
+mod holder;
+mod signals;
+
+pub(crate) use guard::serve_if_guard;
+
+use crate::{
+    context::Context,
+    exit::{Outcome, Stop},
+    output::printable,
+    values,
+};
+use althing_operations::text::on_one_line;
+use althing_protocol::{Error, limits};
+use futures::StreamExt as _;
+use guard::{Guard, Order, Orders};
+use holder::Holder;
+use std::{ffi::OsString, fs, io, process, time::Duration};
+
+/// COMMAND finds the name in this variable.
+pub(super) const LEASE_VARIABLE: &str = "ALTHING_LEASE";
+/// COMMAND finds the fence in this variable.
+pub(super) const FENCE_VARIABLE: &str = "ALTHING_FENCE";
+
+/// Run a command while you hold a name that nobody else in the realm holds
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+COMMAND gets the name in ALTHING_LEASE and the fence in ALTHING_FENCE. If the lease cannot be
+renewed, COMMAND and its children get SIGTERM and then SIGKILL, before the lease ends.
+
+The exit code is COMMAND's. If the name stays held by others, or the lease is lost, the code is 5.
+
+Examples:
+  althing lock backup -- rsync -a /home/ /mnt/backup/
+  althing lock backup --no-wait --ttl 2m -- ./backup.sh
+  althing lock printer -- sh -c 'althing kv put /printer desktop --lease printer && ./serve'")]
+pub(crate) struct Args {
+    /// The name to hold
+    name: String,
+    /// If this machine falls silent, the name is free after this time: 1s to 24h
+    #[arg(long, default_value = "30s", value_name = "DURATION", value_parser = values::duration)]
+    ttl: Duration,
+    /// If the name is held, give up at once
+    #[arg(long, conflicts_with = "wait")]
+    no_wait: bool,
+    /// If the name is held, give up after this time [default: never]
+    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+    wait: Option<Duration>,
+    /// Words for `althing leases` [default: process, machine and program]
+    #[arg(long, value_name = "TEXT")]
+    note: Option<String>,
+    /// The program and its arguments; no shell reads them
+    #[arg(last = true, required = true)]
+    command: Vec<OsString>,
+}
+
+impl Args {
+    /// The arguments of the program stay out of the log, because they may hold secrets.
+    fn note(&self) -> String {
+        self.note.clone().unwrap_or_else(|| {
+            let machine = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
+            let (id, program) = (process::id(), self.command[0].display());
+            let note = format!("process {id} on {}: {program}", machine.trim());
+            on_one_line(&note, limits::NAME_BYTES_MAX / char::MAX.len_utf8())
+        })
+    }
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let mut holder = Holder::acquire(context, &args).await?;
+    let outcome = supervise(&mut holder, &args).await.unwrap_or_else(|error| {
+        Err(Error::unavailable(format!("guard of the command: {error}")).into())
+    });
+    // No process of the command is left here.
+    if let (Err(error), Ok(()) | Err(Stop::Code(_))) = (holder.release().await, &outcome) {
+        context
+            .out
+            .note(&format!("the command has ended, but the release failed: {}", error.message));
+    }
+    outcome
+}
+
+/// Returns when all processes of the command have ended.
+async fn supervise(holder: &mut Holder<'_>, args: &Args) -> io::Result<Outcome> {
+    let mut signals = signals::catch()?;
+    let variables =
+        [(LEASE_VARIABLE, args.name.clone()), (FENCE_VARIABLE, holder.fence.to_string())];
+    let (mut guard, orders) = Guard::start(&args.command, variables, holder.deadline())?;
+    let pass_on = async {
+        while let Some(signal) = signals.next().await {
+            if !signals::is_from_terminal(signal) {
+                orders.send(Order::Signal(signal.as_raw()));
+            }
+        }
+    };
+    let code = tokio::select! {
+        code = guard.wait() => code?,
+        _ = futures::future::join(keep(holder, &orders), pass_on) => guard.wait().await?,
+    };
+    let Some(reason) = holder.loss() else {
+        return Ok(if code == 0 { Ok(()) } else { Err(Stop::Code(code)) });
+    };
+    let message = format!("lease {}: is lost, and the command has ended: {reason}", args.name);
+    Ok(Err(Error::conflict(printable(&message)).into()))
+}
+
+/// Renews the lease until the lease is lost.
+async fn keep(holder: &mut Holder<'_>, orders: &Orders) {
+    while holder.loss().is_none() {
+        holder.renew().await;
+        orders.send(Order::Until(holder.deadline()));
+    }
+}

@@ -11,18 +11,13 @@
 //! A photo of 12 megapixels takes 74 MiB of memory, and one of 48 takes 204 MiB.
 
 mod exif;
-mod format;
-mod jpeg;
 mod picture;
-mod pixels;
-mod size;
 
 use althing_sdk::{
     Result, ensure, transform,
     transform::{Args, Transform},
 };
-use format::Format;
-use size::Size;
+use pictures::{Format, Size};
 use std::mem;
 
 const QUALITY_DEFAULT: u8 = 85;

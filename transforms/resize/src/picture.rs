@@ -1,15 +1,13 @@
 //! Fits an image into a box.
 
-use crate::{exif, format::Format, jpeg, pixels::Pixels, size::Size};
+use crate::exif;
 use althing_sdk::{Result, ensure};
 use image::{
     ImageDecoder, ImageEncoder, ImageError, ImageResult,
     codecs::{jpeg::JpegEncoder, png::PngEncoder, webp::WebPEncoder},
     metadata::Orientation,
 };
-
-/// Pixels of an image. In a photo they take 384 MiB. A file of a few bytes can claim to have more.
-const PIXELS_MAX: u64 = 128 << 20;
+use pictures::{Format, PIXELS_MAX, Pixels, Size, jpeg};
 
 /// The image in `file`, upright and within `bounds`. One that is so already stays as it is.
 pub(crate) fn fit(format: Format, file: Vec<u8>, bounds: Size, quality: u8) -> Result<Vec<u8>> {
@@ -73,10 +71,7 @@ impl Notes {
         if let Some(exif) = &mut exif {
             exif::renew(exif);
         }
-        // Pixels for print become red, green and blue when they are decoded, and their profile means nothing.
-        let space: &[u8] = if decoder.color_type().has_color() { b"RGB " } else { b"GRAY" };
-        let profile = decoder.icc_profile()?.filter(|profile| profile.get(16..20) == Some(space));
-        Ok(Self { profile, exif })
+        Ok(Self { profile: pictures::profile(decoder)?, exif })
     }
 
     fn encode(self, pixels: &Pixels, mut encoder: impl ImageEncoder) -> ImageResult<()> {

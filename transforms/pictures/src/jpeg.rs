@@ -4,7 +4,7 @@ const END: u8 = 0xD9;
 
 /// Does the file have its end marker? What cameras add after it does not matter, and neither does the end
 /// marker of a preview within.
-pub(crate) fn is_whole(file: &[u8]) -> bool {
+pub fn is_whole(file: &[u8]) -> bool {
     // Behind the marker that begins the file.
     let mut rest = file.get(2..).unwrap_or_default();
     while let Some((marker, after)) = next_marker(rest) {

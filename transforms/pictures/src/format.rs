@@ -8,7 +8,7 @@ use std::io::Cursor;
 
 /// A format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Format {
+pub enum Format {
     Jpeg,
     Png,
     /// Written without loss, so a photo in it becomes smaller in pixels, and often not in bytes.
@@ -17,10 +17,10 @@ pub(crate) enum Format {
 
 impl Format {
     /// Bytes that tell the format.
-    pub(crate) const HEAD_BYTES: usize = 12;
+    pub const HEAD_BYTES: usize = 12;
 
     /// The format of a file that begins with `head`.
-    pub(crate) fn of(head: &[u8]) -> Option<Self> {
+    pub fn of(head: &[u8]) -> Option<Self> {
         match head {
             [0xFF, 0xD8, 0xFF, ..] => Some(Self::Jpeg),
             [0x89, b'P', b'N', b'G', b'\r', b'\n', 0x1A, b'\n', ..] => Some(Self::Png),
@@ -31,7 +31,7 @@ impl Format {
 
     /// Reads the beginning of `file`. There is no decoder for an animation, which would lose all frames but
     /// one.
-    pub(crate) fn decoder(self, file: &[u8]) -> ImageResult<Option<Box<dyn ImageDecoder + '_>>> {
+    pub fn decoder(self, file: &[u8]) -> ImageResult<Option<Box<dyn ImageDecoder + '_>>> {
         let file = Cursor::new(file);
         Ok(match self {
             Self::Jpeg => Some(Box::new(JpegDecoder::new(file)?)),

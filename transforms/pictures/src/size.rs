@@ -2,19 +2,19 @@
 
 /// In pixels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Size {
-    pub(crate) width: u32,
-    pub(crate) height: u32,
+pub struct Size {
+    pub width: u32,
+    pub height: u32,
 }
 
 impl Size {
     /// Turned by a quarter.
-    pub(crate) fn turned(self) -> Self {
+    pub fn turned(self) -> Self {
         Self { width: self.height, height: self.width }
     }
 
     /// The largest size of this shape within `bounds`, and never larger than this.
-    pub(crate) fn within(self, bounds: Self) -> Self {
+    pub fn within(self, bounds: Self) -> Self {
         if self.width <= bounds.width && self.height <= bounds.height {
             return self;
         }

@@ -3,7 +3,6 @@
 //! An image of 16 bits loses the lower half of them, which no screen shows.
 
 use crate::size::Size;
-use althing_sdk::Result;
 use fast_image_resize::{
     PixelTrait, ResizeOptions, Resizer,
     images::{TypedImage, TypedImageRef},
@@ -12,18 +11,21 @@ use fast_image_resize::{
 use image::{ColorType, ImageDecoder, ImageResult, metadata::Orientation};
 use std::error::Error;
 
+/// Pixels of an image. In a photo they take 384 MiB. A file of a few bytes can claim to have more.
+pub const PIXELS_MAX: u64 = 128 << 20;
+
 /// A picture.
-pub(crate) struct Pixels {
-    pub(crate) size: Size,
+pub struct Pixels {
+    pub size: Size,
     /// Grey or red, green and blue, with opacity or without.
-    pub(crate) colour: ColorType,
+    pub colour: ColorType,
     /// Row after row.
-    pub(crate) bytes: Vec<u8>,
+    pub bytes: Vec<u8>,
 }
 
 impl Pixels {
     /// Decodes an image.
-    pub(crate) fn decode(decoder: Box<dyn ImageDecoder + '_>) -> ImageResult<Self> {
+    pub fn decode(decoder: Box<dyn ImageDecoder + '_>) -> ImageResult<Self> {
         let (width, height) = decoder.dimensions();
         let decoded = decoder.color_type();
         let mut bytes = vec![0; usize::try_from(decoder.total_bytes()).unwrap_or(usize::MAX)];
@@ -42,7 +44,7 @@ impl Pixels {
     }
 
     /// The same picture in another size.
-    pub(crate) fn scaled(&self, size: Size) -> Result<Self> {
+    pub fn scaled(&self, size: Size) -> Result<Self, String> {
         let scaled = match self.colour.channel_count() {
             1 => self.scaled_bytes::<U8>(size),
             2 => self.scaled_bytes::<U8x2>(size),
@@ -65,7 +67,7 @@ impl Pixels {
     }
 
     /// The picture as it should be seen, when `orientation` says how it lies.
-    pub(crate) fn upright(self, orientation: Orientation) -> Self {
+    pub fn upright(self, orientation: Orientation) -> Self {
         let Size { width, height } = self.size;
         let (right, bottom) = (width - 1, height - 1);
         // Where the pixel at x and y of the result is now.
@@ -90,6 +92,13 @@ impl Pixels {
         }
         Self { size, colour: self.colour, bytes }
     }
+}
+
+/// The colour profile of the decoded pixels.
+pub fn profile(decoder: &mut dyn ImageDecoder) -> ImageResult<Option<Vec<u8>>> {
+    // Pixels for print become red, green and blue when they are decoded, and their profile means nothing.
+    let space: &[u8] = if decoder.color_type().has_color() { b"RGB " } else { b"GRAY" };
+    Ok(decoder.icc_profile()?.filter(|profile| profile.get(16..20) == Some(space)))
 }
 
 /// Makes 8 bits of each 16.

@@ -22,6 +22,16 @@ impl Engine {
         Ok(Self { compiler })
     }
 
+    /// As [`new`](Self::new), for guests whose [`Bounds`](crate::Bounds) allow up to 4 GiB of memory.
+    ///
+    /// # Errors
+    /// When the directory cannot be used.
+    pub fn for_large_guests(cache_dir: &Path) -> Result<Self> {
+        Compiler::for_large_guests(cache_dir)
+            .map(|compiler| Self { compiler })
+            .map_err(|halt| Error::unavailable(format!("engine for large guests: {halt}")))
+    }
+
     /// A linker, for a feature to define its interfaces in.
     pub fn linker<T: Send + 'static>(&self) -> Linker<State<T>> {
         Linker::new(self.compiler.wasmtime())

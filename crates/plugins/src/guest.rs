@@ -121,6 +121,11 @@ impl<T: Send + 'static> Guest<T> {
         let _ = self.calls.send(call);
     }
 
+    /// Lets the instance and its thread end after the calls that have begun. A later call is [`Ended::Gone`].
+    pub fn close(&mut self) {
+        self.calls = mpsc::channel().0;
+    }
+
     /// Calls the guest and waits for the answer.
     ///
     /// # Errors

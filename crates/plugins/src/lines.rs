@@ -62,6 +62,11 @@ impl Lines {
         lines.push_back(Line { time_us, level, text });
     }
 
+    /// Removes all lines and gives them, the oldest first.
+    pub fn take(&self) -> VecDeque<Line> {
+        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
     /// The last `count` lines, the oldest first.
     pub fn last(&self, count: usize) -> Vec<Line> {
         let lines = self.0.lock().unwrap_or_else(PoisonError::into_inner);

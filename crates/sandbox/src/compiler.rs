@@ -27,12 +27,22 @@ impl Compiler {
     /// # Errors
     /// When the directory cannot be used.
     pub fn new(cache_dir: &Path) -> Result<Self, Halt> {
+        Self::reserving(Reservation::Small, cache_dir)
+    }
+
+    /// As [`new`](Self::new), for guests that may need more memory than a replicated guest has. On a
+    /// processor of 32 bits, the address space allows no more.
+    ///
+    /// # Errors
+    /// When the directory cannot be used.
+    pub fn for_large_guests(cache_dir: &Path) -> Result<Self, Halt> {
+        let is_wide = cfg!(target_pointer_width = "64");
+        Self::reserving(if is_wide { Reservation::Full } else { Reservation::Small }, cache_dir)
+    }
+
+    fn reserving(reservation: Reservation, cache_dir: &Path) -> Result<Self, Halt> {
         // Memory is asked for as guests come: nobody knows how many a machine will have.
-        let options = EngineOptions {
-            pooling: false,
-            reservation: Reservation::Small,
-            ..EngineOptions::default()
-        };
+        let options = EngineOptions { pooling: false, reservation, ..EngineOptions::default() };
         let functions = Arc::default();
         let (engine, _) = reserve(&options, &functions)
             .map_err(|error| Halt::new(format!("engine of local guests: {error:#}")))?;

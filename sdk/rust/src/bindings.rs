@@ -110,9 +110,22 @@ pub mod extension {
     });
 }
 
-/// The three functions of WASI that an extension needs for time and sleep. With these imports, extensions
+/// The world of a task.
+#[cfg(feature = "task")]
+pub mod task {
+    wit_bindgen::generate!({
+        path: "wit/task",
+        world: "task",
+        pub_export_macro: true,
+        default_bindings_module: "althing_sdk::bindings::task",
+        with: { "althing:task/host@1.0.0/failure": crate::task::Failure },
+        generate_all,
+    });
+}
+
+/// The three functions of WASI for time and sleep. With these imports, extensions and tasks
 /// build for the same target as all other guests.
-#[cfg(feature = "extension")]
+#[cfg(any(feature = "extension", feature = "task"))]
 pub mod clocks {
     wit_bindgen::generate!({
         path: [],

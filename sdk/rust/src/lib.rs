@@ -1,5 +1,6 @@
 //! Write contracts and actors for Althing in Rust. [`actor`] explains actors, this page contracts, and
-//! [`plugin`] the drivers of one machine. The feature `extension` adds a module for extensions.
+//! [`plugin`] the drivers of one machine. The feature `extension` adds a module for extensions, and
+//! the feature `task` one for the work of jobs.
 //!
 //! A contract is a type with two functions: one runs instructions, the other answers queries. Its
 //! messages are enums; a variant is a method, its fields are the arguments (JSON on the wire).
@@ -84,6 +85,8 @@ pub mod programs;
 pub mod schema;
 #[doc(hidden)]
 pub mod source;
+#[cfg(any(feature = "task", not(target_arch = "wasm32")))]
+pub mod task;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod testing;
 pub mod transform;

@@ -398,7 +398,10 @@ pub(crate) mod host {
         if crate::extension::testing::log(level, text) {
             return;
         }
-        if !super::stage::log(text) && !crate::plugin::testing::log(level, text) {
+        if !super::stage::log(text)
+            && !crate::plugin::testing::log(level, text)
+            && !crate::task::testing::log(text)
+        {
             with(|realm| realm.logs.push((level, text.to_owned())));
         }
     }

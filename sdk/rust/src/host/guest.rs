@@ -190,3 +190,10 @@ pub(crate) fn enter_extension() {
     LOG.set(crate::bindings::extension::althing::extension::host::log);
     report_panics();
 }
+
+/// An attempt of a task begins. The log of a job has no levels.
+#[cfg(feature = "task")]
+pub(crate) fn enter_task() {
+    LOG.set(|_, text| text.lines().for_each(crate::bindings::task::althing::task::host::log));
+    report_panics();
+}

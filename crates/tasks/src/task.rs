@@ -1,0 +1,192 @@
+//! A compiled task, and the life of each of its instances.
+
+use crate::{
+    Attempt, Bounds, Description, Done, Failure, Grants, Host,
+    gate::{Gate, Request, cut, wit, work},
+    limits::{DESCRIBE_MAX, GRACE_MAX, MEMORIES_MAX},
+};
+use althing_plugins::{Ended, Guest, Lines, Program, State};
+use althing_protocol::{Error, Kind, Result, limits::ERROR_TEXT_BYTES_MAX, v1};
+use std::{
+    path::Path,
+    sync::{
+        Arc,
+        mpsc::{self, Receiver, RecvTimeoutError},
+    },
+    time::{Duration, Instant},
+};
+use wasmtime::{Store, component::HasSelf};
+
+/// How often the worker's thread looks at the stop, the clock and the log.
+const TICK: Duration = Duration::from_millis(20);
+/// If so many requests wait for the worker, the task waits too.
+const REQUESTS_MAX: usize = 16;
+
+/// Compiles tasks. One for a worker is enough.
+pub struct Engine(althing_plugins::Engine);
+
+impl Engine {
+    /// An engine that keeps compiled tasks in `cache_dir`, which nothing else uses.
+    ///
+    /// # Errors
+    /// When the directory cannot be used.
+    pub fn new(cache_dir: &Path) -> Result<Self> {
+        althing_plugins::Engine::for_large_guests(cache_dir).map(Self)
+    }
+
+    /// Compiles a package, or takes it from the cache. Blocks.
+    ///
+    /// # Errors
+    /// `invalid` when the bytes are no task.
+    pub fn load(&self, bytes: &[u8]) -> Result<Task> {
+        let no_task = |reason: &str| {
+            Error::invalid(format!(
+                "package: is no task ({reason}); `althing new task NAME` makes one"
+            ))
+        };
+        if !bytes.starts_with(b"\0asm") {
+            return Err(no_task("no WebAssembly"));
+        }
+        let mut linker = self.0.linker::<Gate>();
+        wit::Task::add_to_linker::<_, HasSelf<_>>(&mut linker, |state| &mut state.data)
+            .map_err(|error| Error::internal(format!("world of tasks: {error:#}")))?;
+        let program = self.0.load(bytes, &linker).map_err(|error| match error.kind {
+            Kind::Invalid => no_task(&error.message),
+            _ => error,
+        })?;
+        let needs = program.linked().component().resources_required();
+        if needs.is_none_or(|needs| needs.num_memories.max(needs.num_tables) > MEMORIES_MAX) {
+            return Err(no_task(&format!("more than {MEMORIES_MAX} memories or tables")));
+        }
+        let exports = work::GuestIndices::new(program.linked())
+            .map_err(|error| no_task(&error.to_string()))?;
+        Ok(Task { program, exports })
+    }
+}
+
+/// A compiled task. A clone is cheap.
+#[derive(Clone)]
+pub struct Task {
+    program: Program<Gate>,
+    exports: work::GuestIndices,
+}
+
+impl Task {
+    /// Runs one attempt in a fresh instance. Blocks until the instance is gone.
+    ///
+    /// # Errors
+    /// The task's own failure. A trap, or a lack of time or memory, is passing: another worker may have more.
+    pub fn run(&self, attempt: Attempt<'_>, host: &mut dyn Host) -> Result<Done, Failure> {
+        let v1::JobSpec { arguments, inputs, places, .. } =
+            attempt.job.spec.clone().unwrap_or_default();
+        let arguments = if arguments.is_empty() { "{}".into() } else { arguments };
+        let job = work::Job {
+            id: attempt.job.id,
+            attempt: attempt.job.attempt,
+            arguments,
+            inputs,
+            places,
+        };
+        let done = self.call(
+            attempt,
+            |request| request(host),
+            move |task, store| {
+                Ok(match task.call_run(&mut *store, &job)? {
+                    Ok(value) => store.data_mut().data.finish(value).map_err(Failure::from),
+                    Err(work::Failure::Passing(text)) => {
+                        Err(Failure::Passing(cut(text, ERROR_TEXT_BYTES_MAX)))
+                    }
+                    Err(work::Failure::Permanent(text)) => {
+                        Err(Failure::Permanent(cut(text, ERROR_TEXT_BYTES_MAX)))
+                    }
+                })
+            },
+        );
+        // A cancelled task may return half of its work as a success.
+        if attempt.stop.is_told() { Err(Failure::Stopped) } else { done? }
+    }
+
+    /// Asks the task for its description. Blocks.
+    ///
+    /// # Errors
+    /// `guest-failed` when the task traps or takes too long.
+    pub fn describe(&self) -> Result<Description> {
+        let attempt = Attempt {
+            job: &v1::Job::default(),
+            checkpoint: &[],
+            bounds: Bounds { time_max: DESCRIBE_MAX, ..Bounds::default() },
+            grants: &Grants::default(),
+            stop: &Arc::default(),
+        };
+        let work::Description { schema, place } =
+            self.call(attempt, drop, |task, store| task.call_describe(store))?;
+        Ok(Description { schema, place })
+    }
+
+    /// Runs `export` on the thread of a fresh instance, and serves the instance's requests on this thread.
+    fn call<R: Send + 'static>(
+        &self,
+        attempt: Attempt<'_>,
+        mut serve: impl FnMut(Request),
+        export: impl FnOnce(work::Guest, &mut Store<State<Gate>>) -> wasmtime::Result<R>
+        + Send
+        + 'static,
+    ) -> Result<R> {
+        let (worker, requests) = mpsc::sync_channel(REQUESTS_MAX);
+        let gate = Gate::new(attempt, worker)?;
+        let (lines, ended) = (Arc::clone(&gate.lines), Arc::clone(&gate.ended));
+        let bounds = althing_plugins::Bounds {
+            memory_bytes_max: attempt.bounds.memory_bytes_max.try_into().unwrap_or(usize::MAX),
+            ..althing_plugins::Bounds::default()
+        };
+        let mut guest = Guest::start_within(bounds, "althing-task", &self.program, &lines, gate)?;
+        let ((done, answer), exports) = (mpsc::channel(), self.exports.clone());
+        guest.send(
+            move |store, instance| export(exports.load(&mut *store, instance)?, store),
+            move |result| drop(done.send(result)),
+        );
+        guest.close();
+        let answer = if attend(attempt, &requests, &lines, &mut serve) {
+            answer.recv().unwrap_or(Err(Ended::Gone))
+        } else {
+            drop(guest);
+            ended.tell();
+            // A guest may miss one move of the epoch.
+            while !matches!(requests.recv_timeout(TICK), Err(RecvTimeoutError::Disconnected)) {
+                self.program.linked().engine().increment_epoch();
+            }
+            Err(Ended::Late(attempt.bounds.time_max))
+        };
+        answer.map_err(|ended| {
+            Error::guest_failed(format!(
+                "task: {ended}; see the job's log, and the worker's limits for the task"
+            ))
+        })
+    }
+}
+
+/// Serves an instance. Says whether the instance ended by itself, which closes `requests`.
+fn attend(
+    attempt: Attempt<'_>,
+    requests: &Receiver<Request>,
+    lines: &Lines,
+    serve: &mut impl FnMut(Request),
+) -> bool {
+    let (begun, mut time_max) = (Instant::now(), attempt.bounds.time_max);
+    while begun.elapsed() < time_max {
+        let request = requests.recv_timeout(TICK);
+        let text: String = lines.take().into_iter().map(|line| line.text + "\n").collect();
+        if !text.is_empty() {
+            serve(Box::new(move |host| host.log(&text)));
+        }
+        match request {
+            Ok(request) => serve(request),
+            Err(RecvTimeoutError::Timeout) => {}
+            Err(RecvTimeoutError::Disconnected) => return true,
+        }
+        if attempt.stop.is_told() {
+            time_max = time_max.min(begun.elapsed() + GRACE_MAX);
+        }
+    }
+    false
+}

@@ -1,0 +1,155 @@
+//! Tasks: guests that do the work of a job on one worker.
+//!
+//! The type of a task holds its arguments. Each attempt gets a fresh instance.
+//!
+//! ```
+//! use althing_sdk::{schemars::JsonSchema, serde::Deserialize, task, task::*};
+//!
+//! #[derive(Deserialize, JsonSchema)]
+//! #[serde(deny_unknown_fields)]
+//! struct Join {
+//!     /// Name of the file that gets all inputs.
+//!     name: String,
+//! }
+//!
+//! impl Task for Join {
+//!     fn run(self, job: &dyn Job) -> Result<String> {
+//!         let (mut file, mut bytes) = (job.create(&self.name)?, 0);
+//!         for input in job.inputs() {
+//!             bytes += std::io::copy(&mut job.open(input)?, &mut file)?;
+//!         }
+//!         Ok(format!("{bytes} bytes"))
+//!     }
+//! }
+//!
+//! task!(Join);
+//!
+//! // The same code runs natively, against files in memory:
+//! let mut job = testing::MockJob::default().with_input("/a", "one").with_input("/b", "two");
+//! assert_eq!(job.run::<Join>(r#"{"name": "both"}"#)?.outputs["both"], b"onetwo");
+//! # Ok::<(), Failure>(())
+//! ```
+//!
+//! The crate's type is `cdylib`, and it needs the feature `task` of this crate. Panics, and the macros
+//! of [`log`](crate::log), write to `althing job logs`.
+
+#[cfg(target_arch = "wasm32")]
+#[doc(hidden)]
+pub mod guest;
+#[cfg(not(target_arch = "wasm32"))]
+pub mod testing;
+
+use crate::schema;
+use serde_json::Value;
+use std::{
+    fmt,
+    io::{self, Read, Write},
+    time::Duration,
+};
+
+/// `Result` with a [`Failure`].
+pub type Result<T, E = Failure> = std::result::Result<T, E>;
+
+/// The arguments of a task. Arguments that do not fit the type's schema are a permanent failure.
+pub trait Task: serde::de::DeserializeOwned + schemars::JsonSchema {
+    /// The usual place for results.
+    const PLACE: Option<&'static str> = None;
+
+    /// Does the work. The text becomes the value of the job.
+    ///
+    /// # Errors
+    /// After a failure, no file and no key of the attempt reaches the realm.
+    fn run(self, job: &dyn Job) -> Result<String>;
+}
+
+/// One attempt at a job. Only this crate implements the trait, and later versions may add methods.
+pub trait Job {
+    /// The number of the job.
+    fn id(&self) -> u64;
+    /// Counts from 1.
+    fn attempt(&self) -> u32;
+    /// Paths of capsules.
+    fn inputs(&self) -> &[String];
+    /// The result may lie at and below these paths.
+    fn places(&self) -> &[String];
+
+    /// Reads one of the inputs. The reader has no buffer.
+    fn open(&self, input: &str) -> Result<Box<dyn Read + '_>>;
+    /// Adds a file to the result. `name` lies in the job's folder. With a slash in front, `name` is a path
+    /// within one of the places. Each name can be used once. The writer has no buffer.
+    fn create(&self, name: &str) -> Result<Box<dyn Write + '_>>;
+    /// Adds a key with a small value to the result. `name` is as for [`create`](Self::create).
+    fn put(&self, name: &str, value: &[u8]) -> Result<()>;
+
+    /// Says how far the attempt is. A `total` of 0 is unknown.
+    fn progress(&self, done: u64, total: u64, note: &str);
+    /// Whether the attempt is over. The task then has one second to return.
+    fn is_cancelled(&self) -> bool;
+    /// Waits.
+    fn sleep(&self, time: Duration);
+
+    /// Reads a scratch key. An attempt begins with the scratch keys of the last checkpoint.
+    fn scratch(&self, key: &str) -> Option<Vec<u8>>;
+    /// Sets a scratch key. None removes the key.
+    fn set_scratch(&self, key: &str, value: Option<&[u8]>) -> Result<()>;
+    /// Saves the scratch keys for the next attempt. Files and keys of the result are not saved.
+    fn checkpoint(&self) -> Result<()>;
+
+    /// Reads a file of a folder that the worker's owner has granted under the name `folder`.
+    fn open_file(&self, folder: &str, path: &str) -> Result<Box<dyn Read + '_>>;
+    /// Opens a TCP connection to an address that the worker's owner has granted under this name.
+    fn connect(&self, address: &str) -> Result<(Box<dyn Read + '_>, Box<dyn Write + '_>)>;
+}
+
+/// The reason why a call or an attempt fails.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Failure {
+    /// Another attempt may succeed.
+    Passing(String),
+    /// No attempt can succeed, so the job becomes a dead letter at once.
+    Permanent(String),
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Self::Passing(text) | Self::Permanent(text)) = self;
+        f.write_str(text)
+    }
+}
+
+impl std::error::Error for Failure {}
+
+/// A failure of the worker stays as it is. Invalid data is permanent, and any other error is passing.
+impl From<io::Error> for Failure {
+    fn from(error: io::Error) -> Self {
+        error.downcast().unwrap_or_else(|error| match error.kind() {
+            io::ErrorKind::InvalidData => Self::Permanent(error.to_string()),
+            _ => Self::Passing(error.to_string()),
+        })
+    }
+}
+
+fn parse<T: Task>(arguments: &str) -> Result<T> {
+    let refused = |reason: &dyn fmt::Display| {
+        Failure::Permanent(format!("arguments: {reason}; `althing job types NAME` shows them"))
+    };
+    let value: Value = serde_json::from_str(arguments).map_err(|error| refused(&error))?;
+    schema::check(&schema::of::<T>(), &value).map_err(|reason| refused(&reason))?;
+    serde_json::from_value(value).map_err(|error| refused(&error))
+}
+
+/// Makes a [`Task`] the one that this crate exports. Once per crate.
+#[macro_export]
+macro_rules! task {
+    ($task:ty) => {
+        // Natively nothing is exported. This use keeps the type from counting as dead code.
+        const _: fn($task, &dyn $crate::task::Job) -> $crate::task::Result<::std::string::String> =
+            <$task as $crate::task::Task>::run;
+
+        #[cfg(target_arch = "wasm32")]
+        const _: () = {
+            type __Exports = $crate::task::guest::Exports<$task>;
+    $crate::bindings::task::export!(__Exports with_types_in $crate::bindings::task);
+        };
+    };
+}

@@ -1,7 +1,14 @@
 //! `include_dir!` notices changed files, not files that were added: those have to be watched.
 
 fn main() {
-    for dir in ["templates", "../../extensions", "../../sdk", "../../transforms", "../../wit"] {
+    for dir in [
+        "templates",
+        "../../extensions",
+        "../../sdk",
+        "../../tasks",
+        "../../transforms",
+        "../../wit",
+    ] {
         println!("cargo:rerun-if-changed={dir}");
     }
 }

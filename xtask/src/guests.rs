@@ -5,7 +5,7 @@ use crate::{
     checkout::{cargo, root},
     command::run,
     counts::Runner,
-    extensions, node, transforms,
+    node, transforms,
 };
 use std::{
     fs,
@@ -15,7 +15,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// Builds all guests, plugins, transforms and extensions with the binary `althing`. A package that has
+/// Builds all guests, plugins, transforms, extensions and tasks with the binary `althing`. A package that has
 /// not changed is not built again.
 pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
     let mut packages = Vec::new();
@@ -25,7 +25,13 @@ pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
         }
     }
     packages.extend(transforms::build(althing)?);
-    packages.extend(extensions::build(althing)?);
+    // These lie apart from the guests, because nodes deploy that whole folder.
+    for folder in ["extensions", "tasks"] {
+        let out = out_beside(folder)?;
+        for project in projects_in(folder)? {
+            packages.push(package(althing, &project, &out)?);
+        }
+    }
     Ok(packages)
 }
 

@@ -11,7 +11,6 @@ mod checkout;
 mod command;
 mod counts;
 mod debian;
-mod extensions;
 mod guests;
 mod model;
 mod node;
@@ -36,8 +35,8 @@ Usage: cargo xtask COMMAND
                   ARGS are for `althing up`
   test [NAME]     checks everything: format, lints, tests, guests, the page;
                   with NAME only the steps whose names contain it
-  guests          builds the sample programs, plugins, transforms and extensions into target/guests,
-                  target/plugins, target/transforms and target/extensions, each as NAME.wasm
+  guests          builds the sample programs, plugins, transforms, extensions and tasks into
+                  target/guests, target/plugins, target/transforms and so on, each as NAME.wasm
   screenshot      makes docs/house.png, the picture in README, from a running node
   bench [ARGS]    measures everything and prints one table; `bench --help` lists the sections
   sim [ARGS]      runs the cluster in simulation, with faults drawn from seeds; `sim --help`

@@ -47,10 +47,14 @@ pub(crate) fn lint() -> Result<()> {
         .arg(cache.join("mypy-sdk"))
         .args(["-p", "althing.plugin"])
         .current_dir(&sdk))?;
+    let peer = root().join("bench/src/jobs/rq_peer.py");
+    run(Command::new(bin.join("mypy"))
+        .args(["--strict", "--ignore-missing-imports", "--cache-dir"])
+        .args([&cache.join("mypy-bench"), &peer]))?;
     run(Command::new(bin.join("ruff"))
         .args(["check", "--cache-dir"])
         .arg(cache.join("ruff"))
-        .args([plugins, sdk.join("althing/plugin")]))
+        .args([plugins, sdk.join("althing/plugin"), peer]))
 }
 
 /// The plugins that are one file each.

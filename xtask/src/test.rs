@@ -43,7 +43,7 @@ const STEPS: &[(&str, Step)] = &[
 ];
 
 /// The cargo workspaces beside the main one.
-const GUEST_WORKSPACES: [&str; 3] = ["guests", "transforms", "extensions"];
+const GUEST_WORKSPACES: [&str; 4] = ["guests", "transforms", "extensions", "tasks"];
 
 /// What the deterministic core must not reach, whatever brings it along.
 const IMPURE: &[(&str, &str)] = &[
@@ -164,7 +164,7 @@ fn doc_tests() -> Result<Tested> {
 fn guest_tests() -> Result<Tested> {
     let althing = debug_althing()?;
     let mut sum = Tested::default();
-    for workspace in ["guests", "extensions"] {
+    for workspace in ["guests", "extensions", "tasks"] {
         let mut cargo = guests::cargo_in(workspace);
         sum += tested(Runner::Cargo, cargo.args(["test", "--locked", "--workspace"]))?;
     }
@@ -235,7 +235,7 @@ fn bench() -> Result<Tested> {
 }
 
 /// The tree of the machine's dependencies holds nothing impure. `crates/machine/clippy.toml` does
-/// the same for the standard library.
+/// the same for the standard library. Dependencies of tests, like chrono, do not count.
 fn purity() -> Result<Tested> {
     let tree = |args: &[&str]| {
         let mut cargo = cargo();

@@ -89,7 +89,7 @@ impl Capsules {
     /// `denied`; `not-found` when the path holds no capsule.
     pub async fn remove(self: &Arc<Self>, context: &Context, path: &str) -> Result<Change> {
         let path = path::parse(path)?;
-        path::check_is_free(&path)?;
+        path::check_is_for_capsules(&path)?;
         access::allow_preparing(context, "delete", &path).await?;
         let removal = self.look(Freshness::Linearizable, move |this, view| {
             this.require(view, &path)?;

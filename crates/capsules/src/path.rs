@@ -1,7 +1,7 @@
 //! Paths of capsules, and the reserved part of the tree.
 
 use crate::{attached, limits::PATH_BYTES_MAX};
-use althing_protocol::{Error, Result, is_prefix};
+use althing_protocol::{Error, ProgramId, Result, is_prefix, jobs::TASKS};
 
 /// Only the realm's owner writes below this path.
 pub const RESERVED: &str = "/.althing";
@@ -81,6 +81,14 @@ pub fn check_is_free(path: &str) -> Result<()> {
     Err(Error::invalid(format!("path {path}: {reason}; choose another path")))
 }
 
+/// As [`check_is_free`], but allows the package of an installed task. The grants reserve its path for the owners.
+pub(crate) fn check_is_for_capsules(path: &str) -> Result<()> {
+    match path.strip_prefix(TASKS).and_then(|rest| rest.strip_prefix('/')) {
+        Some(name) if ProgramId::new(name).is_ok() => Ok(()),
+        _ => check_is_free(path),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -92,6 +100,14 @@ mod tests {
         }
         for text in ["", "/", "a/../b", "./a", "a\nb", &"a".repeat(PATH_BYTES_MAX)] {
             assert!(parse(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn of_the_reserved_paths_only_a_task_takes_a_capsule() {
+        assert_eq!(check_is_for_capsules("/.althing/tasks/photo-thumbnails"), Ok(()));
+        for rest in ["tasks", "tasks/", "tasks/a/b", "tasksa", "nodes/keys"] {
+            assert!(check_is_for_capsules(&format!("{RESERVED}/{rest}")).is_err(), "{rest}");
         }
     }
 

@@ -80,7 +80,7 @@ impl Target {
     /// The change that writes `record` here.
     pub(crate) fn write(&self, record: &Record) -> Result<Change> {
         let path = &self.path;
-        path::check_is_free(path)?;
+        path::check_is_for_capsules(path)?;
         if path.ends_with('/') && record.size() > 0 {
             return Err(Error::invalid(format!(
                 "path {path}: ends with a slash, like a folder; add the name of the file"

@@ -4,7 +4,7 @@ pub(crate) mod extension;
 
 use crate::{signature::Signature, values::file_error};
 use althing_client::shell_word;
-use althing_packaging::{ManifestFile, is_extension};
+use althing_packaging::{ManifestFile, is_extension, is_task};
 use althing_protocol::{Error, Hash, ImageClaim, ProgramId, Result, limits, v1::Manifest};
 use std::{
     fs::{self, File},
@@ -124,6 +124,12 @@ fn image(file: &Path) -> Result<Vec<u8>> {
         let file = shell_word(&file.to_string_lossy());
         return Err(Error::invalid(format!(
             "{file}: is an extension, and no program; run: althing extension install {file}"
+        )));
+    }
+    if is_task(&image) {
+        let file = shell_word(&file.to_string_lossy());
+        return Err(Error::invalid(format!(
+            "{file}: is a task, and no program; run: althing job install {file}"
         )));
     }
     Ok(image)

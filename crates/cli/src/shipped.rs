@@ -1,4 +1,4 @@
-//! The packages that we ship: sample programs, transforms and extensions, as sources in this binary.
+//! The packages that we ship: sample programs, transforms, extensions and tasks, as sources in this binary.
 
 use crate::{
     template::{self, File, SKIPPED, gather},
@@ -14,9 +14,26 @@ use std::{fs, path::Path};
 static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../guests");
 static TRANSFORMS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../transforms");
 static EXTENSION_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../extensions");
+static TASK_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../tasks");
 
 /// The extensions for users. The other folders among their sources serve tests.
 pub(crate) const EXTENSIONS: [&str; 1] = ["receipts"];
+
+/// The tasks for users.
+pub(crate) const TASKS: [&str; 1] = ["photo-thumbnails"];
+
+/// Shipped packages of one kind, which a command installs by their names.
+pub(crate) struct Shelf {
+    pub kind: &'static str,
+    pub names: &'static [&'static str],
+    pub open: fn(&str, &Path) -> Result<Project>,
+}
+
+impl Shelf {
+    pub(crate) const EXTENSIONS: Self =
+        Self { kind: "extension", names: &EXTENSIONS, open: open_extension };
+    pub(crate) const TASKS: Self = Self { kind: "task", names: &TASKS, open: open_task };
+}
 
 /// A shipped package.
 #[derive(Clone, Debug)]
@@ -71,6 +88,13 @@ pub(crate) fn open_extension(name: &str, dir: &Path) -> Result<Project> {
     Project::open(&dir.join("extensions").join(name))
 }
 
+/// As [`open`], for the shipped task `name`. Tasks use a library that lies among the transforms.
+fn open_task(name: &str, dir: &Path) -> Result<Project> {
+    lay_out(&TRANSFORMS, "transforms", &SKIPPED, dir)?;
+    lay_out(&TASK_SOURCES, "tasks", &SKIPPED, dir)?;
+    Project::open(&dir.join("tasks").join(name))
+}
+
 /// Builds the shipped transform `name` below `dir`, and gives its image. Blocks.
 ///
 /// # Errors
@@ -120,8 +144,10 @@ mod tests {
             assert_eq!(project.name(), package.name);
             assert_eq!(project.manifest().package, package.manifest);
         }
-        for name in EXTENSIONS {
-            assert_eq!(open_extension(name, dir.path()).unwrap().name(), name);
+        for Shelf { names, open, .. } in [Shelf::EXTENSIONS, Shelf::TASKS] {
+            for name in names {
+                assert_eq!(open(name, dir.path()).unwrap().name(), *name);
+            }
         }
         let sdk = fs::read_to_string(dir.path().join("sdk/rust/Cargo.toml")).unwrap();
         assert!(!sdk.contains("workspace"), "inherits from a workspace that is not there: {sdk}");

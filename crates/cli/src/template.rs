@@ -28,6 +28,7 @@ pub(crate) enum Kind {
     Actor,
     Transform,
     Extension,
+    Task,
 }
 
 impl Kind {
@@ -38,6 +39,7 @@ impl Kind {
             Self::Actor => "actor",
             Self::Transform => "transform",
             Self::Extension => "extension",
+            Self::Task => "task",
         }
     }
 
@@ -48,6 +50,7 @@ impl Kind {
             Self::Actor => "tally",
             Self::Transform => "margin",
             Self::Extension => "wordcount",
+            Self::Task => "sieve",
         }
     }
 
@@ -233,6 +236,7 @@ mod tests {
                 &[Language::Rust],
                 ["src/lib.rs", "vendor/sdk/rust/wit/extension/world.wit"],
             ),
+            (Kind::Task, &[Language::Rust], ["src/lib.rs", "vendor/sdk/rust/wit/task/world.wit"]),
         ] {
             for language in languages {
                 check(kind, *language, own);

@@ -104,6 +104,15 @@ fn actor_in_rust() {
     assert_eq!(tested["unit"]["passed"], true, "{tested}");
 }
 
+/// The shipped tasks show that a component comes of such a project.
+#[test]
+fn task_in_rust() {
+    let user = User::new();
+    let dir = make(&user, &["new", "task", "my-book", "--lang", "rust"]);
+    let tested = user.json(&["test", "--unit", dir.to_str().unwrap()]);
+    assert_eq!(tested["unit"]["passed"], true, "{tested}");
+}
+
 /// Makes a transform, tests it, and sees that its package is a module without imports; then that a build
 /// refuses one that calls a realm.
 #[test]

@@ -30,6 +30,6 @@ mod world;
 pub use install::Tools;
 pub use manifest::{ManifestFile, read_manifest};
 pub use patience::Patience;
-pub use plugin::{Plugin, is_extension};
+pub use plugin::{Plugin, is_extension, is_task};
 pub use project::{Built, Language, Project, write_if_changed};
 pub use single_file::compile_single_file;

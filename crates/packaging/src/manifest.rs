@@ -89,6 +89,22 @@ impl ManifestFile {
         )))
     }
 
+    /// Refuses keys that would have no effect on a task.
+    ///
+    /// # Errors
+    /// `invalid`, naming the key.
+    pub fn check_is_for_task(&self) -> Result<()> {
+        let has_limits = self.package.fuel_max > 0 || self.package.memory_bytes_max > 0;
+        let Some(key) = self.extension_key.or(has_limits.then_some("limits")) else {
+            return Ok(());
+        };
+        Err(Error::invalid(format!(
+            "manifest of {0}: has `{key}`, which a task lacks; remove it, and set limits and grants in the \
+             worker's [worker.task.{0}]",
+            self.name
+        )))
+    }
+
     /// Where the manifest of the component `file` is: `FILE` with the ending `.toml`, else
     /// `althing.toml` beside it.
     ///

@@ -1,4 +1,4 @@
-//! Plugins: components that run on one machine, and in no realm. Transforms and extensions count as plugins.
+//! Plugins: components that run on one machine, and in no realm. Transforms, extensions and tasks count as plugins.
 
 use crate::transform;
 use wasmparser::{
@@ -24,6 +24,18 @@ const EXTENSION_START: &str = "althing:extension/start@1.";
 const EXTENSION_HOST: &str = "althing:extension/host@1.";
 /// The kind of an extension.
 const EXTENSION: &str = "extension";
+/// A task exports an interface whose name begins so.
+const TASK_WORK: &str = "althing:task/work@1.";
+/// Beside WASI, a task may import only the interface whose name begins so.
+const TASK_HOST: &str = "althing:task/host@1.";
+/// The kind of a task.
+const TASK: &str = "task";
+
+/// Whether `image` is a component of the world `althing:task`.
+pub fn is_task(image: &[u8]) -> bool {
+    let mut names = Names::default();
+    names.walk(image).is_ok() && names.are_of_task()
+}
 
 /// Whether `image` is a component of the world `althing:extension`.
 pub fn is_extension(image: &[u8]) -> bool {
@@ -54,7 +66,20 @@ impl Plugin {
             return Some(Self::transform(image, "component", names.imports.first().map(refusal)));
         }
         if names.are_of_extension() {
-            return Some(Self::extension(image, &names.imports));
+            return Some(Self::hosted(
+                EXTENSION,
+                image,
+                &names.imports,
+                "call an operation instead",
+            ));
+        }
+        if names.are_of_task() {
+            return Some(Self::hosted(
+                TASK,
+                image,
+                &names.imports,
+                "use the job's functions instead",
+            ));
         }
         let exported: Vec<_> = names.exports.iter().filter_map(|name| interface(name)).collect();
         if exported.is_empty() {
@@ -90,14 +115,16 @@ impl Plugin {
         Self { kind: TRANSFORM.to_owned(), refusals }
     }
 
-    fn extension(image: &[u8], imports: &[String]) -> Self {
-        let extension = Self { kind: EXTENSION.to_owned(), refusals: Vec::new() };
+    /// An extension or a task. `remedy` is for an import that its host lacks.
+    fn hosted(kind: &str, image: &[u8], imports: &[String], remedy: &str) -> Self {
+        let guest = Self { kind: kind.to_owned(), refusals: Vec::new() };
         let invalid = Validator::new().validate_all(image).err();
-        let foreign = imports.iter().filter(|name| !extension.offers(name)).map(|name| {
-            format!("component: imports `{name}`, which extensions lack; call an operation instead")
-        });
+        let foreign = imports
+            .iter()
+            .filter(|name| !guest.offers(name))
+            .map(|name| format!("component: imports `{name}`, which {kind}s lack; {remedy}"));
         let refusals = invalid.iter().map(|e| not_valid("component", e)).chain(foreign).collect();
-        Self { refusals, ..extension }
+        Self { refusals, ..guest }
     }
 
     /// Whether it is an extension.
@@ -105,11 +132,17 @@ impl Plugin {
         self.kind == EXTENSION
     }
 
+    /// Whether it is a task.
+    pub fn is_task(&self) -> bool {
+        self.kind == TASK
+    }
+
     /// Whether the host of this kind offers the interface `name`.
     pub fn offers(&self, name: &str) -> bool {
-        match self.is_extension() {
-            true => name.starts_with(EXTENSION_HOST) || name.starts_with(WASI),
-            false => Self::is_offered(name),
+        match self.kind.as_str() {
+            EXTENSION => name.starts_with(EXTENSION_HOST) || name.starts_with(WASI),
+            TASK => name.starts_with(TASK_HOST) || name.starts_with(WASI),
+            _ => Self::is_offered(name),
         }
     }
 
@@ -143,6 +176,10 @@ struct Names {
 impl Names {
     fn are_of_extension(&self) -> bool {
         self.exports.iter().any(|name| name.starts_with(EXTENSION_START))
+    }
+
+    fn are_of_task(&self) -> bool {
+        self.exports.iter().any(|name| name.starts_with(TASK_WORK))
     }
 
     fn walk(&mut self, image: &[u8]) -> Result<(), BinaryReaderError> {

@@ -3,7 +3,7 @@
 use crate::{
     Tools,
     command::run,
-    fresh, is_extension, js,
+    fresh, is_extension, is_task, js,
     manifest::{FILE, ManifestFile, file_error},
     python, rust,
 };
@@ -99,6 +99,8 @@ pub struct Built {
     pub bytes: u64,
     /// Whether the component is an extension.
     pub is_extension: bool,
+    /// Whether the component is a task.
+    pub is_task: bool,
 }
 
 impl Project {
@@ -198,11 +200,14 @@ impl Project {
         write_if_changed(&manifest, &text)?;
         let image = fs::read(&component).map_err(|e| file_error(&component, &e))?;
         let is_extension = is_extension(&image);
-        if !is_extension {
+        let is_task = is_task(&image);
+        if is_task {
+            self.manifest.check_is_for_task()?;
+        } else if !is_extension {
             self.manifest.check_is_for_program()?;
         }
         let (hash, bytes) = (Hash::of(&image), image.len() as u64);
-        Ok(Built { component, manifest, hash, bytes, is_extension })
+        Ok(Built { component, manifest, hash, bytes, is_extension, is_task })
     }
 
     /// Runs the unit tests of the project, natively. What they say goes to stderr. `out` is the

@@ -1,17 +1,21 @@
 //! `althing build`.
 
-use super::inspect::{self, Inspected};
+use super::{
+    inspect::{self, Inspected},
+    packages::FOLDER,
+};
 use crate::{
     context::Context,
     exit::{Outcome, Stop},
     output::{self, fields},
+    shipped::Shelf,
 };
 use althing_packaging::{Built, Project, Tools, read_manifest};
 use althing_protocol::{Error, Result};
 use serde_json::json;
 use std::path::{Path, PathBuf};
 
-/// Build a project: a package for `althing deploy`, an extension, a plugin or a transform
+/// Build a project: a package for `althing deploy`, an extension, a task, a plugin or a transform
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The package is DIR/build/NAME.wasm with its manifest NAME.toml. The output of the compiler goes to
@@ -47,6 +51,36 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     });
     context.out.show(&document, || shown(&built, &inspected))?;
     if inspected.is_accepted() { Ok(()) } else { Err(Stop::Refuted) }
+}
+
+/// The component that `source` names: a shipped package, a project or a file. Sources are built first.
+///
+/// A shipped name comes first: a folder `receipts` likely holds pictures, and a build runs the code of a project.
+pub(super) async fn component(context: &Context, shelf: Shelf, source: &Path) -> Result<PathBuf> {
+    let Shelf { kind, names: shipped, open } = shelf;
+    if let Some(name) = shipped.iter().find(|name| source.as_os_str() == **name) {
+        if Project::open(source).is_ok() {
+            context
+                .out
+                .note(&format!("{name} is the shipped {kind}; for your project, write ./{name}"));
+        }
+        context.out.note(&format!("{name}: building; the first build takes some minutes"));
+        let tools = tools()?.locked();
+        let dir = tools.dir().join(FOLDER);
+        let project = open(name, &dir)?;
+        return Ok(build_into(&project, tools, dir.join("built")).await?.component);
+    }
+    if source.is_dir() {
+        return Ok(build(&Project::open(source)?).await?.component);
+    }
+    if matches!(source.try_exists(), Ok(false)) {
+        return Err(Error::not_found(format!(
+            "{}: is not there; name a .wasm file, the folder of a project, or a shipped {kind}: {}",
+            source.display(),
+            shipped.join(", ")
+        )));
+    }
+    Ok(source.to_owned())
 }
 
 /// Builds `project` into its own directory for packages.
@@ -101,6 +135,7 @@ fn shown(built: &Built, inspected: &Inspected) -> String {
     if inspected.is_accepted() {
         let next = match (inspected.is_transform(), inspected.is_plugin()) {
             _ if built.is_extension => "extension install",
+            _ if built.is_task => "job install",
             (true, _) => "transform FILE --image",
             (false, true) => "plugins install",
             (false, false) => "deploy",

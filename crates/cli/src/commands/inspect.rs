@@ -34,9 +34,11 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     let inspected = read(&args.file)?;
     context.out.show(&inspected.document(), || {
         let mut pairs = inspected.summary();
-        if inspected.is_extension() && inspected.is_accepted() {
+        if let Some(command) = inspected.installer()
+            && inspected.is_accepted()
+        {
             let file = shell_word(&args.file.to_string_lossy());
-            pairs.push(("next", format!("althing extension install {file}")));
+            pairs.push(("next", format!("althing {command} {file}")));
         }
         let mut text = fields(&pairs);
         text.push_str(&inspected.refusals());
@@ -84,8 +86,14 @@ impl Inspected {
         self.plugin.is_some()
     }
 
-    fn is_extension(&self) -> bool {
-        self.plugin.as_ref().is_some_and(Plugin::is_extension)
+    /// For an extension or a task, the command that installs it.
+    fn installer(&self) -> Option<&'static str> {
+        let plugin = self.plugin.as_ref()?;
+        if plugin.is_task() {
+            Some("job install")
+        } else {
+            plugin.is_extension().then_some("extension install")
+        }
     }
 
     /// Whether it is a plain module. The report counts the parts of components, so it has none of these.
@@ -105,7 +113,7 @@ impl Inspected {
         let imports = report.imports.iter();
         let imports = imports.map(|i| json!({ "name": i.name, "offered": i.offered }));
         let kind =
-            self.is_extension().then(|| self.kind()).or(report.kind.map(|kind| kind.to_string()));
+            self.installer().map(|_| self.kind()).or(report.kind.map(|kind| kind.to_string()));
         // The report counts the memory of programs only.
         let memory = (!self.is_plugin()).then_some(report.memory_bytes_min);
         json!({
@@ -130,7 +138,7 @@ impl Inspected {
 
     fn kind(&self) -> String {
         match (&self.plugin, self.report.kind) {
-            (Some(plugin), _) if plugin.is_extension() => plugin.kind.clone(),
+            (Some(plugin), _) if self.installer().is_some() => plugin.kind.clone(),
             (Some(plugin), _) => format!("plugin: {}", plugin.kind),
             (None, Some(kind)) => kind.to_string(),
             (None, None) => "none that a realm runs".to_owned(),

@@ -18,6 +18,7 @@ pub(crate) enum Command {
     Actor(Actor),
     Transform(Transform),
     Extension(Extension),
+    Task(Task),
 }
 
 /// Make a contract that builds at once, with tests and a README
@@ -83,6 +84,26 @@ pub(crate) struct Extension {
     dir: Option<PathBuf>,
 }
 
+/// Make a task, which does the work of jobs, that builds at once, with tests and a README
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The new task keeps the lines of its inputs that contain a text. To build the project, you need
+`althing` and a toolchain for Rust.
+
+Examples:
+  althing new task sieve
+  althing new task sieve --dir tasks/sieve")]
+pub(crate) struct Task {
+    /// Name of the task: a-z 0-9 - _, a letter first
+    name: String,
+    /// Language of the project; only Rust has an SDK for tasks
+    #[arg(long = "lang", value_name = "LANGUAGE", default_value = "rust")]
+    language: Language,
+    /// Directory of the project; must be new or empty [default: NAME]
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+}
+
 #[derive(Debug, clap::Args)]
 struct Project {
     /// Name of the project and id of the program: 1 to 64 characters of a-z 0-9 - _, a letter first
@@ -101,6 +122,9 @@ pub(crate) fn run(context: &Context, command: Command) -> Outcome {
         Command::Actor(args) => actor(context, args),
         Command::Transform(args) => make(context, Kind::Transform, args.project),
         Command::Extension(args) => extension(context, args),
+        Command::Task(Task { name, language, dir }) => {
+            make(context, Kind::Task, Project { name, language, dir })
+        }
     }
 }
 
@@ -133,6 +157,7 @@ fn next(kind: Kind, name: &ProgramId, language: Language, dir: &Path) -> String 
         Kind::Actor => ("an actor", "deploy"),
         Kind::Transform => ("a transform", "transform FILE --image"),
         Kind::Extension => ("an extension", "extension install"),
+        Kind::Task => ("a task", "job install"),
     };
     let dir = dir.display();
     format!(

@@ -94,7 +94,9 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
     });
     let document: Vec<Value> = document.collect();
     let transforms = names(&shipped::transforms()?);
-    context.out.show(&json!({ "packages": document, "transforms": transforms }), || {
+    let document =
+        json!({ "packages": document, "transforms": transforms, "tasks": shipped::TASKS });
+    context.out.show(&document, || {
         let row = |package: &Shipped| {
             let state = match active.get(package.name) {
                 Some(version) => format!("{version}, installed"),
@@ -105,7 +107,12 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
         };
         let head = ["PACKAGE", "VERSION", "IN THE REALM", "DESCRIPTION"];
         let programs = table(&head, packages.iter().map(row), "");
-        format!("{programs}\n\nTransforms for `althing packages build`: {}", transforms.join(", "))
+        format!(
+            "{programs}\n\nTransforms for `althing packages build`: {}\n\
+             Tasks for `althing job install`: {}",
+            transforms.join(", "),
+            shipped::TASKS.join(", ")
+        )
     })
 }
 
@@ -153,9 +160,9 @@ fn chosen(offered: Vec<Shipped>, wanted: &[String], all: bool) -> Result<Vec<Shi
             Error::not_found(format!(
                 "package {name:?}: is unknown to this command; `althing packages install` takes the \
                  programs {}; `althing packages build` takes the transforms {}; `althing extension \
-                 install` takes {}",
+                 install` takes {}; `althing job install` takes {}",
                 programs.join(", "),
-                transforms.join(", "), shipped::EXTENSIONS.join(", ")
+                transforms.join(", "), shipped::EXTENSIONS.join(", "), shipped::TASKS.join(", ")
             ))
         })
     };

@@ -59,7 +59,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let mut reports = Vec::new();
     if unit.is_none() && !args.unit {
         let built = build(&project).await?;
-        if !built.is_extension {
+        if !built.is_extension && !built.is_task {
             let package = Package::unsigned(&built.component, None, None)?;
             for scenario in &scenarios {
                 eprintln!("playing {}", here(&scenario.path));
@@ -67,9 +67,11 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             }
             reports.extend(play(package, of_actors).await?);
         } else if scenarios.len() + of_actors.len() > 0 {
-            return Err(Error::invalid(
-                "tests: has scenarios, which an extension cannot play; write unit tests with MockHost",
-            )
+            let (kind, mock) =
+                if built.is_task { ("a task", "MockJob") } else { ("an extension", "MockHost") };
+            return Err(Error::invalid(format!(
+                "tests: has scenarios, which {kind} cannot play; write unit tests with {mock}"
+            ))
             .into());
         }
     }

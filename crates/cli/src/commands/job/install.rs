@@ -1,0 +1,157 @@
+//! `althing job install` and `althing job uninstall`.
+
+use crate::{
+    commands::{
+        build::{blocking, component, tools},
+        inspect,
+        models::upload,
+    },
+    context::Context,
+    exit::Outcome,
+    shipped::Shelf,
+};
+use althing_capsules::{limits::METADATA_BYTES_MAX, path};
+use althing_packaging::{ManifestFile, Patience, is_task};
+use althing_protocol::{
+    Error, Hash, Kind, ProgramId, Result, jobs::package_path, limits::IMAGE_BYTES_MAX,
+};
+use althing_tasks::{Description, Engine};
+use serde_json::{Map, Value, json};
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
+
+/// The folder among the user's tools that keeps compiled tasks.
+const CACHE: &str = "compiled-tasks";
+
+/// Install a task, so that workers can run its jobs
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Only an owner of the realm may install. A task of the same name is replaced.
+
+Examples:
+  althing job install photo-thumbnails
+  althing job install ./sieve
+  althing job install build/sieve.wasm --name finder")]
+pub(crate) struct Args {
+    /// A shipped task, the folder of a project, or a .wasm file
+    source: PathBuf,
+    /// Name of the job type [default: the name in the manifest, else the name of the file]
+    #[arg(long, visible_alias = "as")]
+    name: Option<String>,
+}
+
+/// Remove a task; its queued jobs stay
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Examples:
+  althing job uninstall photo-thumbnails")]
+pub(crate) struct Uninstall {
+    /// The name, as `althing job types` shows it
+    name: String,
+}
+
+pub(super) async fn run(context: &Context, args: Args) -> Outcome {
+    // A node that is down should not cost a build first.
+    let remote = context.remote().await?;
+    let file = component(context, Shelf::TASKS, &args.source).await?;
+    let Package { name, bytes, metadata } =
+        blocking(move || Package::read(&file, args.name)).await?;
+    let path = package_path(name.as_str());
+    let sent = upload(&remote, &path, &bytes).await?;
+    let input = json!({
+        "path": path, "upload": sent["name"], "size": sent["size"],
+        "content_type": "application/wasm", "metadata": metadata,
+    });
+    let index = remote.change("action:capsule.put.v1", input).await?;
+    let hash = Hash::of(&bytes).to_string();
+    context
+        .out
+        .show(&json!({ "task": name.as_str(), "path": path, "hash": hash, "index": index }), || {
+            format!("{name}: installed; `althing job types {name}` shows its arguments")
+        })
+}
+
+pub(super) async fn uninstall(context: &Context, args: Uninstall) -> Outcome {
+    let name = name_of(&args.name)?;
+    let input = json!({ "path": package_path(name.as_str()) });
+    let removed = context.remote().await?.change("action:capsule.remove.v1", input).await;
+    let index = removed.map_err(|error| match error.kind {
+        Kind::NotFound => Error::not_found(format!(
+            "task {name}: is not installed; `althing job types` lists the tasks"
+        )),
+        _ => error,
+    })?;
+    context
+        .out
+        .show(&json!({ "task": name.as_str(), "index": index }), || format!("{name}: removed"))
+}
+
+struct Package {
+    name: ProgramId,
+    bytes: Vec<u8>,
+    /// The entry in the catalogue of job types, so that no node has to run the task for it.
+    metadata: BTreeMap<&'static str, String>,
+}
+
+impl Package {
+    fn read(file: &Path, name: Option<String>) -> Result<Self> {
+        let refused = |fault: &str| Error::invalid(format!("{}: {fault}", file.display()));
+        let bytes = inspect::image(file)?;
+        if bytes.len() > IMAGE_BYTES_MAX {
+            return Err(refused(&format!(
+                "has more than {IMAGE_BYTES_MAX} bytes; build it for size"
+            )));
+        }
+        if !is_task(&bytes) {
+            return Err(refused(
+                "is no task, or is cut short; `althing new task NAME` makes a task",
+            ));
+        }
+        let manifest =
+            ManifestFile::beside(file).ok().map(|path| ManifestFile::read(&path)).transpose()?;
+        manifest.iter().try_for_each(ManifestFile::check_is_for_task)?;
+        let name = match (name, &manifest) {
+            (Some(name), _) => name_of(&name)?,
+            (None, Some(manifest)) => manifest.name.clone(),
+            (None, None) => name_of(&file.file_stem().unwrap_or_default().to_string_lossy())?,
+        };
+        let Description { schema, place } = describe(&bytes)?;
+        let about = manifest.map(|manifest| manifest.package).unwrap_or_default();
+        let mut metadata = BTreeMap::from([
+            ("description", about.description),
+            ("version", about.version),
+            ("schema", schema),
+            ("place", place.unwrap_or_default()),
+        ]);
+        metadata.retain(|_, text| !text.is_empty());
+        if metadata.iter().map(|(key, text)| key.len() + text.len()).sum::<usize>()
+            > METADATA_BYTES_MAX
+        {
+            return Err(refused(&format!(
+                "description and schema have more than {METADATA_BYTES_MAX} bytes; shorten their texts"
+            )));
+        }
+        Ok(Self { name, bytes, metadata })
+    }
+}
+
+/// Starts the task as a worker does. So a package that no worker could start is not installed.
+fn describe(bytes: &[u8]) -> Result<Description> {
+    let _patience = Patience::with("compiling the task");
+    let Description { schema, place } =
+        Engine::new(&tools()?.dir().join(CACHE))?.load(bytes)?.describe()?;
+    serde_json::from_str::<Map<String, Value>>(&schema).map_err(|error| {
+        Error::invalid(format!("schema of the task: is no JSON object ({error}); mend `describe`"))
+    })?;
+    Ok(Description { schema, place: place.as_deref().map(path::parse).transpose()? })
+}
+
+fn name_of(text: &str) -> Result<ProgramId> {
+    ProgramId::new(text).map_err(|_| {
+        Error::invalid(format!(
+            "task {text:?}: is no name; use 1 to 64 of a-z 0-9 - _, a letter first"
+        ))
+    })
+}

@@ -1,0 +1,85 @@
+//! From the file of a photo to the file of its thumbnail.
+
+use crate::heic;
+use image::{ColorType, ImageEncoder, codecs::jpeg::JpegEncoder, metadata::Orientation};
+use pictures::{Format, PIXELS_MAX, Pixels, Size, jpeg};
+use std::{error::Error, fmt::Display};
+
+/// A JPEG has no longer side. The scaler needs memory for each pixel of a side.
+const SIDE_PIXELS_MAX: u32 = 65_535;
+
+pub(crate) struct Photo {
+    pub(crate) pixels: Pixels,
+    pub(crate) orientation: Orientation,
+    pub(crate) profile: Option<Vec<u8>>,
+}
+
+impl Photo {
+    /// The first bytes tell the format, because the ending of a name may be wrong.
+    pub(crate) fn read(file: &[u8]) -> Result<Self, String> {
+        if heic::is_container(file) {
+            return heic::read(file);
+        }
+        let format =
+            Format::of(file).ok_or("is no JPEG, PNG, WebP or HEIC; convert it, or leave it out")?;
+        if format == Format::Jpeg && !jpeg::is_whole(file) {
+            return Err(unreadable("the file is cut short"));
+        }
+        let decoder = format.decoder(file).map_err(unreadable)?;
+        let mut decoder = decoder.ok_or("is an animation; leave it out")?;
+        check_size(decoder.dimensions())?;
+        let orientation = decoder.orientation().map_err(unreadable)?;
+        let profile = pictures::profile(&mut *decoder).map_err(unreadable)?;
+        Ok(Self { pixels: Pixels::decode(decoder).map_err(unreadable)?, orientation, profile })
+    }
+
+    /// The thumbnail has no notes of the camera, so it does not tell where the photo was taken.
+    pub(crate) fn thumbnail(self, side: u32, quality: u8) -> Result<Vec<u8>, Box<dyn Error>> {
+        let small = self.pixels.size.within(Size { width: side, height: side });
+        let Pixels { size, colour, bytes } =
+            on_white(self.pixels).scaled(small)?.upright(self.orientation);
+        let mut file = Vec::new();
+        let mut encoder = JpegEncoder::new_with_quality(&mut file, quality);
+        if let Some(profile) = self.profile {
+            encoder.set_icc_profile(profile)?;
+        }
+        encoder.write_image(&bytes, size.width, size.height, colour.into())?;
+        Ok(file)
+    }
+}
+
+/// Comes before any pixel is decoded: a file of a few bytes can claim any size.
+pub(crate) fn check_size((width, height): (u32, u32)) -> Result<(), String> {
+    let fits =
+        u64::from(width) * u64::from(height) <= PIXELS_MAX && width.max(height) <= SIDE_PIXELS_MAX;
+    fits.then_some(()).ok_or_else(|| {
+        format!(
+            "has {width} x {height} pixels; use at most {PIXELS_MAX}, and {SIDE_PIXELS_MAX} a side"
+        )
+    })
+}
+
+pub(crate) fn unreadable(reason: impl Display) -> String {
+    format!("cannot be decoded ({reason}); replace it, or leave it out")
+}
+
+/// A JPEG has no opacity. Works in place, because the picture may take most of the memory.
+fn on_white(mut pixels: Pixels) -> Pixels {
+    let colour = match pixels.colour {
+        ColorType::La8 => ColorType::L8,
+        ColorType::Rgba8 => ColorType::Rgb8,
+        _ => return pixels,
+    };
+    let (channels, bytes) = (usize::from(colour.channel_count()), &mut pixels.bytes);
+    let count = bytes.len() / (channels + 1);
+    for pixel in 0..count {
+        let (from, to) = (pixel * (channels + 1), pixel * channels);
+        let opacity = u32::from(bytes[from + channels]);
+        for channel in 0..channels {
+            let ink = u32::from(255 - bytes[from + channel]) * opacity / 255;
+            bytes[to + channel] = 255 - ink as u8;
+        }
+    }
+    bytes.truncate(count * channels);
+    Pixels { colour, ..pixels }
+}

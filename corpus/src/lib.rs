@@ -16,6 +16,7 @@
 mod compare;
 mod generate;
 mod guests;
+mod jobs;
 mod log;
 mod making;
 mod run;

@@ -81,6 +81,11 @@ impl LogBuilder {
         self.realm
     }
 
+    /// The index of the last entry.
+    pub(crate) fn index(&self) -> u64 {
+        self.index
+    }
+
     /// Adds a component, named by `hash` in instructions.
     pub fn image(&mut self, hash: Hash, component: Vec<u8>) {
         self.images.insert(hash, component);

@@ -2,6 +2,7 @@
 
 use crate::{
     Corpus,
+    jobs::Fences,
     log::{Log, LogBuilder, Step, key},
     scenario::{
         Bytes, Comparison, Condition, Flaw, Grant, Instruction, Member, Op, Package, Rules,
@@ -34,6 +35,7 @@ struct Making {
     log: LogBuilder,
     images: BTreeMap<String, Hash>,
     named: BTreeMap<String, v1::Envelope>,
+    fences: Fences,
 }
 
 impl Making {
@@ -81,6 +83,7 @@ impl Making {
         }
         if let Some(name) = &step.name {
             self.named.insert(name.clone(), envelope.clone());
+            self.fences.insert(name.clone(), self.log.index() + 1);
         }
         self.log.submit_with_field(envelope, step.field);
         Ok(())
@@ -145,6 +148,8 @@ impl Making {
             I::Expel { id } => sys::member_remove(*id),
             I::Leave {} => sys::member_leave(),
             I::Semantics { to } => sys::semantics(*to, false),
+            I::Jobs(method) => method.get(&self.fences)?,
+            I::Leases(method) => method.get(&self.fences)?,
             of_actor => of_actor.of_actor()?,
         };
         into.push(made);
@@ -271,7 +276,7 @@ impl Member {
     }
 }
 
-fn with_names(labels: &BTreeMap<String, String>) -> Vec<v1::Label> {
+pub(crate) fn with_names(labels: &BTreeMap<String, String>) -> Vec<v1::Label> {
     let label =
         |(name, value): (&String, &String)| v1::Label { name: name.clone(), value: value.clone() };
     labels.iter().map(label).collect()

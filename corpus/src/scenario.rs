@@ -1,6 +1,11 @@
 //! Scenarios: logs as people write them.
 
-use crate::{Corpus, Log, guests::Guest, making};
+use crate::{
+    Corpus, Log,
+    guests::Guest,
+    jobs::{Jobs, Leases},
+    making,
+};
 use anyhow::Result;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -28,7 +33,7 @@ pub struct Scenario {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Text {
-    /// Names the step, for a replay.
+    /// Names the step, for a replay or as a fence.
     pub(crate) name: Option<String>,
     /// The author; keys are made from names.
     #[serde(rename = "as", default = "founder")]
@@ -204,6 +209,8 @@ pub(crate) enum Instruction {
     Semantics {
         to: u32,
     },
+    Jobs(Jobs),
+    Leases(Leases),
     Spawn {
         actor: String,
         program: String,

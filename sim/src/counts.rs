@@ -20,6 +20,10 @@ pub struct Counts {
     pub entries: u64,
     /// Switches of the semantics.
     pub switches: u64,
+    /// Jobs that are done.
+    pub jobs: u64,
+    /// Results that the realm refused, because their lease was over.
+    pub late_results: u64,
     /// Old binaries that stopped at the entry of a switch.
     pub stops_at_entry: u64,
     /// Old binaries that refused a snapshot from after a switch.
@@ -37,6 +41,8 @@ impl AddAssign for Counts {
         self.leaders += more.leaders;
         self.entries += more.entries;
         self.switches += more.switches;
+        self.jobs += more.jobs;
+        self.late_results += more.late_results;
         self.stops_at_entry += more.stops_at_entry;
         self.stops_at_snapshot += more.stops_at_snapshot;
         self.stops_at_state += more.stops_at_state;
@@ -50,8 +56,12 @@ impl Display for Counts {
             f,
             "{entries} entries, {acknowledged} acknowledged, {reads} reads, {leaders} leaders, \
              {crashes} crashes, {snapshots} snapshots installed, {switches} switches; old binaries \
-             stopped at {} entries, {} snapshots, {} state files",
-            self.stops_at_entry, self.stops_at_snapshot, self.stops_at_state
+             stopped at {} entries, {} snapshots, {} state files; {} jobs, {} late results",
+            self.stops_at_entry,
+            self.stops_at_snapshot,
+            self.stops_at_state,
+            self.jobs,
+            self.late_results
         )
     }
 }

@@ -23,6 +23,11 @@ pub(crate) fn invite(number: u64) -> SecretKey {
     key(3, number)
 }
 
+/// A worker's.
+pub(crate) fn worker(number: u64) -> SecretKey {
+    key(5, number)
+}
+
 /// A client's.
 pub(crate) fn client(number: u64) -> SecretKey {
     key(4, number)

@@ -85,6 +85,13 @@ impl Ledger {
         self.lock().counts.switches += 1;
     }
 
+    /// A worker has the outcome of its result.
+    pub(crate) fn completed(&self, is_accepted: bool) {
+        let counts = &mut self.lock().counts;
+        counts.jobs += u64::from(is_accepted);
+        counts.late_results += u64::from(!is_accepted);
+    }
+
     pub(crate) fn stopped(&self, stop: Stop) {
         let counts = &mut self.lock().counts;
         match stop {

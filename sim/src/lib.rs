@@ -39,6 +39,7 @@ mod state_disk;
 mod switch;
 mod trace;
 mod watch;
+mod worker;
 mod world;
 
 pub use bug::Bug;

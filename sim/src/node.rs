@@ -8,7 +8,7 @@ use crate::request::{Answer, Request};
 use crate::runtime::Runtime;
 use crate::world::World;
 use althing_log::{Begin, Halt, Log, LogConfig, Refusal};
-use althing_machine::Admission;
+use althing_machine::{Admission, Due};
 use althing_protocol::{Batch, Error, v1};
 use bytes::Bytes;
 use futures::StreamExt;
@@ -28,6 +28,8 @@ const ELECTION_MS: u64 = 400;
 const DECIDE_WAIT_MS: u64 = 3_000;
 /// How often the leader compares the log's members with those that are wanted.
 const RECONCILE: Duration = Duration::from_millis(150);
+/// How often the leader looks whether a tick is due.
+const TICK: Duration = Duration::from_millis(100);
 /// How often a node purges its log.
 const COMPACT: Duration = Duration::from_millis(700);
 /// How often a read looks whether its entry is applied. The client gives up in the end.
@@ -133,6 +135,7 @@ async fn serve(world: &Arc<World>, machine: usize, node: Running) -> io::Result<
     let listener = TcpListener::bind(("0.0.0.0", PORT)).await?;
     world.machines[machine].set_running(Some(node.clone()));
     Runtime::spawn(reconcile(world.clone(), node.clone()));
+    Runtime::spawn(tick(world.clone(), machine, node.clone()));
     if world.settings.compacts {
         Runtime::spawn(compact(node.clone()));
     }
@@ -233,7 +236,7 @@ async fn serve_client(
         Admission::Propose => {
             let semantics = node.replica.machine.semantics_field(&batch);
             let signed = v1::Signed { envelope: Some(envelope), semantics };
-            let bytes = entry(world.clock_us(machine), signed);
+            let bytes = entry(world.clock_us(machine), v1::entry::Kind::Signed(signed));
             node.log.propose(bytes).await?.1.outcomes
         }
     };
@@ -252,11 +255,10 @@ fn admit(
     node.replica.machine.admit(&view, batch, now_us).map_err(internal)?
 }
 
-fn entry(timestamp_us: u64, signed: v1::Signed) -> Bytes {
+fn entry(timestamp_us: u64, kind: v1::entry::Kind) -> Bytes {
     let mut seed = vec![0; 16];
     Runtime::thread_rng().fill_bytes(&mut seed);
-    let kind = Some(v1::entry::Kind::Signed(signed));
-    v1::Entry { timestamp_us, seed, kind }.encode_to_vec().into()
+    v1::Entry { timestamp_us, seed, kind: Some(kind) }.encode_to_vec().into()
 }
 
 fn internal(error: impl std::fmt::Display) -> Error {
@@ -277,6 +279,21 @@ async fn reconcile(world: Arc<World>, node: Running) {
         }
         let Some((voters, learners)) = next_members(&node) else { continue };
         let _ = node.log.change_members(voters, learners).await;
+    }
+}
+
+/// Proposes the ticks that end leases, while this node leads.
+async fn tick(world: Arc<World>, machine: usize, node: Running) {
+    loop {
+        Runtime::sleep(TICK).await;
+        let now_us = world.clock_us(machine);
+        if node.power.is_on()
+            && node.log.standing().leads
+            && matches!(node.replica.machine.due(&node.replica.store.view(), now_us), Ok(Due::Now))
+        {
+            // If the tick is lost, its work stays due.
+            let _ = node.log.propose(entry(now_us, v1::entry::Kind::Tick(v1::Tick {}))).await;
+        }
     }
 }
 

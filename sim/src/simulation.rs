@@ -12,6 +12,7 @@ use crate::panics;
 use crate::power::Crash;
 use crate::runtime::Runtime;
 use crate::trace::{Line, Trace};
+use crate::worker::Worker;
 use crate::world::{Settings, World};
 use althing_protocol::v1::MemberRole;
 use openraft_rt::AsyncRuntime;
@@ -25,6 +26,8 @@ use std::time::Duration;
 const STEP: Duration = Duration::from_millis(10);
 /// Machines, used or spare.
 const MACHINES: usize = 6;
+/// Clients that work on jobs.
+const WORKERS: u64 = 2;
 /// The first members are there within this.
 const BEGIN_MAX: Duration = Duration::from_secs(20);
 /// Faults happen for so long, in milliseconds.
@@ -321,6 +324,7 @@ impl Run {
         for (_, node) in self.world.running() {
             let (index, hash) = node.replica.state_hash().map_err(|halt| halt.0)?;
             self.world.ledger.state(node.id, index, hash);
+            self.world.results.compare(&node)?;
             let view = node.replica.store.view();
             let stored = node.replica.machine.kv_get(&view, client::COUNTER.as_bytes());
             let stored = stored.map_err(|halt| halt.to_string())?.unwrap_or_default();
@@ -360,6 +364,14 @@ async fn clients(world: Arc<World>) -> turmoil::Result {
         let (world, chance) = (world.clone(), world.chance(11 + number));
         tasks.push(Runtime::spawn(async move {
             Client::open(world, keys::client(number), chance).await.run().await;
+        }));
+    }
+    for number in 0..WORKERS {
+        let (world, chance) = (world.clone(), world.chance(30 + number));
+        tasks.push(Runtime::spawn(async move {
+            let client =
+                Client::open(world.clone(), keys::worker(number), world.chance(40 + number)).await;
+            Worker { world, client, chance }.run().await;
         }));
     }
     for task in tasks {

@@ -12,6 +12,7 @@ use crate::power::Supply;
 use crate::replica::Verified;
 use crate::state_disk::StateDisk;
 use crate::trace::Trace;
+use crate::worker::Results;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -80,6 +81,7 @@ pub(crate) struct World {
     pub(crate) ledger: Ledger,
     pub(crate) verified: Verified,
     pub(crate) jobs: Jobs,
+    pub(crate) results: Results,
     /// Machines that the driver is to start.
     pub(crate) to_start: Mutex<BTreeSet<usize>>,
     /// Machines whose node is no member any more.
@@ -111,6 +113,7 @@ impl World {
             is_switching: AtomicBool::new(false),
             is_ending: AtomicBool::new(false),
             transfer_to: Mutex::default(),
+            results: Results::default(),
             increments: AtomicU64::new(0),
         })
     }

@@ -17,6 +17,7 @@ fn all_holds() {
     }
     let sum = sum.into_inner().unwrap();
     assert!(sum.switches > 0 && sum.stops_at_entry > 0, "no old binary met a switch: {sum}");
+    assert!(sum.jobs > 0 && sum.late_results > 0, "no lease of a job ran out: {sum}");
 }
 
 #[test]

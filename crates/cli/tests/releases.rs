@@ -32,6 +32,17 @@ fn verify(user: &User) -> u64 {
     verified["to"].as_u64().unwrap()
 }
 
+/// A worker with a token of its own runs a host command.
+fn runs_a_job(user: &User) {
+    user.write("worker.toml", "[worker.commands.greet]\nrun = ['echo', 'hello from job {job}']");
+    let [token, config] = ["worker.token", "worker.toml"].map(|name| user.path(name));
+    let (token, config) = (token.to_str().unwrap(), config.to_str().unwrap());
+    user.says(&["token", "new", "greeter", "--role", "worker", "--out", token]);
+    let _worker = user.start_for_people(&["--token-file", token, "worker", config]);
+    let said = user.says(&["job", "submit", "greet", "--deadline", "1m", "--wait"]);
+    assert_eq!(said, "hello from job 1");
+}
+
 #[test]
 fn released_data_opens_whole() {
     let user = User::new();
@@ -56,7 +67,10 @@ fn released_data_opens_whole() {
     assert_eq!(user.json(&["query", "counter", "value"])["output"], 6);
     drop(node);
     let node = user.up();
+    let (_, _, refusal) = user.fails(&["job", "submit", "greet"]);
+    assert!(refusal.contains("althing semantics 2"), "{refusal}");
     assert_eq!(user.json(&["semantics", "2"])["from"], 1);
+    runs_a_job(&user);
     user.json(&["call", "counter", "increment"]);
     node.interrupt();
     let _node = user.up();
@@ -113,6 +127,7 @@ fn a_released_realm_switches_and_keeps_the_names_of_its_programs() {
     };
     writes_at(1);
     user.json(&["semantics", "2"]);
+    runs_a_job(&user);
     writes_at(2);
     // After kill -9, the node runs the entries of both numbers again.
     drop(node);

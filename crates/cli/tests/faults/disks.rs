@@ -5,24 +5,25 @@ use crate::{
     cluster::Cluster,
     load::{Load, brisk},
     machine::{Machine, until},
+    preload,
 };
 use std::{
     fs::{self, File},
     io::Write as _,
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::Command,
     time::Instant,
 };
 
 const WRITES: u64 = 40;
-const MIB: u64 = 1 << 20;
+pub(crate) const MIB: u64 = 1 << 20;
 
 /// A file system of its own in the home of a machine.
-struct SmallDisk(PathBuf);
+pub(crate) struct SmallDisk(PathBuf);
 
 impl SmallDisk {
     /// None where this user may not make one.
-    fn of(machine: &Machine, bytes: u64) -> Option<Self> {
+    pub(crate) fn of(machine: &Machine, bytes: u64) -> Option<Self> {
         let at = machine.user.path("");
         let size = format!("size={bytes}");
         let mount =
@@ -36,7 +37,7 @@ impl SmallDisk {
     }
 
     /// Leaves no more than `bytes` free.
-    fn fill(&self, bytes: u64) {
+    pub(crate) fn fill(&self, bytes: u64) {
         let mut ballast = File::options().create(true).append(true).open(self.ballast()).unwrap();
         while self.free_bytes() > bytes {
             let most = (self.free_bytes() - bytes).min(MIB);
@@ -46,7 +47,7 @@ impl SmallDisk {
         }
     }
 
-    fn empty(&self) {
+    pub(crate) fn empty(&self) {
         fs::remove_file(self.ballast()).unwrap();
     }
 
@@ -150,22 +151,10 @@ int fdatasync(int fd) { return slowly(SYS_fdatasync, fd); }
 int fsync(int fd) { return slowly(SYS_fsync, fd); }
 "#;
 
-/// A library to load before the system's; none where there is no compiler for it.
-fn slow_flushes(dir: &Path) -> Option<PathBuf> {
-    let (source, library) = (dir.join("slow.c"), dir.join("slow.so"));
-    fs::write(&source, SLOW).unwrap();
-    let delay = format!("-DFLUSH_MS={FLUSH_MS}");
-    let mut compile = Command::new("cc");
-    compile.args(["-shared", "-fPIC", &delay, "-o"]).arg(&library).arg(&source);
-    let is_made = cfg!(all(target_os = "linux", target_env = "gnu"))
-        && compile.status().is_ok_and(|status| status.success());
-    is_made.then_some(library)
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_slow_disk_of_three_slows_nobody_down() {
     let dir = tempfile::tempdir().unwrap();
-    let Some(library) = slow_flushes(dir.path()) else {
+    let Some(library) = preload::library(dir.path(), SLOW, &format!("FLUSH_MS={FLUSH_MS}")) else {
         println!("skipped: a slow disk takes glibc and a C compiler");
         return;
     };

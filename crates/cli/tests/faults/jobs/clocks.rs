@@ -1,0 +1,77 @@
+//! Wall clocks that jump while jobs run.
+
+use super::{Queue, each_took_effect_once, worker::Worker};
+use crate::{
+    cluster::Cluster,
+    machine::{Machine, until},
+    preload,
+};
+use serde_json::json;
+use std::{fs, os::unix::fs::symlink};
+use tempfile::TempDir;
+
+const YEAR: i64 = 365 * 86_400;
+
+/// Moves the wall clock by the seconds that the symbolic link `SHIFT` has as its target.
+const SHIFTED: &str = r#"
+#include <stdlib.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+int clock_gettime(clockid_t clock, struct timespec *time) {
+    char seconds[32] = {0};
+    int failed = syscall(SYS_clock_gettime, clock, time);
+    if (!failed && clock == CLOCK_REALTIME && readlink(SHIFT, seconds, 31) > 0)
+        time->tv_sec += atol(seconds);
+    return failed;
+}
+"#;
+
+/// The wall clock of one node.
+struct Clock(TempDir);
+
+impl Clock {
+    fn of(machine: &mut Machine) -> Option<Self> {
+        let dir = tempfile::tempdir().unwrap();
+        let definition = format!("SHIFT={:?}", dir.path().join("shift"));
+        let Some(library) = preload::library(dir.path(), SHIFTED, &definition) else {
+            println!("skipped: a wrong clock takes glibc and a C compiler");
+            return None;
+        };
+        machine.set_variable("LD_PRELOAD", &library);
+        Some(Self(dir))
+    }
+
+    fn shift(&self, seconds: i64) {
+        let next = self.0.path().join("next");
+        symlink(seconds.to_string(), &next).unwrap();
+        fs::rename(next, self.0.path().join("shift")).unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leader_with_a_wrong_clock_ends_no_lease() {
+    let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
+    let Some(clock) = Clock::of(&mut machines[0]) else { return };
+    let mut cluster = Cluster::on(machines).await;
+    let queue = Queue::at(&cluster, 0).await;
+    let worker = Worker::at(&cluster.machines[0], "steady", &["--lease", "50s"]);
+    queue.add(1, "gate", json!({})).await;
+    cluster.running().user.says(&["job", "submit", "gate", "--in", "1d"]);
+    worker.until_at_gate().await;
+    for (seconds, is_busy) in [(60, true), (-60, true), (YEAR, false)] {
+        cluster.hand_over(0).await;
+        clock.shift(seconds);
+        // In an idle realm, a tick would be the first entry with the wrong time.
+        if is_busy {
+            queue.call("action:kv.put.v1", json!({"key": "/a", "value": "1"})).await.unwrap();
+        }
+        until("another node leads", async || cluster.leader().await != 0).await;
+        clock.shift(0);
+        let now = queue.overview().await;
+        assert_eq!((now.lost, now.counts.running, now.counts.delayed), (0, 1, 1), "{seconds} s");
+    }
+    worker.open_gate();
+    each_took_effect_once(&mut cluster, 1).await;
+    assert_eq!(queue.job(1).await["attempt"], 1);
+}

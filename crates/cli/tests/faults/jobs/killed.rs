@@ -1,0 +1,68 @@
+//! kill -9 of nodes and workers while jobs run.
+
+use super::{Queue, each_took_effect_once, worker::Worker};
+use crate::{
+    cluster::Cluster,
+    lots::{Lots, rounds},
+    machine::until,
+};
+use serde_json::json;
+
+const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/tasks/task-probe.wasm");
+/// Each attempt writes another key, so a second effect cannot hide behind the first.
+const RESULT: &str = "{id}-{attempt}";
+const ROUND_JOBS: u64 = 250;
+
+/// Three nodes, and a worker at each of the first two.
+async fn realm(flags: &[&str]) -> (Cluster, [Worker; 2]) {
+    let cluster = Cluster::of(3).await;
+    cluster.running().user.says(&["job", "install", PROBE, "--name", "probe"]);
+    let workers = [0, 1].map(|n| Worker::at(&cluster.machines[n], &format!("worker{n}"), flags));
+    (cluster, workers)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_job_takes_effect_once_under_random_kills() {
+    let mut lots = Lots::draw();
+    let (mut cluster, mut workers) = realm(&["--slots", "16", "--lease", "3s"]).await;
+    let queue = Queue::at(&cluster, 2).await;
+    let mut count = 0;
+    for _ in 0..rounds(3) {
+        queue.add(ROUND_JOBS, "probe", json!({"put": RESULT, "sleep_ms": 20})).await;
+        queue.until_done(count + 1 + lots.below(ROUND_JOBS as usize / 2) as u64).await;
+        count += ROUND_JOBS;
+        let (nodes, killed) = match lots.below(6) {
+            0 => (vec![0, 1, 2], vec![0, 1]),
+            1 => (vec![cluster.leader().await], vec![]),
+            2 => (vec![cluster.leader().await], vec![lots.below(2)]),
+            3 => (vec![], vec![0, 1]),
+            _ => (vec![lots.below(3)], vec![lots.below(2)]),
+        };
+        eprintln!("kill -9 of the nodes {nodes:?} and the workers {killed:?}");
+        nodes.iter().for_each(|place| cluster.machines[*place].kill());
+        killed.iter().for_each(|place| workers[*place].kill());
+        for place in nodes {
+            cluster.machines[place].start().await;
+        }
+        killed.iter().for_each(|place| workers[*place].start());
+    }
+    each_took_effect_once(&mut cluster, count).await;
+    let end = queue.overview().await;
+    eprintln!("{count} jobs, {} attempts, {} leases ran out", end.entered.running, end.lost);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_thousand_running_jobs_outlive_the_leader() {
+    let (mut cluster, _workers) = realm(&["--slots", "500", "--lease", "5m"]).await;
+    cluster.hand_over(0).await;
+    let queue = Queue::at(&cluster, 2).await;
+    queue.add(1_000, "probe", json!({"put": RESULT, "sleep_ms": 3_000})).await;
+    until("all jobs are claimed", async || queue.overview().await.counts.queued == 0).await;
+    eprintln!("{} jobs run", queue.overview().await.counts.running);
+    cluster.machines[0].kill();
+    // The worker at the dead node keeps its results until the node is back.
+    queue.until_done(500).await;
+    cluster.machines[0].start().await;
+    each_took_effect_once(&mut cluster, 1_000).await;
+    assert_eq!(queue.overview().await.lost, 0);
+}

@@ -1,0 +1,100 @@
+//! Jobs and leases under faults. A job may run several times, but it takes effect once.
+
+mod clocks;
+mod disks;
+mod killed;
+mod severed;
+mod worker;
+
+use crate::{cluster::Cluster, machine::until};
+use althing_client::{Client, Options};
+use althing_operations::{
+    Freshness,
+    jobs::{JobsChanged, JobsOverview},
+};
+use althing_protocol::{Result, limits};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+const PLACE: &str = "/results";
+
+/// The jobs of a realm, as a client of one node sees them.
+struct Queue(Client);
+
+impl Queue {
+    async fn at(cluster: &Cluster, place: usize) -> Self {
+        Self(cluster.machines[place].client(&cluster.key, Options::default()).await)
+    }
+
+    async fn call(&self, operation: &str, input: Value) -> Result<Value> {
+        self.0.call(operation, input, Freshness::Linearizable).await
+    }
+
+    /// Asks for `count` jobs that no number of faults turns into dead letters.
+    async fn add(&self, count: u64, job_type: &str, arguments: Value) {
+        let job = json!({
+            "type": job_type, "arguments": arguments, "places": [PLACE],
+            "attempts": limits::JOB_ATTEMPTS_MAX, "backoff_us": 10_000,
+        });
+        for jobs in vec![job; count as usize].chunks(limits::BATCH_PAYLOADS_MAX) {
+            let output = self.call("action:jobs.dispatch_many.v1", json!({"jobs": jobs})).await;
+            let output: JobsChanged = serde_json::from_value(output.unwrap()).unwrap();
+            assert!(output.refused.is_empty(), "{:?}", output.refused);
+        }
+    }
+
+    async fn job(&self, id: u64) -> Value {
+        self.call("query:jobs.show.v1", json!({"id": id})).await.unwrap()
+    }
+
+    async fn overview(&self) -> JobsOverview {
+        let output = self.call("query:jobs.overview.v1", json!({})).await;
+        serde_json::from_value(output.unwrap()).unwrap()
+    }
+
+    /// Waits until `count` jobs are done. Only a queue that stands still fails the test.
+    async fn until_done(&self, count: u64) {
+        let mut done = 0;
+        while done < count {
+            let before = done;
+            until(&format!("more than {before} jobs are done"), async || {
+                // Leaves the processors to the workers.
+                tokio::time::sleep(Duration::from_millis(30)).await;
+                done = self.overview().await.entered.done;
+                done > before
+            })
+            .await;
+        }
+    }
+
+    /// The job of each result that the node has. The name of a result begins with the job's id.
+    async fn results(&self) -> Vec<u64> {
+        let prefix = format!("{PLACE}/");
+        let (mut input, mut ids) = (json!({"prefix": prefix, "limit": 1000}), Vec::new());
+        loop {
+            let page = self.call("query:kv.list.v1", input.clone()).await.unwrap();
+            for item in page["items"].as_array().unwrap() {
+                assert_eq!(item["create"], item["modify"], "written twice: {item}");
+                let name = &item["key"].as_str().unwrap()[prefix.len()..];
+                ids.push(name.split('-').next().unwrap().parse().unwrap());
+                input["after"] = item["key"].clone();
+            }
+            if page["more"] == false {
+                ids.sort_unstable();
+                return ids;
+            }
+        }
+    }
+}
+
+/// On each node, the jobs from 1 to `count` have one result each, which one entry wrote.
+async fn each_took_effect_once(cluster: &mut Cluster, count: u64) {
+    for place in 0..cluster.machines.len() {
+        let queue = Queue::at(cluster, place).await;
+        queue.until_done(count).await;
+        assert_eq!(queue.results().await, Vec::from_iter(1..=count));
+        assert_eq!(queue.overview().await.entered.done, count);
+    }
+    cluster.agree().await;
+    cluster.verify();
+}

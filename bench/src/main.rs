@@ -18,6 +18,7 @@
 //!   capsules   n  puts and gets of files, by stage and whole; transforms; restic and rclone
 //!   extensions o  a call beside Extism; loads and reloads; memory; OCR
 //!   tokens     p  puts by token over HTTP and gRPC, beside etcd
+//!   jobs       q  empty jobs through three nodes and real workers, beside rq on Redis
 //! ```
 //!
 //! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
@@ -31,6 +32,7 @@ mod etcd;
 mod extensions;
 mod ingest;
 mod inside;
+mod jobs;
 mod load;
 mod node;
 mod process;
@@ -62,7 +64,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// Letters and names of the sections.
-const SECTIONS: [(char, &str); 16] = [
+const SECTIONS: [(char, &str); 17] = [
     ('a', "raw"),
     ('b', "puts"),
     ('c', "calls"),
@@ -79,6 +81,7 @@ const SECTIONS: [(char, &str); 16] = [
     ('n', "capsules"),
     ('o', "extensions"),
     ('p', "tokens"),
+    ('q', "jobs"),
 ];
 
 /// Measures Althing and prints one table.
@@ -89,7 +92,7 @@ struct Args {
     accuracy: Option<Accuracy>,
     /// The sections to run, by name or as letters like `abh`: raw, puts, calls, inside, ingest,
     /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules, extensions,
-    /// tokens [default: all]
+    /// tokens, jobs [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Everything at a tenth of its size: to look at, not to compare
@@ -110,6 +113,12 @@ struct Args {
     /// The NATS server to compare with
     #[arg(long, default_value = "nats-server")]
     nats: PathBuf,
+    /// The Redis server for rq
+    #[arg(long, default_value = "redis-server")]
+    redis: PathBuf,
+    /// A Python with the rq to compare with
+    #[arg(long, default_value = "/usr/bin/python3")]
+    python: PathBuf,
 }
 
 #[derive(clap::Subcommand)]
@@ -124,6 +133,8 @@ pub(crate) struct Bench {
     pub(crate) guests: PathBuf,
     pub(crate) etcd: PathBuf,
     pub(crate) nats: PathBuf,
+    pub(crate) redis: PathBuf,
+    pub(crate) python: PathBuf,
     /// On the disk that everything is measured on; gone at the end.
     pub(crate) dir: TempDir,
     scale: f64,
@@ -201,6 +212,8 @@ fn run(args: &Args) -> Result<()> {
         guests: args.guests.clone(),
         etcd: args.etcd.clone(),
         nats: args.nats.clone(),
+        redis: args.redis.clone(),
+        python: args.python.clone(),
         dir,
         scale,
         clients: if scale < GLIMPSE { CLIENTS_FEW } else { CLIENTS },
@@ -211,7 +224,7 @@ fn run(args: &Args) -> Result<()> {
     };
     // What others are compared with comes first; the table is in the order of the letters.
     type Section = fn(&mut Bench) -> Result<()>;
-    let order: [(&str, Section); 15] = [
+    let order: [(&str, Section); 16] = [
         ("a", raw::run),
         ("h", etcd::run),
         ("b", writes::puts),
@@ -228,6 +241,7 @@ fn run(args: &Args) -> Result<()> {
         ("m", watch::run),
         ("n", capsules::run),
         ("o", extensions::run),
+        ("q", jobs::run),
     ];
     for (letters, section) in order {
         if letters.chars().any(|letter| sections.contains(letter)) {

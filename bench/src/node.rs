@@ -173,7 +173,8 @@ impl Node {
         output(self.command().args(args)).map(drop)
     }
 
-    fn command(&self) -> Command {
+    /// The command line for this node.
+    pub(crate) fn command(&self) -> Command {
         command(&self.launch.althing, &self.launch.data)
     }
 
@@ -184,7 +185,7 @@ impl Node {
 }
 
 /// Runs a command to its end. What it printed.
-fn output(command: &mut Command) -> Result<Vec<u8>> {
+pub(crate) fn output(command: &mut Command) -> Result<Vec<u8>> {
     let output = command.stdin(Stdio::null()).output();
     let output = output.with_context(|| format!("starting {command:?}"))?;
     let said = String::from_utf8_lossy(&output.stderr);

@@ -53,7 +53,7 @@ impl Cluster {
         Ok(cluster)
     }
 
-    pub(super) fn processes(&self) -> Vec<u32> {
+    pub(crate) fn processes(&self) -> Vec<u32> {
         self.nodes.iter().map(|node| node.process.id()).collect()
     }
 

@@ -1,0 +1,137 @@
+//! The loads on the queue. A claim or a result counts when its event reaches the client.
+
+use super::{JOB_TYPE, Pace, Plan, crew::overview};
+use crate::{
+    Bench,
+    load::{self, Done, Sample, histogram},
+    node::Node,
+    raw::key,
+    writes::{check, window},
+};
+use althing_client::{Client, EventAt, Pending, SubmitStream};
+use althing_protocol::{SYS, jobs, v1};
+use anyhow::{Context, Result, bail};
+use futures::{StreamExt, stream::BoxStream};
+use hdrhistogram::Histogram;
+use prost::Message as _;
+use serde_json::Value;
+use std::{
+    collections::{HashMap, VecDeque},
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+/// The longest wait for a job.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(120);
+
+pub(super) fn request() -> v1::Instruction {
+    jobs::request(&v1::JobRequest { spec: Some(v1::JobSpec::of(JOB_TYPE)), ..Default::default() })
+}
+
+/// One job after the other. Gives the times from request to result.
+pub(super) async fn alone(node: &Node, jobs: u64) -> Result<Histogram<u64>> {
+    let (client, mut results) = connect(node, "jobs.done").await?;
+    let mut times = histogram()?;
+    for _ in 0..jobs {
+        let begun = Instant::now();
+        check(&client.submit(vec![request()]).await?, 1)?;
+        results.next().await?;
+        times.saturating_record(begun.elapsed().as_nanos() as u64);
+    }
+    Ok(times)
+}
+
+/// Requests with a signature each, which wait for no answer. Gives the times from request to claim.
+pub(super) async fn paced(node: &Node, pace: Pace) -> Result<Histogram<u64>> {
+    let (client, mut claims) = connect(node, "jobs.running").await?;
+    let stream = client.submit_stream().await?;
+    let send = async {
+        let mut ticks = tokio::time::interval(Duration::from_secs_f64(1.0 / pace.per_second));
+        let mut sent = Vec::new();
+        for _ in 0..pace.jobs {
+            ticks.tick().await;
+            sent.push((Instant::now(), stream.send(vec![request()]).await?));
+        }
+        anyhow::Ok(sent)
+    };
+    let listen = async {
+        let mut claimed = HashMap::new();
+        for _ in 0..pace.jobs {
+            claimed.insert(claims.next().await?, Instant::now());
+        }
+        anyhow::Ok(claimed)
+    };
+    let (sent, claimed) = tokio::try_join!(send, listen)?;
+    let mut times = histogram()?;
+    for (begun, pending) in sent {
+        let id = job_of(pending).await?;
+        let at = claimed.get(&id).with_context(|| format!("the claim of job {id}"))?;
+        times.saturating_record((*at - begun).as_nanos() as u64);
+    }
+    Ok(times)
+}
+
+async fn job_of(pending: Pending) -> Result<u64> {
+    match pending.await?.pop().and_then(|outcome| outcome.result) {
+        Some(v1::outcome::Result::Output(output)) => Ok(v1::JobStatus::decode(&*output)?.id),
+        other => bail!("a request made no job: {other:?}"),
+    }
+}
+
+/// Keeps the queue filled, and counts the results.
+pub(super) async fn full(bench: &Bench, plan: &Plan, node: &Node, ids: &[u32]) -> Result<Sample> {
+    let (client, results) = connect(node, "jobs.done").await?;
+    let shared = Arc::new(client.submit_stream().await?);
+    let (stream, open) = (Arc::clone(&shared), VecDeque::new());
+    let mut filler = Filler { stream, results, batch: plan.batch, jobs_max: plan.open, open };
+    // The first requests all come at once. Until their jobs are done, the rate is not steady.
+    for _ in 0..plan.open / plan.batch {
+        load::Client::next(&mut filler).await?;
+    }
+    let sample = load::run(vec![filler], window(bench), ids).await?;
+    // A late request must not reach into the next load.
+    Arc::into_inner(shared).context("the load still runs")?.finish().await;
+    Ok(sample)
+}
+
+/// Sends a batch of requests for each batch of results.
+struct Filler {
+    stream: Arc<SubmitStream>,
+    results: Events,
+    batch: u64,
+    jobs_max: u64,
+    open: VecDeque<(Instant, Pending)>,
+}
+
+impl load::Client for Filler {
+    async fn next(&mut self) -> Result<Done> {
+        while self.open.len() as u64 * self.batch < self.jobs_max {
+            let requests = vec![request(); self.batch as usize];
+            self.open.push_back((Instant::now(), self.stream.send(requests).await?));
+        }
+        let (begun, pending) = self.open.pop_front().context("no batch is open")?;
+        check(&pending.await?, self.batch)?;
+        for _ in 0..self.batch {
+            self.results.next().await?;
+        }
+        Ok(Done { count: self.batch, took: begun.elapsed() })
+    }
+}
+
+/// A client that signs, and all later events of `topic`.
+async fn connect(node: &Node, topic: &str) -> Result<(Client, Events)> {
+    let listener = node.client(None).await?;
+    let events = listener.events(overview(&listener).await?.index + 1, SYS, topic).await?;
+    Ok((node.client(Some(key(0))).await?, Events(events)))
+}
+
+struct Events(BoxStream<'static, althing_protocol::Result<EventAt>>);
+
+impl Events {
+    /// The job of the next event.
+    async fn next(&mut self) -> Result<u64> {
+        let next = tokio::time::timeout(TIMEOUT, self.0.next()).await.context("awaiting a job")?;
+        let event = next.context("the events have ended")??.event.context("an empty event")?;
+        serde_json::from_slice::<Value>(&event.data)?["id"].as_u64().context("the job of an event")
+    }
+}

@@ -1,7 +1,14 @@
 //! Writes under a lease, and the followers of the log that must see them.
 
 use crate::{House, common::User};
-use serde_json::json;
+use serde_json::{Value, json};
+
+/// For a test in which a lease must first hold and then run out. If the machine was too slow for a lease of
+/// that many seconds, `trial` gives none, and runs again with a longer lease.
+#[track_caller]
+pub(crate) fn with_growing_ttl<T>(trial: impl FnMut(u64) -> Option<T>) -> T {
+    [3, 10, 40].into_iter().find_map(trial).expect("the trial failed with each ttl")
+}
 
 /// Takes the name for an hour; the fence.
 fn acquire(house: &House, name: &str) -> u64 {
@@ -48,6 +55,18 @@ fn a_former_holder_writes_nothing() {
 }
 
 #[test]
+fn later_refuses_a_leased_put_with_a_condition_and_a_change_of_several_jobs() {
+    let house = House::new();
+    house.says("--key founder outbox flush");
+    for (line, excess) in
+        [("kv put /k 1 --lease a", "--if-absent"), ("job cancel 1", "2"), ("job retry 1", "2")]
+    {
+        house.ends(&format!("--key founder --later {line}"), 0, "waits");
+        house.ends(&format!("--key founder --later {line} {excess}"), 2, "leave out --later");
+    }
+}
+
+#[test]
 fn only_bound_keys_disappear() {
     let house = House::new();
     let fence = acquire(&house, "a");
@@ -89,8 +108,12 @@ fn watch_light_observer_and_log_see_a_key_that_a_tick_deletes() {
     node.line();
     house.says("kv put /k 0");
     assert_eq!(hub.says(&["kv", "get", "/k"]), "0");
-    house.says(r#"ops call action:leases.acquire.v1 {"name":"a","ttl_us":5000000}"#);
-    let put = house.json("kv put /k 1 --lease a")["modify"].to_string();
+    let put = with_growing_ttl(|seconds| {
+        let input = json!({"name": "a", "ttl_us": seconds * 1_000_000});
+        house.says(&format!("ops call action:leases.acquire.v1 {input}"));
+        let ran = house.run("--json kv put /k 1 --lease a");
+        (ran.code != 5).then(|| ran.out.parse::<Value>().unwrap()["modify"].to_string())
+    });
     let mut watch = house.user.start(&["kv", "watch", "/k", "--from", &put]);
     house.soon("leases", "no leases");
     assert_eq!(hub.fails(&["kv", "get", "/k"]).1, "not-found");

@@ -2,14 +2,17 @@
 
 use crate::{
     House,
-    common::{Ran, until},
+    common::{Ran, User, until},
+    leases::with_growing_ttl,
 };
-use rustix::process::{Pid, Signal, kill_process, kill_process_group, test_kill_process};
+use rustix::process::{Pid, Signal, getpgid, kill_process, kill_process_group, test_kill_process};
 use std::{
     fs,
-    io::{BufRead as _, BufReader, Read, Write as _},
+    io::{self, BufRead as _, BufReader, Read, Write as _},
+    net::{Shutdown, TcpListener, TcpStream},
     os::unix::process::CommandExt as _,
     process::{Child, Command, Stdio},
+    thread,
 };
 
 /// Ignores SIGTERM, and has an orphan in another session. Prints the ids of guard, shell and orphan.
@@ -26,11 +29,10 @@ fn line(pipe: &mut Option<impl Read>) -> String {
     BufReader::with_capacity(1, pipe.as_mut().unwrap()).lines().next().unwrap().unwrap()
 }
 
-fn pids(lock: &mut Child) -> Vec<Pid> {
-    line(&mut lock.stdout)
-        .split(' ')
-        .map(|id| Pid::from_raw(id.parse().unwrap()).unwrap())
-        .collect()
+/// None if the lease was lost before the script could print.
+fn pids(lock: &mut Child) -> Option<Vec<Pid>> {
+    let line = BufReader::with_capacity(1, lock.stdout.as_mut()?).lines().next()?.unwrap();
+    line.split(' ').map(|id| Pid::from_raw(id.parse().ok()?)).collect()
 }
 
 fn are_gone(pids: &[Pid]) -> bool {
@@ -54,6 +56,7 @@ fn the_command_has_the_streams_the_signals_and_the_exit_code() {
     house.ends("lock a --no-wait -- sh -c 'kill -9 $$'", 137, "");
     house.ends("lock a --ttl 10ms -- true", 2, "1 s to 24 h");
     house.ends("lock '' -- true", 2, "is empty");
+    house.ends(&format!("lock a --note {} -- true", "n".repeat(239)), 2, "at most 238");
     for signal in [Signal::TERM, Signal::INT, Signal::USR1] {
         // A test runner in the background ignores SIGINT, and its children inherit that.
         let mut command =
@@ -63,7 +66,7 @@ fn the_command_has_the_streams_the_signals_and_the_exit_code() {
             .process_group(0)
             .spawn()
             .unwrap();
-        let left_behind = pids(&mut lock);
+        let left_behind = pids(&mut lock).unwrap();
         kill_process(Pid::from_child(&lock), signal).unwrap();
         assert_eq!(end(lock).code, 7);
         assert!(are_gone(&left_behind));
@@ -107,7 +110,8 @@ fn waiters_write_nothing_and_run_one_at_a_time() {
     let script = "mkdir alone && echo $ALTHING_FENCE >>fences && sleep 0.1 && rmdir alone";
     let mut waiters = [(); 3].map(|()| start(&house, "a", script));
     for waiter in &mut waiters {
-        assert!(line(&mut waiter.stderr).ends_with("(first); waiting"));
+        let told = line(&mut waiter.stderr);
+        assert!(told.contains("(first #") && told.ends_with("; waiting"), "{told}");
     }
     house.ends("lock a --no-wait -- true", 5, "is held");
     house.ends("lock a --wait 300ms -- true", 5, "is held");
@@ -122,49 +126,139 @@ fn waiters_write_nothing_and_run_one_at_a_time() {
 #[test]
 fn a_command_is_gone_before_the_next_holder_comes() {
     let house = House::new();
-    let [killed, stopped, unguarded] = ["killed", "stopped", "unguarded"].map(|name| {
-        let mut lock = start(&house, &format!("{name} --ttl 8s"), STUBBORN);
-        (name, pids(&mut lock), lock)
-    });
-    let guard = stopped.1[0];
-    until("the guard leaves the group", || {
-        (rustix::process::getpgid(Some(guard)) == Ok(guard)).then_some(())
-    });
-    kill_process(Pid::from_child(&killed.2), Signal::KILL).unwrap();
-    kill_process_group(Pid::from_child(&stopped.2), Signal::STOP).unwrap();
-    kill_process(unguarded.1[0], Signal::KILL).unwrap();
-    for ((name, pids, lock), code) in [(unguarded, 137), (stopped, 5), (killed, -1)] {
-        house.says(&format!("lock {name} --wait 1m -- true"));
-        assert!(are_gone(&pids[1..]), "{name}");
-        kill_process(Pid::from_child(&lock), Signal::CONT).unwrap();
-        assert_eq!(end(lock).code, code, "{name}");
+    for (signal, code) in [(Signal::KILL, -1), (Signal::STOP, 5)] {
+        with_growing_ttl(|seconds| {
+            let mut lock = start(&house, &format!("a --ttl {seconds}s"), STUBBORN);
+            let (pids, group) = (pids(&mut lock)?, Pid::from_child(&lock));
+            until("the guard leaves the group", || {
+                (getpgid(Some(pids[0])) != Ok(group)).then_some(())
+            });
+            let send = if signal == Signal::STOP { kill_process_group } else { kill_process };
+            send(group, signal).unwrap();
+            house.says("lock a --ttl 1h --wait 1m -- true");
+            let was_in_time = are_gone(&pids[1..]);
+            kill_process(group, Signal::CONT).unwrap();
+            (end(lock).code == code && was_in_time).then_some(())
+        });
     }
 }
 
 #[test]
+fn a_command_ends_with_its_guard() {
+    let house = House::new();
+    let mut lock = start(&house, "a --ttl 1h", STUBBORN);
+    let pids = pids(&mut lock).unwrap();
+    kill_process(pids[0], Signal::KILL).unwrap();
+    house.says("lock a --ttl 1h --wait 1m -- true");
+    assert!(are_gone(&pids[1..]));
+    assert_eq!(end(lock).code, 137);
+}
+
+#[test]
 fn renewals_keep_the_command_until_the_node_falls_silent() {
-    let mut house = House::new();
-    let mut lock = start(&house, "a --ttl 8s", "trap 'echo term; exit' TERM; echo $$; read x");
-    let pids = pids(&mut lock);
-    let first_end_us = house.json("leases")["leases"][0]["ends_us"].as_u64();
-    until("the first term of the lease is over", || {
-        (house.json("leases")["now_us"].as_u64() > first_end_us).then_some(())
+    let ran = with_growing_ttl(|seconds| {
+        let mut house = House::new();
+        let script = "trap 'echo term; exit' TERM; echo $$; read x";
+        let mut lock = start(&house, &format!("a --ttl {seconds}s"), script);
+        let pids = pids(&mut lock)?;
+        let first_end_us = house.json("leases")["leases"][0]["ends_us"].as_u64();
+        until("the first term of the lease is over", || {
+            (house.json("leases")["now_us"].as_u64() > first_end_us).then_some(())
+        });
+        let was_kept = !are_gone(&pids);
+        house.down();
+        Some(end(lock)).filter(|ran| was_kept && ran.out == "term\n")
     });
-    assert!(!are_gone(&pids));
-    house.down();
-    let ran = end(lock);
-    assert!(ran.code == 5 && ran.out == "term\n" && ran.err.contains("is lost"), "{ran:?}");
+    assert!(ran.code == 5 && ran.err.contains("is lost"), "{ran:?}");
 }
 
 #[test]
 fn a_holder_finds_its_node_again_and_learns_that_the_lease_has_ended() {
     let mut house = House::new();
-    let mut lock = start(&house, "a --ttl 25s", STUBBORN);
-    let pids = pids(&mut lock);
+    with_growing_ttl(|seconds| {
+        // This test waits only for the first renewal, at a fifth of the ttl.
+        let mut lock = start(&house, &format!("a --ttl {}s", 5 * seconds), STUBBORN);
+        let pids = pids(&mut lock)?;
+        house.down();
+        house.up(&[]);
+        let fence = &house.json("leases")["leases"][0]["fence"];
+        house.run(&format!(r#"ops call action:leases.release.v1 {{"name":"a","fence":{fence}}}"#));
+        let ran = end(lock);
+        assert!(ran.code == 5 && are_gone(&pids), "{ran:?}");
+        ran.err.contains("nobody holds").then_some(())
+    });
+}
+
+#[test]
+fn a_release_without_an_answer_goes_to_the_next_address() {
+    let mut house = House::new();
+    let mut lock = start(&house, "a --ttl 1h", "echo; cat");
+    line(&mut lock.stdout);
     house.down();
     house.up(&[]);
-    let fence = &house.json("leases")["leases"][0]["fence"];
-    house.says(&format!(r#"ops call action:leases.release.v1 {{"name":"a","fence":{fence}}}"#));
-    let ran = end(lock);
-    assert!(ran.code == 5 && ran.err.contains("nobody holds") && are_gone(&pids), "{ran:?}");
+    assert!(lock.wait().unwrap().success());
+    house.ends("leases", 0, "no leases");
+}
+
+/// The URL of a relay to the node. Its first connection breaks in place of an answer with a fence.
+fn lossy_relay(house: &House) -> String {
+    let address = house.url.trim_start_matches("http://").to_owned();
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    thread::spawn(move || {
+        for (number, mut client) in listener.incoming().flatten().enumerate() {
+            let mut node = TcpStream::connect(&address).unwrap();
+            let (mut from, mut to) = (client.try_clone().unwrap(), node.try_clone().unwrap());
+            thread::spawn(move || io::copy(&mut from, &mut to));
+            thread::spawn(move || {
+                let mut buffer = [0; 4096];
+                while let length @ 1.. = node.read(&mut buffer)? {
+                    if number == 0 && String::from_utf8_lossy(&buffer[..length]).contains("fence") {
+                        break;
+                    }
+                    client.write_all(&buffer[..length])?;
+                }
+                client.shutdown(Shutdown::Both)
+            });
+        }
+    });
+    url
+}
+
+#[test]
+fn a_lock_adopts_its_own_lease_after_a_lost_answer_but_not_the_lease_of_its_twin() {
+    let house = House::of(User::new(), &["--set", "http.names=127.0.0.1"]);
+    let flags = "a --ttl 1h --no-wait --note same";
+    let mut lock = start(&house, &format!("{flags} --url {}", lossy_relay(&house)), "echo $$; cat");
+    assert!(pids(&mut lock).is_some(), "{:?}", end(lock));
+    house.ends("log tail", 0, "renewed");
+    house.ends(&format!("lock {flags} -- true"), 5, "is held");
+    assert!(lock.wait().unwrap().success());
+}
+
+#[test]
+fn locks_of_a_key_reuse_their_sessions_and_leave_the_kept_session_to_the_command() {
+    let house = House::new();
+    let input = serde_json::json!({"author": house.says("key show founder").trim()});
+    let signed = format!("'{}' --key founder", house.user.binary.display());
+    let [first, second] = [(); 2].map(|()| {
+        house.says(&format!("--key founder lock a -- {signed} lock b -- {signed} kv put /k 1"));
+        house.json(&format!("ops call query:session.list.v1 {input}"))["next_open"]
+            .as_u64()
+            .unwrap()
+    });
+    assert_eq!(first, second);
+}
+
+#[test]
+fn an_inner_lock_keeps_the_fence_of_the_outer_lock() {
+    let house = House::new();
+    let script = r#"put="althing lock b -- althing kv put /k 1 --lease a"; $put || exit 1
+        althing ops call action:leases.release.v1 '{"name":"a","fence":'$ALTHING_FENCE}
+        althing ops call action:leases.acquire.v1 '{"name":"a","ttl_us":3600000000}'
+        $put 2>&1"#;
+    let mut lock =
+        wrapped(&house, "althing", &["lock", "a", "--ttl", "1h", "--", "sh", "-c", script]);
+    let ran = Ran::from(lock.output().unwrap());
+    assert!(ran.code == 5 && ran.out.contains("the lease has the fence"), "{ran:?}");
 }

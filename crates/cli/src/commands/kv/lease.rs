@@ -2,7 +2,7 @@
 
 use crate::{
     answer::{self, Answer},
-    commands::lock::{FENCE_VARIABLE, LEASE_VARIABLE},
+    commands::lock::{FENCE_VARIABLE, LEASE_VARIABLE, fence_variable_of},
     context::Context,
 };
 use althing_operations::sys::{OpOutput, PutOutput, TxnOutput};
@@ -44,12 +44,14 @@ impl Lease {
 
     /// The commands of one machine share a key, so only the fence tells a former holder from the next.
     fn fence(&self, name: &str) -> Result<Option<u64>> {
-        if self.fence.is_some() || env::var_os(LEASE_VARIABLE).is_none_or(|held| held != name) {
+        let is_innermost = env::var_os(LEASE_VARIABLE).is_some_and(|held| held == name);
+        let variable = if is_innermost { FENCE_VARIABLE.into() } else { fence_variable_of(name) };
+        if self.fence.is_some() || (!is_innermost && env::var_os(&variable).is_none()) {
             return Ok(self.fence);
         }
-        let text = env::var(FENCE_VARIABLE).unwrap_or_default();
+        let text = env::var(&variable).unwrap_or_default();
         text.parse().map(Some).map_err(|_| {
-            Error::invalid(format!("{FENCE_VARIABLE}: {text:?} is no fence; give --fence INDEX"))
+            Error::invalid(format!("{variable}: {text:?} is no fence; give --fence INDEX"))
         })
     }
 

@@ -61,7 +61,7 @@ pub(super) struct Guard(tokio::process::Child);
 impl Guard {
     pub(super) fn start(
         command: &[OsString],
-        variables: [(&str, String); 2],
+        variables: [(&str, String); 3],
         deadline: Deadline,
     ) -> io::Result<(Self, Orders)> {
         let orders = io::pipe().map(|(reader, writer)| Orders { reader, writer })?;

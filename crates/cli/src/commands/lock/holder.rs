@@ -1,19 +1,24 @@
 //! The lease of `althing lock`: the wait for the name, the renewals, and the time that is left.
 
-use super::{Args, guard::Deadline};
+use super::{Args, guard::Deadline, seat::Seat};
 use crate::{
-    context::{ANSWER_WAIT, Context, Remote},
+    answer,
+    context::{ANSWER_WAIT, Context},
     output::printable,
 };
+use althing_client::{Client, Options};
 use althing_jobs::uptime;
 use althing_node::outputs::leases::Found;
 use althing_operations::{Freshness, sys::ShownLease};
 use althing_protocol::{Error, Kind, Result, leases};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
-use std::time::Duration;
+use std::{mem, time::Duration};
 use tokio::time::{sleep, timeout};
 
+const RENEW: &str = "action:leases.renew.v1";
+/// If a release gets no answer, this many more nodes are asked.
+const RELEASE_RETRIES: u32 = 2;
 /// Between two looks at a name that is held, and between two tries of a node that is away.
 const PAUSE: Duration = Duration::from_millis(100);
 /// Between two looks, after several lost races.
@@ -39,12 +44,12 @@ impl<'a> Holder<'a> {
     pub(super) async fn acquire(context: &'a Context, args: &'a Args) -> Result<Self> {
         let ttl_us = u64::try_from(args.ttl.as_micros()).unwrap_or(u64::MAX);
         leases::check_ttl(ttl_us)?;
-        let input = json!({ "name": args.name, "ttl_us": ttl_us, "note": args.note() });
+        let input = json!({ "name": args.name, "ttl_us": ttl_us, "note": args.note()? });
         // A connection that signs holds the key's kept session, which the command may need.
-        let remote = Some(context.remote().await?).filter(|remote| !remote.signs());
-        let mut link = Link { context, remote, turn: 0, acquires: 0 };
+        let client = Some(context.remote().await?.client).filter(|it| it.author().is_none());
+        let mut link = Link { context, client, seat: Seat::take(context), turn: 0, acquires: 0 };
         let patience = if args.no_wait { Some(Duration::ZERO) } else { args.wait };
-        let (begun, mut told) = (uptime::now(), None);
+        let (begun, mut told, mut has_last_look) = (uptime::now(), None, true);
         loop {
             let obstacle = match link.take(&args.name, &input).await {
                 Ok((fence, renewed)) => {
@@ -55,7 +60,9 @@ impl<'a> Holder<'a> {
                 Err(error) => return Err(error),
             };
             let left = patience.unwrap_or(Duration::MAX).saturating_sub(uptime::now() - begun);
-            if left.is_zero() {
+            // An acquire without an answer may have taken the name.
+            let is_in_doubt = link.acquires > 0 && obstacle.kind == Kind::Unavailable;
+            if left.is_zero() && !(is_in_doubt && mem::take(&mut has_last_look)) {
                 return Err(Error::new(obstacle.kind, printable(&obstacle.message)));
             }
             if told.replace(obstacle.kind) != Some(obstacle.kind) {
@@ -69,7 +76,7 @@ impl<'a> Holder<'a> {
     async fn freshened(mut self) -> Result<Self> {
         let sent = uptime::now();
         if sent >= self.renewed + self.period() {
-            self.call("action:leases.renew.v1", ANSWER_WAIT_MAX).await?;
+            self.call(RENEW, ANSWER_WAIT_MAX).await?;
             self.renewed = sent;
         }
         Ok(self)
@@ -103,7 +110,7 @@ impl<'a> Holder<'a> {
         }
         uptime::sleep_until(self.renewed + self.period()).await;
         let sent = uptime::now();
-        match self.call("action:leases.renew.v1", ANSWER_WAIT_MAX.min(self.period())).await {
+        match self.call(RENEW, ANSWER_WAIT_MAX.min(self.period())).await {
             Err(error) => self.failure = Some(error),
             // The guard has begun to end the command.
             Ok(()) if self.loss().is_some() => {}
@@ -112,11 +119,20 @@ impl<'a> Holder<'a> {
     }
 
     pub(super) async fn release(mut self) -> Result<()> {
-        let has_run_out = uptime::now() >= self.renewed + self.args.ttl;
-        if has_run_out || self.failure.as_ref().is_some_and(is_about_lease) {
-            return Ok(());
+        let mut retries = 0;
+        while uptime::now() < self.renewed + self.args.ttl
+            && !self.failure.as_ref().is_some_and(is_about_lease)
+        {
+            match self.call("action:leases.release.v1", ANSWER_WAIT_MAX.min(self.args.ttl)).await {
+                Err(error) if error.kind == Kind::Unavailable && retries < RELEASE_RETRIES => {
+                    retries += 1
+                }
+                // The try without an answer has ended the lease.
+                Err(error) if retries > 0 && is_about_lease(&error) => break,
+                answer => return answer,
+            }
         }
-        self.call("action:leases.release.v1", ANSWER_WAIT_MAX.min(self.args.ttl)).await
+        Ok(())
     }
 
     async fn call(&mut self, operation: &str, wait: Duration) -> Result<()> {
@@ -143,7 +159,8 @@ fn is_worth_waiting(error: &Error) -> bool {
 /// A connection that moves on to the next node when a node gives no answer.
 struct Link<'a> {
     context: &'a Context,
-    remote: Option<Remote>,
+    client: Option<Client>,
+    seat: Option<Seat>,
     turn: usize,
     /// The acquires that were sent.
     acquires: u32,
@@ -154,15 +171,23 @@ impl Link<'_> {
     async fn take(&mut self, name: &str, input: &Value) -> Result<(u64, Duration)> {
         let wait = ANSWER_WAIT_MAX;
         let found: Found = self.ask("query:leases.get.v1", json!({ "name": name }), wait).await?;
-        if let Some(ShownLease { fence, note, .. }) = found.lease {
-            let note = if note.is_empty() { note } else { format!(" ({note})") };
-            return Err(Error::conflict(format!(
-                "lease {name}: is held since entry {fence}{note}"
-            )));
-        }
+        let (operation, input) = match found.lease {
+            None => ("action:leases.acquire.v1", input.clone()),
+            // The note is unique, so the answer to an acquire was lost. If another key has copied the note,
+            // the realm refuses the renewal.
+            Some(ShownLease { fence, note, .. }) if input["note"] == note => {
+                (RENEW, json!({ "name": name, "fence": fence }))
+            }
+            Some(ShownLease { fence, note, .. }) => {
+                let note = if note.is_empty() { note } else { format!(" ({note})") };
+                return Err(Error::conflict(format!(
+                    "lease {name}: is held since entry {fence}{note}"
+                )));
+            }
+        };
         self.acquires = self.acquires.saturating_add(1);
         let sent = uptime::now();
-        let lease: ShownLease = self.ask("action:leases.acquire.v1", input.clone(), wait).await?;
+        let lease: ShownLease = self.ask(operation, input, wait).await?;
         Ok((lease.fence, sent))
     }
 
@@ -172,31 +197,37 @@ impl Link<'_> {
         input: Value,
         wait: Duration,
     ) -> Result<T> {
-        let asked = Box::pin(async { self.remote().await?.ask(operation, input).await });
+        let asked = Box::pin(async {
+            self.client().await?.call(operation, input, Freshness::default()).await
+        });
         let answer = timeout(wait, asked).await.unwrap_or_else(|_| {
             Err(Error::unavailable(format!("node: no answer within {} ms", wait.as_millis())))
         });
         if answer.as_ref().is_err_and(|error| error.kind == Kind::Unavailable) {
-            (self.remote, self.turn) = (None, self.turn + 1);
+            (self.client, self.turn) = (None, self.turn + 1);
         }
-        answer
+        answer::read(operation, answer?)
     }
 
-    async fn remote(&mut self) -> Result<&Remote> {
-        let remote = match self.remote.take() {
-            Some(remote) => remote,
+    async fn client(&mut self) -> Result<&Client> {
+        let client = match self.client.take() {
+            Some(client) => client,
             None => self.connect().await?,
         };
-        Ok(self.remote.insert(remote))
+        Ok(self.client.insert(client))
     }
 
-    async fn connect(&mut self) -> Result<Remote> {
+    async fn connect(&mut self) -> Result<Client> {
+        // After a write without an answer, the same session could repeat the outcome of an older renewal.
+        let seat = self.seat.as_ref().filter(|_| self.acquires == 0);
+        let session_file = seat.map(|seat| seat.session_file.clone());
+        let options = Options { answer_timeout: ANSWER_WAIT, session_file, ..Options::default() };
         // A node that has started again may have another port.
         let (nodes, signer) = (self.context.endpoints()?, self.context.signer()?);
         let last_turn = self.turn + nodes.len() - 1;
         loop {
             let node = &nodes[self.turn % nodes.len()];
-            match Remote::connect(node, signer.clone(), Freshness::default(), ANSWER_WAIT).await {
+            match Client::connect_with(node, signer.clone(), options.clone()).await {
                 Err(_) if self.turn < last_turn => self.turn += 1,
                 connected => return connected,
             }

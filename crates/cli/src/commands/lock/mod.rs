@@ -9,6 +9,7 @@
 
 mod guard;
 mod holder;
+mod seat;
 mod signals;
 
 pub(crate) use guard::serve_if_guard;
@@ -20,16 +21,28 @@ use crate::{
     values,
 };
 use althing_operations::text::on_one_line;
-use althing_protocol::{Error, limits};
+use althing_protocol::{Error, Result, limits};
+use data_encoding::HEXUPPER;
 use futures::StreamExt as _;
 use guard::{Guard, Order, Orders};
 use holder::Holder;
-use std::{ffi::OsString, fs, io, process, time::Duration};
+use std::{
+    ffi::OsString,
+    fs,
+    hash::{BuildHasher as _, RandomState},
+    io, process,
+    time::Duration,
+};
 
 /// COMMAND finds the name in this variable.
 pub(super) const LEASE_VARIABLE: &str = "ALTHING_LEASE";
 /// COMMAND finds the fence in this variable.
 pub(super) const FENCE_VARIABLE: &str = "ALTHING_FENCE";
+
+/// A second variable with the fence of `name`. An inner lock of another name does not replace it.
+pub(super) fn fence_variable_of(name: &str) -> String {
+    format!("{FENCE_VARIABLE}_{}", HEXUPPER.encode(name.as_bytes()))
+}
 
 /// Run a command while you hold a name that nobody else in the realm holds
 #[derive(Debug, clap::Args)]
@@ -64,14 +77,24 @@ pub(crate) struct Args {
 }
 
 impl Args {
-    /// The arguments of the program stay out of the log, because they may hold secrets.
-    fn note(&self) -> String {
-        self.note.clone().unwrap_or_else(|| {
+    /// Ends with a random mark, by which this process knows its own lease.
+    fn note(&self) -> Result<String> {
+        let mark = format!(" #{:016x}", RandomState::new().hash_one(process::id()));
+        let room = limits::NAME_BYTES_MAX - mark.len();
+        // The arguments of the program stay out of the log, because they may hold secrets.
+        let words = self.note.clone().unwrap_or_else(|| {
             let machine = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
             let (id, program) = (process::id(), self.command[0].display());
             let note = format!("process {id} on {}: {program}", machine.trim());
-            on_one_line(&note, limits::NAME_BYTES_MAX / char::MAX.len_utf8())
-        })
+            on_one_line(&note, room / char::MAX.len_utf8())
+        });
+        if words.len() > room {
+            return Err(Error::invalid(format!(
+                "--note: {} bytes; use at most {room}",
+                words.len()
+            )));
+        }
+        Ok(words + &mark)
     }
 }
 
@@ -92,8 +115,12 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 /// Returns when all processes of the command have ended.
 async fn supervise(holder: &mut Holder<'_>, args: &Args) -> io::Result<Outcome> {
     let mut signals = signals::catch()?;
-    let variables =
-        [(LEASE_VARIABLE, args.name.clone()), (FENCE_VARIABLE, holder.fence.to_string())];
+    let (fence, of_name) = (holder.fence.to_string(), fence_variable_of(&args.name));
+    let variables = [
+        (LEASE_VARIABLE, args.name.clone()),
+        (FENCE_VARIABLE, fence.clone()),
+        (of_name.as_str(), fence),
+    ];
     let (mut guard, orders) = Guard::start(&args.command, variables, holder.deadline())?;
     let pass_on = async {
         while let Some(signal) = signals.next().await {

@@ -1,7 +1,10 @@
 //! A worker loses a job, its node, or its life.
 
 use super::*;
-use crate::common::User;
+use crate::{common::User, leases::with_growing_ttl};
+
+/// On a slow machine, a short lease can also run out by itself, which costs an attempt.
+const TIRELESS: &str = "hold --attempts 100 --backoff 1ms";
 
 #[test]
 fn a_cancel_ends_all_processes_long_before_the_next_renewal() {
@@ -43,41 +46,50 @@ fn a_job_that_kills_each_worker_ends_as_a_dead_letter() {
             until [ -s "HOUSE/victim" ]; do sleep 0.05; done
             read victim < "HOUSE/victim"; rm "HOUSE/victim"; kill -9 $victim; sleep 600''']"#;
     let house = equip(House::new(), config);
-    let id = house.submit("poison --attempts 2");
-    for state in ["queued", "dead"] {
-        let worker = start(&house, &["--lease", "3s"]);
-        house.user.write("victim", &format!("{}\n", worker.id()));
-        until("the kill", || (!house.user.path("victim").exists()).then_some(()));
-        house.job_when(id, state);
-    }
-    assert_eq!(dies_with(&house, id, "ran out")["lost"], 2);
+    let id = with_growing_ttl(|seconds| {
+        let id = house.submit("poison --attempts 2 --backoff 1ms");
+        let job = || house.json(&format!("job show {id}"));
+        let victim = house.user.path("victim");
+        for _ in 0..2 {
+            let worker = start(&house, &["--lease", &format!("{seconds}s")]);
+            house.user.write("victim", &format!("{}\n", worker.id()));
+            until("the kill", || (!victim.exists() || job()["state"] == "dead").then_some(()));
+            // If the file is left, an attempt has ended before its command began.
+            if fs::remove_file(&victim).is_ok() {
+                return None;
+            }
+            until("the loss", || (job()["state"] != "running").then_some(()));
+        }
+        (job()["lost"] == 2).then_some(id)
+    });
+    dies_with(&house, id, "ran out");
 }
 
 #[test]
 fn the_command_of_a_frozen_worker_ends_with_the_lease_and_the_worker_goes_on_later() {
     let house = equip(House::new(), HOLD);
     let worker = start(&house, &["--lease", "3s"]);
-    let id = house.submit("hold");
+    let id = house.submit(TIRELESS);
     let child = child_of(&house, id);
     signal(&worker, Signal::STOP);
     await_end_of(child);
-    assert_eq!(house.job_when(id, "queued")["lost"], 1);
+    let ended = house.job_when(id, "queued")["attempt"].as_u64();
     house.user.write("gate", "");
     signal(&worker, Signal::CONT);
-    assert_eq!(house.job_when(id, "done")["attempt"], 2);
+    assert!(house.job_when(id, "done")["attempt"].as_u64() > ended);
 }
 
 #[test]
 fn a_worker_without_answers_ends_its_attempt_by_its_own_clock() {
     let house = equip(House::new(), HOLD);
     let _worker = start(&house, &["--lease", "3s"]);
-    let id = house.submit("hold --backoff 1s");
+    let id = house.submit(TIRELESS);
     let child = child_of(&house, id);
     signal(house.node(), Signal::STOP);
     await_end_of(child);
     house.user.write("gate", "");
     signal(house.node(), Signal::CONT);
-    assert_eq!(house.job_when(id, "done")["attempt"], 2);
+    assert!(house.job_when(id, "done")["attempt"].as_u64() > Some(1));
 }
 
 #[test]

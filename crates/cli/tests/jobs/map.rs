@@ -27,6 +27,22 @@ fn a_second_run_does_only_new_and_changed_files() {
     house.ends("job map sift --over /none --to /out", 3, "has no capsules");
 }
 
+#[test]
+fn a_run_cancels_outdated_jobs_and_waits_for_no_foreign_job() {
+    let house = working();
+    fill(&house, 2);
+    house.says("job pause");
+    let map = "job map sift --over /in --to /out --group g";
+    house.says(&format!("{map} --no-wait"));
+    house.submit("sift --input /in/0 --to /elsewhere --group g --in 1h");
+    house.put("/in/0", "good again");
+    house.ends(&format!("{map} --no-wait"), 0, "1 new job: 0 done, 0 failed, 2 left");
+    house.says("job resume");
+    house.ends(map, 0, "2 done, 0 failed, 0 left");
+    let states = [1, 2, 3, 4].map(|id| house.json(&format!("job show {id}"))["state"].clone());
+    assert_eq!(states, ["cancelled", "done", "delayed", "done"]);
+}
+
 fn fill(house: &House, files: usize) {
     (0..files).for_each(|n| house.user.write(&format!("in/{n}"), "good"));
     house.says("capsule put in /");

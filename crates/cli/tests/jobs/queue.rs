@@ -86,7 +86,8 @@ fn a_chain_is_cancelled_and_retried_as_a_group() {
     house.ends("job cancel --group h", 3, "group");
     house.ends("job cancel --group g", 0, "cancelled 3 jobs");
     house.ends("job watch --group g", 1, "0 done, 0 failed, 3 cancelled, 0 left");
-    house.ends("job retry --type step", 0, "retried 3 jobs");
+    house.ends("job retry --type step", 0, "retried 0 jobs");
+    house.ends("job retry --group g --state cancelled", 0, "retried 3 jobs");
     let states = [1, 2, 3, 4].map(|id| house.json(&format!("job show {id}"))["state"].clone());
     assert_eq!(states, ["queued", "blocked", "blocked", "delayed"]);
     house.ends("job cancel 4 99", 3, "1 job: not cancelled");

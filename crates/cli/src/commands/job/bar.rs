@@ -55,7 +55,9 @@ impl Tally {
             return Err(Error::new(Kind::GuestFailed, message).into());
         }
         if self.cancelled > 0 {
-            out.note(&format!("to run the cancelled jobs: althing job retry {flag}"));
+            out.note(&format!(
+                "to run the cancelled jobs: althing job retry {flag} --state cancelled"
+            ));
             return Err(Stop::Refuted);
         }
         Ok(())

@@ -16,7 +16,8 @@ use serde_json::json;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Numbers of the jobs. Instead, --group, --type and --state select jobs
+    /// Numbers of the jobs. Instead, --group, --type and --state select jobs. Without --state,
+    /// cancel takes the open jobs, and retry takes the dead jobs
     #[arg(value_name = "ID", required_unless_present = "filter", conflicts_with = "filter")]
     ids: Vec<u64>,
     #[command(flatten)]
@@ -43,9 +44,9 @@ impl Change {
         match (self, state) {
             (Self::Cancel, JobState::Dead) => filter.state.is_some(),
             (Self::Cancel, state) => state.is_open(),
-            // The retry of a group must not start a job that is meant for tomorrow.
-            (Self::Retry, JobState::Delayed) => filter.state.is_some(),
-            (Self::Retry, state) => matches!(state, JobState::Dead | JobState::Cancelled),
+            // The retry of a group must not start a job that is meant for tomorrow, or not wanted.
+            (Self::Retry, JobState::Delayed | JobState::Cancelled) => filter.state.is_some(),
+            (Self::Retry, state) => state == JobState::Dead,
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Waiting for jobs. A wait outlasts the absence of the node, as the jobs do.
 
-use super::{bar::Bar, plain, show};
+use super::{bar::Bar, list::PAGE_JOBS, plain, show};
 use crate::{
     answer::Answer,
     context::Remote,
@@ -62,6 +62,29 @@ impl<'a> Follower<'a> {
             page.jobs.iter().for_each(|job| self.note_if_stuck(job));
         }
         Ok(counts)
+    }
+
+    /// Visits the jobs of a group, or those of them in `state`.
+    pub(super) async fn each(
+        &self,
+        group: &str,
+        state: Option<JobState>,
+        mut visit: impl FnMut(ShownJob),
+    ) -> Result<()> {
+        let mut input = json!({ "group": group, "state": state, "limit": PAGE_JOBS });
+        loop {
+            let page: JobPage = self.ask("query:jobs.list.v1", input.clone()).await?;
+            page.jobs.into_iter().for_each(&mut visit);
+            let Some(next) = page.next else { return Ok(()) };
+            input["next"] = next.into();
+        }
+    }
+
+    pub(super) async fn is_open(&self, id: u64) -> Result<bool> {
+        match self.ask::<ShownJob>(show::SHOW, json!({ "id": id })).await {
+            Err(error) if error.kind == Kind::NotFound => Ok(false),
+            job => Ok(job?.state.is_open()),
+        }
     }
 
     fn note_if_stuck(&self, job: &ShownJob) {

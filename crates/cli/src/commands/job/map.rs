@@ -4,7 +4,7 @@
 use super::{
     bar::{Bar, Tally},
     follow::{Follower, PAUSE_MAX},
-    list::{self, PAGE_JOBS},
+    list,
     sources::{Mapping, Source},
     work::{Files, Work},
 };
@@ -14,7 +14,7 @@ use crate::{
     output::{Output, counted, number, or_blank},
 };
 use althing_client::shell_word;
-use althing_operations::jobs::{JobCounts, JobPage, JobState, JobsChanged};
+use althing_operations::jobs::{JobCounts, JobState, JobsChanged, ShownJob};
 use althing_protocol::{Kind, Result, limits};
 use clap::builder::NonEmptyStringValueParser;
 use serde::Serialize;
@@ -89,8 +89,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         ));
     }
     run.send_all().await?;
-    while run.look().await?.open() > 0 && !args.no_wait {
-        run.follower.pause().await;
+    if !args.no_wait {
+        run.wait().await?;
     }
     report(out, &run.finish().await?)
 }
@@ -115,6 +115,8 @@ struct Run<'a> {
     unsent: VecDeque<Source>,
     /// The jobs of this run's inputs.
     jobs: HashSet<u64>,
+    /// The other jobs of the group that were open before this run.
+    foreign: HashSet<u64>,
     /// The counts of the group before this run.
     before: JobCounts,
     /// The jobs in `jobs` that were dead or cancelled when this run asked for them.
@@ -126,14 +128,19 @@ impl<'a> Run<'a> {
     async fn begin(follower: Follower<'a>, mapping: Mapping, endings: &[String]) -> Result<Self> {
         let unsent = mapping.sources(&follower, endings).await?;
         let (group, inputs) = (mapping.group.clone(), unsent.len() as u64);
-        let before = match follower.group(&group).await {
+        let mut before = match follower.group(&group).await {
             Err(error) if error.kind == Kind::NotFound => JobCounts::default(),
             counts => counts?,
         };
+        let mut foreign = HashSet::new();
+        if before.open() > 0 {
+            foreign.extend(mapping.cancel_outdated(&follower, &unsent).await?);
+            before = follower.group(&group).await?;
+        }
         follower.bar.note(format!("the jobs have the group {group}"));
         let summary = Summary { group, inputs, ..Summary::default() };
         let (jobs, found) = Default::default();
-        Ok(Self { follower, mapping, unsent, jobs, before, found, summary })
+        Ok(Self { follower, mapping, unsent, jobs, foreign, before, found, summary })
     }
 
     /// If the queue is full, waits for room.
@@ -170,6 +177,7 @@ impl<'a> Run<'a> {
             self.follower.ask("action:jobs.dispatch_many.v1", json!({ "jobs": requests })).await?;
         for job in &changed.jobs {
             self.jobs.insert(job.id);
+            self.foreign.remove(&job.id);
             self.summary.new += u64::from(!job.existed);
             self.found.failed += u64::from(job.state == JobState::Dead);
             self.found.cancelled += u64::from(job.state == JobState::Cancelled);
@@ -187,6 +195,26 @@ impl<'a> Run<'a> {
         Ok(true)
     }
 
+    /// Waits until the jobs of this run have ended.
+    async fn wait(&mut self) -> Result<()> {
+        while self.look().await?.open() > self.foreign.len() as u64 {
+            self.follower.pause().await;
+        }
+        if self.foreign.is_empty() {
+            return Ok(());
+        }
+        // The counts do not tell whether the last open jobs are foreign.
+        let mut open = Vec::new();
+        let visit = |job: ShownJob| open.extend(job.state.is_open().then_some(job.id));
+        self.follower.each(&self.mapping.group, None, visit).await?;
+        for id in open.into_iter().filter(|id| self.jobs.contains(id)) {
+            while self.follower.is_open(id).await? {
+                self.follower.pause().await;
+            }
+        }
+        Ok(())
+    }
+
     /// Reads the counts of the group, and moves the bar.
     async fn look(&mut self) -> Result<JobCounts> {
         if self.jobs.is_empty() {
@@ -202,7 +230,7 @@ impl<'a> Run<'a> {
 
     fn tally(&self, counts: JobCounts, failed: u64, cancelled: u64) -> Tally {
         let others = (self.jobs.len() as u64).saturating_sub(failed + cancelled);
-        let open = counts.open().min(others);
+        let open = counts.open().saturating_sub(self.foreign.len() as u64).min(others);
         Tally { done: others - open, failed, cancelled, left: open + self.unsent.len() as u64 }
     }
 
@@ -220,26 +248,20 @@ impl<'a> Run<'a> {
         if now == 0 {
             return Ok(0);
         }
-        let mut input = json!({ "group": self.mapping.group, "state": state, "limit": PAGE_JOBS });
         let (mut own, mut others) = (0, 0);
-        loop {
-            let page: JobPage = self.follower.ask("query:jobs.list.v1", input.clone()).await?;
-            for job in page.jobs {
-                if !self.jobs.contains(&job.id) {
-                    others += 1;
-                    continue;
-                }
-                own += 1;
-                if own <= NAMED_MAX && state == JobState::Dead {
-                    let (path, why) = (job.work.inputs.concat(), or_blank(job.error));
-                    self.follower.bar.note(format!("job {}, {path}: {why}", job.id));
-                }
+        let visit = |job: ShownJob| {
+            if !self.jobs.contains(&job.id) {
+                others += 1;
+                return;
             }
-            // A failure counts even if the realm no longer keeps its job.
-            let Some(next) = page.next else {
-                return Ok(own.max(now.saturating_sub(before.max(others))));
-            };
-            input["next"] = next.into();
-        }
+            own += 1;
+            if own <= NAMED_MAX && state == JobState::Dead {
+                let (path, why) = (job.work.inputs.concat(), or_blank(job.error));
+                self.follower.bar.note(format!("job {}, {path}: {why}", job.id));
+            }
+        };
+        self.follower.each(&self.mapping.group, Some(state), visit).await?;
+        // A failure counts even if the realm no longer keeps its job.
+        Ok(own.max(now.saturating_sub(before.max(others))))
     }
 }

@@ -5,10 +5,10 @@ use crate::{commands::capsule::select::folder, output::counted};
 use althing_capsules::{
     limits::PAGE_ITEMS_MAX, operations::capsule::CapsulePage, path::is_reserved,
 };
-use althing_operations::jobs::{DispatchInput, JobWork};
-use althing_protocol::{Error, Result};
+use althing_operations::jobs::{DispatchInput, JobRefusal, JobWork, JobsChanged, ShownJob};
+use althing_protocol::{Error, Kind, Result, limits::BATCH_PAYLOADS_MAX};
 use serde_json::{Value, json};
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
 
 /// One version of a capsule.
 pub(super) struct Source {
@@ -68,6 +68,41 @@ impl Mapping {
             )));
         }
         Ok(sources)
+    }
+
+    /// Cancels the open jobs for former versions of `sources`: such a job could end last, and
+    /// overwrite the new result. Gives the other open jobs of the group.
+    pub(super) async fn cancel_outdated(
+        &self,
+        follower: &Follower<'_>,
+        sources: &VecDeque<Source>,
+    ) -> Result<Vec<u64>> {
+        let revisions: HashMap<_, _> =
+            sources.iter().map(|one| (&one.path, one.revision)).collect();
+        let (mut outdated, mut others) = (Vec::new(), Vec::new());
+        let sort = |ShownJob { id, state, work, requested, .. }| {
+            let is_same_work = (&work.job_type, &work.arguments, &work.places)
+                == (&self.work.job_type, &self.work.arguments, &self.work.places);
+            match &work.inputs[..] {
+                _ if !state.is_open() => {}
+                [path] if is_same_work && revisions.get(path) > Some(&requested) => {
+                    outdated.push(id)
+                }
+                _ => others.push(id),
+            }
+        };
+        follower.each(&self.group, None, sort).await?;
+        for ids in outdated.chunks(BATCH_PAYLOADS_MAX) {
+            let JobsChanged { refused, .. } =
+                follower.ask("action:jobs.cancel_many.v1", json!({ "ids": ids })).await?;
+            // A job that has ended meanwhile does no harm.
+            let mut errors = refused.iter().map(JobRefusal::error);
+            if let Some(error) = errors.find(|e| !matches!(e.kind, Kind::Conflict | Kind::NotFound))
+            {
+                return Err(error);
+            }
+        }
+        Ok(others)
     }
 
     fn takes(&self, path: &str, endings: &[String]) -> bool {

@@ -18,7 +18,8 @@ use serde::{Deserialize, Serialize};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 For a job or a group, the exit code is 0 for done, 8 for dead, and 1 for cancelled. If the node
-stops, the command waits until it is back.")]
+stops, the command waits until it is back. A group also counts the jobs that the realm no longer
+keeps, so `job list` may show fewer dead jobs.")]
 pub(crate) struct Args {
     /// Number of the job
     id: Option<u64>,

@@ -1,15 +1,7 @@
 //! Commands that are printed to be pasted.
 
+pub use althing_operations::text::shell_word;
 use std::path::Path;
-
-/// `text` as one word of a shell.
-pub fn shell_word(text: &str) -> String {
-    let is_plain = |b: u8| b.is_ascii_alphanumeric() || b"/._-+=:@%,".contains(&b);
-    match !text.is_empty() && text.bytes().all(is_plain) {
-        true => text.to_owned(),
-        false => format!("'{}'", text.replace('\'', r"'\''")),
-    }
-}
 
 /// The command that starts the node of a data directory, from anywhere.
 pub fn start_command(data_dir: &Path) -> String {

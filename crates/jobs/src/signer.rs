@@ -18,6 +18,9 @@ pub(crate) type Verdict = Result<Vec<u8>>;
 /// Leaves room for the rest of the envelope.
 const BATCH_BYTES_MAX: usize = limits::ENVELOPE_BYTES_MAX / 2;
 
+/// A large envelope gets more time. Otherwise a worker behind a slow line would send it again for ever.
+const SLOW_LINE_BYTES_PER_MS: u64 = 16;
+
 #[derive(Default)]
 pub(crate) struct Signer {
     session: Option<Session>,
@@ -87,8 +90,9 @@ impl Signer {
         let (author, instructions) = (link.key.public(), part.to_vec());
         let batch = Batch { realm, author, session: number, sequence: next, instructions };
         let (envelope, may_be_in_log) = (&sign(&link.key, batch), &AtomicBool::new(false));
+        let on_line = Duration::from_millis(envelope.body.len() as u64 / SLOW_LINE_BYTES_PER_MS);
         let answer = link.persist(Duration::MAX, |client| {
-            within(link.patience, async move { client.submit_envelope(envelope).await })
+            within(link.patience + on_line, async move { client.submit_envelope(envelope).await })
                 .inspect_err(|error| _ = may_be_in_log.fetch_or(is_of_node(error), Relaxed))
         });
         let answer = answer.await;

@@ -19,7 +19,10 @@ use std::{
     path::PathBuf,
     sync::{Arc, Mutex},
 };
-use tokio::{runtime::Handle, sync::OnceCell};
+use tokio::{
+    runtime::Handle,
+    sync::{self, OnceCell},
+};
 
 /// Compiled packages in memory.
 const LOADED_MAX: usize = 8;
@@ -27,7 +30,7 @@ const LOADED_MAX: usize = 8;
 pub(crate) struct Tasks {
     cache: PathBuf,
     /// A worker that gets no task needs no engine.
-    engine: OnceCell<Arc<Engine>>,
+    engine: OnceCell<Arc<sync::Mutex<Engine>>>,
     /// The package that was used last comes first.
     loaded: Mutex<VecDeque<(Package, Arc<OnceCell<Task>>)>>,
 }
@@ -88,10 +91,12 @@ impl Tasks {
 
     async fn load(&self, attempt: &Attempt, path: &str) -> Result<Task> {
         let (cache, file) = (self.cache.clone(), attempt.dir.join("package"));
-        let start = || blocking(move || Engine::new(&cache).map(Arc::new));
+        let start = || blocking(move || Engine::new(&cache).map(|engine| Arc::new(engine.into())));
         let engine = Arc::clone(self.engine.get_or_try_init(start).await?);
         make_private(&attempt.dir)?;
         attempt.download(path, &file).await?;
+        // A compilation outlives a cancelled attempt. With one at a time, compilations cannot pile up.
+        let engine = engine.lock_owned().await;
         let load = move || {
             // A transform may give more bytes than the capsule has.
             let (file, mut bytes) = (File::open(file).map_err(disk_error)?, Vec::new());

@@ -52,7 +52,7 @@ pub use config::{
 pub use init::{InitOptions, Initialised, init, init_at};
 pub use join::{JoinOptions, Joined, join};
 pub use labels::{machine_labels, machine_name};
-pub use node::Node;
+pub use node::{Node, allow_many_files};
 pub use observer::{ObserveOptions, observe};
 pub use repair::repair;
 pub use restore::{Restored, restore};

@@ -322,7 +322,7 @@ pub(crate) fn realm_options(
 
 /// Most systems start a process with 1,024 open files at most. Connections alone can take these, and a log that
 /// cannot open a segment stops for good.
-fn allow_many_files() {
+pub fn allow_many_files() {
     use rustix::process::{Resource::Nofile, Rlimit, getrlimit, setrlimit};
     let Rlimit { maximum, .. } = getrlimit(Nofile);
     if let Err(error) = setrlimit(Nofile, Rlimit { current: maximum, maximum }) {

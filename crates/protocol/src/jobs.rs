@@ -7,6 +7,8 @@ use v1::{JobState, job_requirement::Test};
 
 /// The grant for requests. Its paths are the job type and each place.
 pub const REQUEST: &str = "jobs.request";
+/// The grant to have workers compile and run a package that no owner has installed. Its path is the package.
+pub const PACKAGE: &str = "jobs.package";
 /// The one grant for all methods of a worker.
 pub const CLAIM: &str = "jobs.claim";
 /// The grant to cancel one's own jobs.
@@ -113,7 +115,7 @@ impl v1::JobSpec {
         needs.extend(self.inputs.iter().map(|input| at("get", input)));
         // No owner has chosen such a package, so the author decides each byte of the result.
         if self.job_type.starts_with('/') {
-            needs.push(at("get", &self.job_type));
+            needs.extend([at(PACKAGE, &self.job_type), at("get", &self.job_type)]);
             needs.extend(self.places.iter().map(|place| at("put", place)));
         }
         needs

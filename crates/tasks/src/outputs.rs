@@ -75,7 +75,7 @@ impl Outputs {
     pub(crate) fn count(&mut self, bytes: usize) -> Result<()> {
         self.file_bytes = self.file_bytes.saturating_add(bytes as u64);
         (self.file_bytes <= self.file_bytes_max).then_some(()).ok_or_else(|| {
-            Error::exhausted(format!(
+            Error::invalid(format!(
                 "files of the result: have more than {} bytes; raise the worker's output_bytes_max",
                 self.file_bytes_max
             ))

@@ -133,7 +133,7 @@ fn each_bound_holds() {
     worker.fails(r#"{"end": "eat"}"#, "Passing", "limit of 1073741824 bytes");
     worker.bounds.output_bytes_max = 10;
     worker.run(r#"{"fill": 10, "hold": 64}"#).unwrap();
-    worker.fails(r#"{"fill": 11}"#, "Passing", "more than 10 bytes");
+    worker.fails(r#"{"fill": 11}"#, "Permanent", "more than 10 bytes");
     worker.fails(r#"{"hold": 65}"#, "Permanent", "at most 64");
     for time_ms in [0, 100] {
         worker.bounds.time_max = Duration::from_millis(time_ms);

@@ -52,6 +52,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let (endpoints, secret) = access(context)?;
     let (name, key) = (settings.name.clone(), secret.public());
     let dir = args.dir.map_or_else(|| usual_dir(&key, &name), Ok)?;
+    althing_node::allow_many_files();
     let worker = Worker::new(settings, &dir, endpoints, secret)?;
     worker.describe().iter().for_each(|line| context.out.note(line));
     let (standing, stop) = (worker.standing(), CancellationToken::new());

@@ -2,12 +2,15 @@
 //!
 //! The *warden* has a socket to the worker as its stdin, and reads the end of the lease from it. If the socket closes
 //! or the lease ends, the warden kills all its descendants. So a command outlives no worker that is killed or
-//! frozen. At its end, the warden writes the command's wait status to the socket.
+//! frozen. The warden writes the command's process id to the socket, and at its end the wait status.
 //!
 //! The *launcher* takes the limits upon itself and becomes the command. So the limits spare the warden.
 
 use crate::{descendants, uptime};
-use rustix::process::{Pid, Resource, Rlimit, WaitOptions, getrlimit, setrlimit, wait};
+use rustix::process::{
+    Pid, Resource, Rlimit, Signal, WaitOptions, getrlimit, set_parent_process_death_signal,
+    setrlimit, setsid, wait,
+};
 use serde::{Deserialize, Serialize};
 use std::{
     env,
@@ -65,6 +68,8 @@ fn ward(arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
     let safe_until = read_uptime()?;
     let mut launcher = Command::new(OWN_BINARY);
     let command = launcher.arg(LAUNCHER).args(arguments).stdin(Stdio::null()).spawn()?;
+    // If the worker has hung up, `watch` finds that out.
+    let _ = rustix::io::write(io::stdin(), &command.id().to_be_bytes());
     let status = watch(Pid::from_child(&command), safe_until);
     descendants::kill_all();
     if let Some(status) = status? {
@@ -110,6 +115,9 @@ fn launch(mut arguments: impl Iterator<Item = OsString>) -> io::Result<()> {
     let limits: Limits = serde_json::from_slice(next()?.as_encoded_bytes())?;
     let mut command = Command::new(next()?);
     command.args(arguments);
+    // A script's `kill 0` must spare the warden, and a prompt for a password must find no terminal.
+    setsid()?;
+    set_parent_process_death_signal(Some(Signal::KILL))?;
     if let Some(entrance) = &limits.cgroup_entrance {
         fs::write(entrance, "0")?;
     }

@@ -118,7 +118,7 @@ impl Command {
         };
         let status = tokio::select! {
             biased;
-            status = from_warden.read_i32() => status.map(ExitStatus::from_raw).map_err(|_| {
+            status = status_from(&mut from_warden) => status.map_err(|_| {
                 Error::guest_failed("command: ended with its warden; see the job's log")
             }),
             () = attempt.halt.cancelled() => Err(halted()),
@@ -130,11 +130,7 @@ impl Command {
         };
         // The writing half is closed now, so the warden kills the processes and exits.
         let _ = timeout(END_WAIT, from_warden.read_to_end(&mut Vec::new())).await;
-        // The warden may have been killed itself. Until it is reaped, no other group has its number.
-        if let Some(group) = warden.id().and_then(|id| Pid::from_raw(id as i32)) {
-            let _ = kill_process_group(group, Signal::KILL);
-        }
-        let _ = warden.wait().await;
+        let _ = warden.kill().await;
         status
     }
 
@@ -183,4 +179,15 @@ async fn copy_to_log(
         () = overdue => {}
     }
     tail.take()
+}
+
+/// The end of the command, as its warden reports it.
+async fn status_from(warden: &mut (impl AsyncRead + Unpin)) -> io::Result<ExitStatus> {
+    let group = Pid::from_raw(warden.read_i32().await?);
+    let status = warden.read_i32().await;
+    // A warden that was killed has left the children of the command behind.
+    if let Some(group) = group.filter(|_| status.is_err()) {
+        let _ = kill_process_group(group, Signal::KILL);
+    }
+    status.map(ExitStatus::from_raw)
 }

@@ -99,3 +99,11 @@ fn a_result_waits_while_the_node_has_no_room_for_capsules() {
     house.soon(&format!("job logs {id}"), "the result waits for room");
     house.job_when(id, "running");
 }
+
+#[test]
+fn a_signal_to_the_group_of_a_command_spares_its_warden() {
+    let config = r#"worker.commands.tidy.run = ["sh", "-c", "trap '' TERM; kill 0; echo tidy"]"#;
+    let house = equip(House::new(), config);
+    let _worker = start(&house, &[]);
+    assert!(house.says("job submit tidy --attempts 1 --wait").contains("tidy"));
+}

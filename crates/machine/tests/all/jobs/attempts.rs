@@ -53,6 +53,8 @@ fn a_package_of_the_author_writes_only_where_the_author_may() {
         world.grant(grant(&reader, "sys", "get", ""));
     }
     let own = asking(v1::JobSpec { job_type: "/own.wasm".into(), ..work() });
+    world.refuses(&phone(), jobs::request(&own), "sys/jobs.package");
+    world.grant(grant(&phone(), "sys", jobs::PACKAGE, ""));
     world.refuses(&phone(), jobs::request(&own), "sys/put");
     world.grant(grant(&phone(), "sys", "put", "/out"));
     world.grant(v1::Grant { exclusive: true, ..grant(&desktop(), "sys", "put", "/out/gpu") });

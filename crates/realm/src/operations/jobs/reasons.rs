@@ -69,6 +69,12 @@ pub(super) fn grant(worker: &Worker, need: &Need) -> JobWait {
     stuck("grant", &text, &command)
 }
 
+/// A worker chooses its name and labels. So a grant as the remedy could open a reserved path to a liar.
+pub(super) fn reserved(worker: &Worker, need: &Need) -> JobWait {
+    let text = format!("{}, which is reserved for other keys", grant(worker, need).text);
+    stuck("grant", &text, WORKERS)
+}
+
 pub(super) fn away(workers: &[&Worker]) -> JobWait {
     let text = format!("each worker that fits has stopped or is away: {}", names(workers));
     stuck("away", &text, WORKERS)

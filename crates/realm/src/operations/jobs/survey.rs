@@ -88,6 +88,9 @@ impl<'a> Survey<'a> {
         Ok(Err(match nearest {
             _ if !away.is_empty() => reasons::away(&away),
             None => reasons::no_worker(),
+            Some((worker, Misfit::Grant(need))) if grants.is_reserved(&need, *now_us) => {
+                reasons::reserved(worker, &need)
+            }
             Some((worker, Misfit::Grant(need))) => reasons::grant(worker, &need),
             Some((_, Misfit::Label(_))) => reasons::labels(&spec),
             Some((_, Misfit::Type)) => reasons::no_type(&spec.job_type, self.has_package(&spec)?),

@@ -62,7 +62,9 @@ def full(workers: float, batch: float, jobs_max: float, warm_up: float, measured
 
     fill(warm_up)
     per_second = fill(measured)
-    until("the last results", lambda: done() == sent)
+    # On a slow disk, the remaining jobs would take a minute.
+    dropped, _ = redis.pipeline().llen(queue.key).delete(queue.key).execute()
+    until("the last results", lambda: done() == sent - dropped)
     return per_second
 
 

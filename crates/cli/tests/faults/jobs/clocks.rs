@@ -1,6 +1,6 @@
 //! Wall clocks that jump while jobs run.
 
-use super::{Queue, each_took_effect_once, worker::Worker};
+use super::{PLACE, Queue, each_took_effect_once, worker::Worker};
 use crate::{
     cluster::Cluster,
     machine::{Machine, until},
@@ -74,4 +74,26 @@ async fn a_leader_with_a_wrong_clock_ends_no_lease() {
     worker.open_gate();
     each_took_effect_once(&mut cluster, 1).await;
     assert_eq!(queue.job(1).await["attempt"], 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn leases_still_end_after_the_only_clock_was_a_year_ahead() {
+    let mut node = Machine::new(&[]);
+    let Some(clock) = Clock::of(&mut node) else { return };
+    let mut cluster = Cluster::on(vec![node]).await;
+    let (queue, user) = (Queue::at(&cluster, 0).await, &cluster.running().user);
+    user.says(&["job", "submit", "gate", "--to", PLACE, "--in", "1d"]);
+    user.says(&["job", "schedule", "set", "daily", "@daily", "gate", "--to", PLACE]);
+    clock.shift(YEAR);
+    user.says(&["kv", "put", "/a", "1"]);
+    until("both jobs are due", async || queue.overview().await.counts.queued == 2).await;
+    user.says(&["job", "schedule", "rm", "daily"]);
+    clock.shift(0);
+
+    let mut killed = Worker::at(cluster.running(), "killed", &["--lease", "3s"]);
+    killed.until_at_gate().await;
+    killed.kill();
+    let heir = Worker::at(cluster.running(), "heir", &[]);
+    heir.open_gate();
+    each_took_effect_once(&mut cluster, 2).await;
 }

@@ -3,10 +3,12 @@
 use super::{Queue, each_took_effect_once, worker::Worker};
 use crate::{
     cluster::Cluster,
+    common::PATIENCE,
     lots::{Lots, rounds},
-    machine::until,
 };
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde_json::json;
+use tokio::{net::TcpSocket, time::timeout};
 
 const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/tasks/task-probe.wasm");
 /// Each attempt writes another key, so a second effect cannot hide behind the first.
@@ -14,17 +16,18 @@ const RESULT: &str = "{id}-{attempt}";
 const ROUND_JOBS: u64 = 250;
 
 /// Three nodes, and a worker at each of the first two.
-async fn realm(flags: &[&str]) -> (Cluster, [Worker; 2]) {
+async fn realm(flags: &[&str], settings: &str) -> (Cluster, [Worker; 2]) {
     let cluster = Cluster::of(3).await;
     cluster.running().user.says(&["job", "install", PROBE, "--name", "probe"]);
-    let workers = [0, 1].map(|n| Worker::at(&cluster.machines[n], &format!("worker{n}"), flags));
+    let workers =
+        [0, 1].map(|n| Worker::with(&cluster.machines[n], &format!("worker{n}"), flags, settings));
     (cluster, workers)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_job_takes_effect_once_under_random_kills() {
     let mut lots = Lots::draw();
-    let (mut cluster, mut workers) = realm(&["--slots", "16", "--lease", "3s"]).await;
+    let (mut cluster, mut workers) = realm(&["--slots", "16", "--lease", "3s"], "").await;
     let queue = Queue::at(&cluster, 2).await;
     let mut count = 0;
     for _ in 0..rounds(3) {
@@ -53,16 +56,32 @@ async fn each_job_takes_effect_once_under_random_kills() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_thousand_running_jobs_outlive_the_leader() {
-    let (mut cluster, _workers) = realm(&["--slots", "500", "--lease", "5m"]).await;
-    cluster.hand_over(0).await;
+    // Each job connects to the test, and runs until the test closes the connection.
+    let files = getrlimit(Resource::Nofile);
+    setrlimit(
+        Resource::Nofile,
+        Rlimit { current: files.current.map(|now| now.max(4_096)), ..files },
+    )
+    .unwrap();
+    let gate = TcpSocket::new_v4().unwrap();
+    gate.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let gate = gate.listen(1_000).unwrap();
+    let grant = format!("[worker.task.probe.addresses]\ngate = '{}'", gate.local_addr().unwrap());
+    let (mut cluster, _workers) = realm(&["--slots", "500", "--lease", "5m"], &grant).await;
     let queue = Queue::at(&cluster, 2).await;
-    queue.add(1_000, "probe", json!({"put": RESULT, "sleep_ms": 3_000})).await;
-    until("all jobs are claimed", async || queue.overview().await.counts.queued == 0).await;
-    eprintln!("{} jobs run", queue.overview().await.counts.running);
+    queue.add(1_000, "probe", json!({"put": RESULT, "ask": "gate"})).await;
+    let mut running = Vec::new();
+    for _ in 0..1_000 {
+        running.push(timeout(PATIENCE, gate.accept()).await.unwrap().unwrap());
+    }
+    assert_eq!(queue.overview().await.counts.running, 1_000);
+    cluster.hand_over(0).await;
     cluster.machines[0].kill();
+    cluster.leader().await;
+    drop(running);
     // The worker at the dead node keeps its results until the node is back.
     queue.until_done(500).await;
     cluster.machines[0].start().await;
     each_took_effect_once(&mut cluster, 1_000).await;
-    assert_eq!(queue.overview().await.lost, 0);
+    assert_eq!(queue.overview().await.entered.running, 1_000, "a job ran twice");
 }

@@ -24,6 +24,11 @@ pub(super) struct Worker {
 impl Worker {
     /// Starts a worker that knows only the node of `machine`.
     pub(super) fn at(machine: &Machine, name: &str, flags: &[&str]) -> Self {
+        Self::with(machine, name, flags, "")
+    }
+
+    /// The same, with `more` tables in its configuration.
+    pub(super) fn with(machine: &Machine, name: &str, flags: &[&str], more: &str) -> Self {
         let user = User::new();
         let [token, gate, config] =
             ["token", "gate", "worker.toml"].map(|file| user.path(file).display().to_string());
@@ -32,7 +37,7 @@ impl Worker {
         fs::set_permissions(&gate, fs::Permissions::from_mode(0o700)).unwrap();
         let command = format!("run = ['{gate}', '{name}']\nstdout = '{{job}}-{name}'");
         let settings =
-            format!("[worker]\nreserve_bytes = {MIB}\n[worker.commands.gate]\n{command}");
+            format!("[worker]\nreserve_bytes = {MIB}\n[worker.commands.gate]\n{command}\n{more}");
         user.write("worker.toml", &settings);
         let url = format!("http://{}:{HTTP_PORT}", machine.address);
         let args = ["--url", &url, "--token-file", &token, "worker", &config, "--name", name];

@@ -3168,6 +3168,22 @@ class ActionJobsScheduleV1Input(TypedDict):
     """The name of that zone, like `Europe/Berlin`. Only people read the name."""
 
 
+class ActionJobsScheduleV1OutputObstacle(TypedDict):
+    """Why no worker could take a job of the schedule now. Only the query has it."""
+
+    is_stuck: bool
+    """Whether the job waits until a person acts."""
+    reason: str
+    """
+    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+    `next`, `silent`, `start`, `backoff` or `after`.
+    """
+    remedy: str | None
+    """A shell command that helps."""
+    text: str
+    """The reason in words, like `no worker has the label gpu=yes`."""
+
+
 class ActionJobsScheduleV1Output(TypedDict):
     """A schedule."""
 
@@ -3196,6 +3212,11 @@ class ActionJobsScheduleV1Output(TypedDict):
     """Whether a person must mend the cause in `skipped`."""
     last_job: int | None
     """The newest job of the schedule."""
+    last_state: (
+        Literal['queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled']
+        | None
+    )
+    """The state of that job, while the realm keeps the job. Only the query has it."""
     later_us: list[int]
     """Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them."""
     missed: Literal['one', 'all', 'none']
@@ -3204,6 +3225,8 @@ class ActionJobsScheduleV1Output(TypedDict):
     """The name of the schedule."""
     next_us: int | None
     """The next firing, if there is one, in microseconds since the Unix epoch."""
+    obstacle: ActionJobsScheduleV1OutputObstacle | None
+    """Why no worker could take a job of the schedule now. Only the query has it."""
     overlap: Literal['skip', 'queue', 'allow']
     """The fate of a firing while the previous job is open."""
     places: list[str]
@@ -7100,6 +7123,22 @@ class QueryJobsSchedulesV1Input(TypedDict):
     """No input."""
 
 
+class QueryJobsSchedulesV1OutputScheduleObstacle(TypedDict):
+    """Why no worker could take a job of the schedule now. Only the query has it."""
+
+    is_stuck: bool
+    """Whether the job waits until a person acts."""
+    reason: str
+    """
+    `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+    `next`, `silent`, `start`, `backoff` or `after`.
+    """
+    remedy: str | None
+    """A shell command that helps."""
+    text: str
+    """The reason in words, like `no worker has the label gpu=yes`."""
+
+
 class QueryJobsSchedulesV1OutputSchedule(TypedDict):
     """A schedule."""
 
@@ -7128,6 +7167,11 @@ class QueryJobsSchedulesV1OutputSchedule(TypedDict):
     """Whether a person must mend the cause in `skipped`."""
     last_job: int | None
     """The newest job of the schedule."""
+    last_state: (
+        Literal['queued', 'delayed', 'blocked', 'running', 'done', 'dead', 'cancelled']
+        | None
+    )
+    """The state of that job, while the realm keeps the job. Only the query has it."""
     later_us: list[int]
     """Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them."""
     missed: Literal['one', 'all', 'none']
@@ -7136,6 +7180,8 @@ class QueryJobsSchedulesV1OutputSchedule(TypedDict):
     """The name of the schedule."""
     next_us: int | None
     """The next firing, if there is one, in microseconds since the Unix epoch."""
+    obstacle: QueryJobsSchedulesV1OutputScheduleObstacle | None
+    """Why no worker could take a job of the schedule now. Only the query has it."""
     overlap: Literal['skip', 'queue', 'allow']
     """The fate of a firing while the previous job is open."""
     places: list[str]

@@ -4770,6 +4770,8 @@ export interface components {
              * @description The newest job of the schedule.
              */
             last_job: number | null;
+            /** @description The state of that job, while the realm keeps the job. Only the query has it. */
+            last_state: ("queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled") | null;
             /** @description Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them. */
             later_us: number[];
             /** @description The jobs for firings that passed while the realm was off. */
@@ -4781,6 +4783,20 @@ export interface components {
              * @description The next firing, if there is one, in microseconds since the Unix epoch.
              */
             next_us: number | null;
+            /** @description Why no worker could take a job of the schedule now. Only the query has it. */
+            obstacle: {
+                /** @description Whether the job waits until a person acts. */
+                is_stuck: boolean;
+                /**
+                 * @description `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+                 *     `next`, `silent`, `start`, `backoff` or `after`.
+                 */
+                reason: string;
+                /** @description A shell command that helps. */
+                remedy: string | null;
+                /** @description The reason in words, like `no worker has the label gpu=yes`. */
+                text: string;
+            } | null;
             /** @description The fate of a firing while the previous job is open. */
             overlap: "skip" | "queue" | "allow";
             /**
@@ -9440,6 +9456,8 @@ export interface components {
                  * @description The newest job of the schedule.
                  */
                 last_job: number | null;
+                /** @description The state of that job, while the realm keeps the job. Only the query has it. */
+                last_state: ("queued" | "delayed" | "blocked" | "running" | "done" | "dead" | "cancelled") | null;
                 /** @description Up to two firings after the next firing. Only `query:jobs.schedules.v1` computes them. */
                 later_us: number[];
                 /** @description The jobs for firings that passed while the realm was off. */
@@ -9451,6 +9469,20 @@ export interface components {
                  * @description The next firing, if there is one, in microseconds since the Unix epoch.
                  */
                 next_us: number | null;
+                /** @description Why no worker could take a job of the schedule now. Only the query has it. */
+                obstacle: {
+                    /** @description Whether the job waits until a person acts. */
+                    is_stuck: boolean;
+                    /**
+                     * @description `no-worker`, `type`, `label`, `grant`, `away`, `behind`, `paused`, `limit`, `serial`, `busy`,
+                     *     `next`, `silent`, `start`, `backoff` or `after`.
+                     */
+                    reason: string;
+                    /** @description A shell command that helps. */
+                    remedy: string | null;
+                    /** @description The reason in words, like `no worker has the label gpu=yes`. */
+                    text: string;
+                } | null;
                 /** @description The fate of a firing while the previous job is open. */
                 overlap: "skip" | "queue" | "allow";
                 /**

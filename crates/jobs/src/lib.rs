@@ -23,7 +23,7 @@ pub mod uptime;
 mod worker;
 mod workspace;
 
-pub use command::{Argument, ArgumentType, serve_if_helper};
+pub use command::{Argument, ArgumentType, Usage, serve_if_helper};
 pub use settings::{CommandSettings, Settings, TaskSettings};
 pub use worker::{Labels, Standing, Worker};
 

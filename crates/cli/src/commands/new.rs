@@ -152,17 +152,17 @@ fn make(context: &Context, kind: Kind, args: Project) -> Outcome {
 }
 
 fn next(kind: Kind, name: &ProgramId, language: Language, dir: &Path) -> String {
-    let (a_kind, usage) = match kind {
-        Kind::Contract => ("a contract", "deploy"),
-        Kind::Actor => ("an actor", "deploy"),
-        Kind::Transform => ("a transform", "transform FILE --image"),
-        Kind::Extension => ("an extension", "extension install"),
-        Kind::Task => ("a task", "job install"),
+    let built = |usage: &str| format!("althing build\n  althing {usage} build/{name}.wasm");
+    let (a_kind, steps) = match kind {
+        Kind::Contract => ("a contract", built("deploy")),
+        Kind::Actor => ("an actor", built("deploy")),
+        Kind::Transform => ("a transform", built("transform FILE --image")),
+        Kind::Extension => ("an extension", built("extension install")),
+        Kind::Task => ("a task", "althing job install .".into()),
     };
     let dir = dir.display();
     format!(
-        "{name}: {a_kind} in {}, in {dir}; see its README\n\n  cd {}\n  \
-         althing test\n  althing build\n  althing {usage} build/{name}.wasm",
+        "{name}: {a_kind} in {}, in {dir}; see its README\n\n  cd {}\n  althing test\n  {steps}",
         language.title(),
         shell_word(&dir.to_string())
     )

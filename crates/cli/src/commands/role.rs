@@ -61,6 +61,14 @@ async fn change(context: &Context, member: &Member, operation: &str, verb: &str)
     };
     let mut output = remote.call(operation, json!({ "role": member.role, "key": key })).await?;
     output["note"] = json!(prepared);
+    // The caller may lack the grant to list grants.
+    if operation == ADD && matches!(presets::grants_of(&remote, &member.role).await, Ok((_, false)))
+    {
+        context.out.note(&format!(
+            "role {} has no grants yet; `althing role --help` names the roles that are ready to use",
+            member.role
+        ));
+    }
     context.out.show(&output, || {
         let done = format!("{} {verb} role {}", names.or_key(&key), member.role);
         let lines = [Some(printable(&done).into_owned()), prepared];

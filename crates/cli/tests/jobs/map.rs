@@ -77,3 +77,18 @@ fn requests_that_exceed_an_envelope_go_in_several_calls() {
     house.ends(map, 0, "260 new jobs: 0 done, 0 failed, 260 left");
     house.ends("job cancel --group g", 0, "cancelled 260 jobs");
 }
+
+#[test]
+fn only_other_code_of_a_task_replaces_the_jobs() {
+    let house = House::new();
+    fill(&house, 1);
+    let map = "job map sieve --over /in --to /out --no-wait";
+    for (code, jobs) in [("first", "1 new job"), ("first", "0 new jobs"), ("second", "1 new job")] {
+        house.put("/.althing/tasks/sieve", code);
+        house.ends(map, 0, &format!("{jobs}: 0 done, 0 failed, 1 left"));
+    }
+    assert_eq!(house.json("job show 1")["state"], "cancelled");
+    house.says("token new guest --role submitter --out guest");
+    house.says("grant guest sys/get|list --prefix /in");
+    house.ends(&format!("--token-file guest {map} --group g"), 0, "does not notice new code");
+}

@@ -129,10 +129,14 @@ fn calls_messages_and_jobs_can_wait() {
         later(&house, &format!("actor {line}"));
     }
     let ran = house.run(FLUSH);
-    assert!(ran.out.contains("1  done  job submit") && ran.err.contains("command 2 "), "{ran:?}");
+    assert!(
+        ran.out.contains("1  accepted  job submit") && ran.err.contains("command 2 "),
+        "{ran:?}"
+    );
     house.ends("job list", 0, "resize");
     house.ends("--key phone outbox drop --all", 2, "--yes");
     house.ends("--key phone outbox drop --all --yes", 0, "dropped 6 commands");
+    house.ends("--key phone --later job submit resize --after 1", 0, "not of a command");
 }
 
 #[test]

@@ -41,6 +41,8 @@ fn a_wait_gives_the_answer_and_the_end_of_the_job() {
     }
     house.ends("job submit fail --attempts 2 --backoff 1ms --wait", 8, "job 2: is dead");
     house.ends("job show 2", 0, "2 of 2");
+    house.ends("job logs 2", 0, "[attempt 2]");
+    house.ends("job logs 2", 0, "the last error: ");
     let waiting = house.command("job submit greeting --in 1h --wait").spawn().unwrap();
     house.soon("job cancel 3", "job 3 is cancelled");
     assert_eq!(Ran::from(waiting.wait_with_output().unwrap()).code, 1);
@@ -58,6 +60,9 @@ fn a_mistake_makes_no_job_and_a_stuck_job_says_why() {
         (r#"greeting {"time":1}"#, 2, "unknown field `time`"),
         (r#"greeting {"times":1,"times":2}"#, 2, "times"),
         ("greeting photo.jpg", 2, "--input"),
+        ("greeting --input /a", 2, "takes none"),
+        ("sift --to /out", 2, "takes exactly one"),
+        ("sift --input /a", 2, "--to PATH"),
         ("greeting --to ''", 2, "has no name"),
         ("greeting --at '2030-01-01 10:00:00'", 2, "UTC"),
     ] {
@@ -66,13 +71,26 @@ fn a_mistake_makes_no_job_and_a_stuck_job_says_why() {
     house.ends("job list", 0, "no jobs");
     house.ends("job submit greting --unchecked", 0, "job 1 is queued");
     house.ends("job submit greeting --require gpu=yes", 0, "no worker has the label gpu=yes");
-    house.ends("job submit sift --input /none --in 1h", 0, "input /none is not in the realm");
+    house.ends(
+        "job submit sift --input /none --to /out --in 1h",
+        0,
+        "input /none is not in the realm",
+    );
     house.ends("job pause greeting", 0, "write type=greeting");
     house.says("job pause type=greeting");
     house.ends("job submit greeting --idempotency-key a", 0, "althing job resume");
     house.ends("job submit greeting --idempotency-key a", 0, "job 4 exists already");
     house.ends("job resume", 0, "no job is paused");
     house.says("job watch 4");
+    house.put("/in/deep/a", "");
+    house.ends("job submit sift --input /in --to /out", 0, "job map --over");
+    house.ends("job submit sift --input /in/ --to /out", 0, "job map --over");
+    house.ends("job types", 0, "--input, --to");
+    house.ends("job submit unknown", 0, "needs --to");
+    house.ends("role add submiter worker@here", 0, "has no grants");
+    for line in ["job submit greeting", "role add submitter worker@here"] {
+        assert_eq!(house.run(line).err, "");
+    }
 }
 
 #[test]
@@ -92,6 +110,10 @@ fn a_chain_is_cancelled_and_retried_as_a_group() {
     assert_eq!(states, ["queued", "blocked", "blocked", "delayed"]);
     house.ends("job cancel 4 99", 3, "1 job: not cancelled");
     house.job_when(4, "cancelled");
+    house.says("job cancel 1");
+    house.ends("job watch 2", 8, "althing job retry 2");
+    house.says("job retry 1");
+    house.ends("job show 2", 0, "althing job retry 2");
 }
 
 #[test]

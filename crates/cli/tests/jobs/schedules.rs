@@ -1,6 +1,6 @@
 //! `althing job schedule`, with this machine's table of time zones.
 
-use crate::House;
+use crate::{House, queue::working};
 use serde_json::Value;
 
 const HOUR_US: u64 = 3_600_000_000;
@@ -13,6 +13,7 @@ fn the_zone_of_the_flag_or_of_the_machine_decides_the_hour() {
         (":/usr/share/zoneinfo/Asia/Tokyo", "", Some("Asia/Tokyo"), 3),
         ("", "", Some("UTC"), 12),
         ("Asia/Tokyo", "--zone Europe/Berlin", Some("Europe/Berlin"), 10),
+        ("Asia/Tokyo", "--zone europe/berlin", Some("Europe/Berlin"), 10),
         ("Asia/Tokyo", "--zone EST5EDT,M3.2.0/2,M11.1.0/2", None, 16),
         ("Asia/Tokyo", "--zone <+02>-2", None, 10),
     ] {
@@ -33,4 +34,22 @@ fn the_zone_of_the_flag_or_of_the_machine_decides_the_hour() {
         house.ends(&format!("job schedule set noon @daily backup --zone {zone}"), code, text);
     }
     house.ends("job schedule show noon", 3, "not there");
+}
+
+#[test]
+fn a_schedule_says_why_it_cannot_succeed() {
+    let house = working();
+    let set = "job schedule set a @yearly sift --input /a --zone Asia/Tokyo";
+    house.ends(set, 2, "--to PATH");
+    let first = house.run(&format!("{set} --to /out"));
+    assert!(first.err.is_empty() && !first.out.contains("cannot run"), "{first:?}");
+    house.says("grant role:other sys/put --prefix /out --exclusive");
+    for line in [&format!("{set} --to /out"), "job schedule list"] {
+        house.ends(line, 0, "lacks a grant for sys/put at /out");
+    }
+    house.ends("job schedule set a '* * * * * *' absent --zone UTC", 0, "from Asia/Tokyo to UTC");
+    house.soon("job schedule list", "1 (queued)");
+    house.ends("job schedule set a @yearly absent --zone UTC", 0, "replaced schedule a");
+    house.says("job cancel 1");
+    house.ends("job schedule show a", 0, "1 (cancelled)");
 }

@@ -72,4 +72,6 @@ fn thumbnails_go_to_their_usual_place() {
     }
     house.put("/photos/list.txt", "tea");
     house.ends("job submit photo-thumbnails --input /photos/list.txt --wait", 8, "is no JPEG");
+    let map = "job map photo-thumbnails --over /photos --to /small --ending .txt";
+    house.ends(map, 8, "job 5, /photos/list.txt: is no JPEG");
 }

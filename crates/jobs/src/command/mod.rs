@@ -8,15 +8,17 @@ mod process;
 mod template;
 #[cfg(test)]
 mod tests;
+mod usage;
 
 pub use argument::{Argument, ArgumentType};
 pub use helpers::serve_if_helper;
 pub(crate) use template::Template;
+pub use usage::Usage;
 
 use crate::{
     CommandSettings, Settings,
     attempt::{Attempt, Product},
-    blocking,
+    blocking, lock,
     workspace::{OUT, make_private},
 };
 use althing_protocol::{Result, v1};
@@ -84,7 +86,7 @@ impl Commands {
         self.offered.iter().map(|(name, command)| v1::JobType {
             name: name.clone(),
             description: command.settings.description.clone(),
-            schema: argument::schema(&command.settings.arguments).to_string(),
+            schema: command.template.schema().to_string(),
         })
     }
 }
@@ -98,7 +100,10 @@ fn locate(program: &str, search_path: &OsString) -> Option<PathBuf> {
 
 impl Command {
     pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product> {
-        let Attempt { spec, dir, held, .. } = &**attempt;
+        let Attempt { spec, dir, held, job, news, .. } = &**attempt;
+        if job.attempt > 1 {
+            lock(news).log.push(format!("\n[attempt {}]\n", job.attempt).as_bytes());
+        }
         let line = self.template.fill(held.id, spec, dir)?;
         let out = dir.join(OUT);
         make_private(&out)?;

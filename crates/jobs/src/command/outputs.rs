@@ -3,6 +3,7 @@
 //! An input may make a program create links, as an archive does. So each step opens one name in an open folder,
 //! and follows no link.
 
+use super::usage::no_place;
 use crate::workspace::{OUT_ENTRIES_MAX, disk_error};
 use althing_protocol::{Error, Result, limits, v1};
 use rustix::{
@@ -15,10 +16,8 @@ use std::{collections::BTreeMap, fs::File, os::fd::AsFd, path::Path};
 const DEPTH_MAX: usize = 32;
 
 /// The folder in the realm that takes the files, without a slash at its end.
-pub(super) fn folder(spec: &v1::JobSpec) -> Result<String> {
-    let place = spec.places.first().ok_or_else(|| {
-        Error::invalid("job: has no place for the files of its command; submit it with --to PATH")
-    })?;
+fn folder(spec: &v1::JobSpec) -> Result<String> {
+    let place = spec.places.first().ok_or_else(no_place)?;
     let folder = format!("{}/{}", place.trim_end_matches('/'), spec.folder.trim_matches('/'));
     Ok(folder.trim_end_matches('/').to_owned())
 }

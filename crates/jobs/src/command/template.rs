@@ -2,9 +2,13 @@
 //!
 //! A job fills placeholders, but cannot split a word, begin an option, or name a file outside its directory.
 
-use super::{Argument, argument, outputs};
+use super::{
+    Argument, argument,
+    usage::{Inputs, Usage},
+};
 use crate::{CommandSettings, settings::at, workspace::OUT};
 use althing_protocol::{Error, Result, v1};
+use serde_json::{Value, json};
 use std::{
     collections::BTreeMap,
     ffi::OsString,
@@ -63,12 +67,8 @@ pub(super) struct Line {
 impl Template {
     pub(crate) fn parse(settings: &CommandSettings) -> Result<Self> {
         let CommandSettings { run, stdout, arguments, .. } = settings;
-        let (program, rest) = run.split_first().filter(|(first, _)| is_program(first)).ok_or_else(|| {
-            Error::invalid(
-                "run: must begin with the name or the absolute path of a program; write each word \
-                 by itself, like [\"wc\", \"-l\", \"{input}\"]",
-            )
-        })?;
+        let split = run.split_first().filter(|(first, _)| is_program(first));
+        let (program, rest) = split.ok_or_else(|| no_program(run.first()))?;
         let word = |text: &String| word(text, arguments).map_err(|e| at(&format!("{text:?}"), &e));
         let template = Self {
             program: program.clone(),
@@ -95,10 +95,7 @@ impl Template {
 
     /// The command line of job `id`, whose directory is the absolute path `dir`.
     pub(super) fn fill(&self, id: u64, spec: &v1::JobSpec, dir: &Path) -> Result<Line> {
-        self.check_inputs(spec.inputs.len())?;
-        if self.has(&Part::Out) {
-            outputs::folder(spec)?;
-        }
+        self.usage().check(spec.inputs.len(), spec.places.len())?;
         let texts = argument::texts(&self.arguments, &spec.arguments)?;
         let names = spec.inputs.iter().map(|path| file_name(path)).collect::<Result<Vec<_>>>()?;
         let file = |(at, name): (usize, &&str)| dir.join(format!("in/{at}/{}", plain(name)));
@@ -123,18 +120,33 @@ impl Template {
         Ok(Line { words, stdout, inputs })
     }
 
-    fn check_inputs(&self, count: usize) -> Result<()> {
+    fn usage(&self) -> Usage {
         let takes_one = [Part::Input, Part::Name, Part::Stem].iter().any(|part| self.has(part));
-        let takes = match (self.has(&Part::Inputs), takes_one) {
-            (true, _) if count == 0 => "one or more",
-            (false, true) if count != 1 => "exactly one",
-            (false, false) if count != 0 => "none",
-            _ => return Ok(()),
+        let inputs = match (self.has(&Part::Inputs), takes_one) {
+            (true, _) => Inputs::Many,
+            (false, true) => Inputs::One,
+            (false, false) => Inputs::None,
         };
-        Err(Error::invalid(format!(
-            "inputs: the job has {count}, and the command takes {takes}; correct --input"
-        )))
+        Usage { inputs, needs_place: self.has(&Part::Out) }
     }
+
+    pub(super) fn schema(&self) -> Value {
+        let mut schema = argument::schema(&self.arguments);
+        schema[Usage::KEYWORD] = json!(self.usage());
+        schema
+    }
+}
+
+fn no_program(first: Option<&String>) -> Error {
+    Error::invalid(match first.filter(|word| word.contains('/') && !word.contains([' ', '{'])) {
+        Some(path) => format!(
+            "run: {path:?} is a relative path, and each job runs in a directory of its own; write \
+             the absolute path"
+        ),
+        None => "run: must begin with the name or the absolute path of a program; write each word \
+                 by itself, like [\"wc\", \"-l\", \"{input}\"]"
+            .into(),
+    })
 }
 
 fn is_program(word: &str) -> bool {

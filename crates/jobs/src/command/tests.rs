@@ -72,7 +72,7 @@ fn a_risky_or_mistaken_template_is_refused() {
     for (text, part) in [
         ("run = []", "must begin"),
         ("run = ['wc -l']", "each word"),
-        ("run = ['./mine']", "absolute path"),
+        ("run = ['./mine']", "\"./mine\" is a relative path"),
         ("run = ['{input}']", "must begin"),
         ("run = ['p', '{name}']", "could be an option"),
         ("run = ['p', '{out}{name}']", "slash"),

@@ -218,6 +218,10 @@ pub struct ShownSchedule {
     pub later_us: Vec<u64>,
     /// The newest job of the schedule.
     pub last_job: Option<u64>,
+    /// The state of that job, while the realm keeps the job. Only the query has it.
+    pub last_state: Option<super::JobState>,
+    /// Why no worker could take a job of the schedule now. Only the query has it.
+    pub obstacle: Option<JobWait>,
     /// Why the last firing made no job.
     pub skipped: Option<String>,
     /// Whether a person must mend the cause in `skipped`.
@@ -242,6 +246,8 @@ impl From<v1::JobScheduled> for ShownSchedule {
             next_us: row.next_us,
             later_us: Vec::new(),
             last_job: (row.last_job != 0).then_some(row.last_job),
+            last_state: None,
+            obstacle: None,
             skipped: filled(row.skipped),
             is_refused: row.is_refused,
         }

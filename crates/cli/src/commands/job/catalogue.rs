@@ -9,6 +9,7 @@ use crate::{
     schema,
 };
 use althing_client::shell_word;
+use althing_jobs::Usage;
 use althing_operations::jobs::{JobType, JobTypes, JobWork};
 use althing_protocol::{Error, Result};
 use serde_json::{Value, json};
@@ -20,21 +21,20 @@ pub(super) async fn ask(remote: &Remote) -> Result<Answer<JobTypes>> {
     remote.ask("query:jobs.types.v1", json!({})).await
 }
 
-/// Refuses a misspelt type, and arguments that no worker of the type takes. Any other unknown type
+/// Refuses a misspelt type, and a request that no worker of the type takes. Any other unknown type
 /// passes, because its worker may start later.
 pub(super) fn check(types: &[JobType], work: &JobWork) -> Result<()> {
     let name = &work.job_type;
-    let input = json!({ "args": work.arguments });
     let mut objection = None;
     for known in types.iter().filter(|known| known.name == *name) {
-        match known.schema.as_ref().map(|schema| compare_args(schema, &input)) {
-            Some(Err(reason)) => objection = Some(reason),
-            _ => return Ok(()),
+        match compare(known, work) {
+            Err(reason) => objection = Some(reason),
+            Ok(()) => return Ok(()),
         }
     }
     if let Some(reason) = objection {
         return Err(Error::invalid(format!(
-            "arguments of {name}: {}; `althing job types {}` describes them",
+            "{}; see `althing job types {}`",
             printable(&reason),
             shell_word(name)
         )));
@@ -46,6 +46,29 @@ pub(super) fn check(types: &[JobType], work: &JobWork) -> Result<()> {
         ))),
         None => Ok(()),
     }
+}
+
+fn compare(known: &JobType, work: &JobWork) -> Result<(), String> {
+    let Some(Value::Object(mut schema)) = known.schema.clone() else { return Ok(()) };
+    // A schema with an unknown keyword would let all arguments pass.
+    schema.remove(Usage::KEYWORD);
+    compare_args(&schema.into(), &json!({ "args": work.arguments }))
+        .map_err(|reason| format!("arguments of {}: {reason}", known.name))?;
+    let Some(usage) = usage(known) else { return Ok(()) };
+    usage.check(work.inputs.len(), work.places.len()).map_err(|error| error.message)
+}
+
+/// Only a host command tells its usage.
+pub(super) fn usage(known: &JobType) -> Option<Usage> {
+    serde_json::from_value(known.schema.as_ref()?.get(Usage::KEYWORD)?.clone()).ok()
+}
+
+/// The flags that each job of the type must have.
+fn needs(known: &JobType) -> String {
+    let Some(usage) = usage(known) else { return String::new() };
+    let flags =
+        [usage.check(0, 1).is_err().then_some("--input"), usage.needs_place.then_some("--to")];
+    Vec::from_iter(flags.into_iter().flatten()).join(", ")
 }
 
 fn nearest<'a>(types: &'a [JobType], wanted: &str) -> Option<&'a str> {
@@ -79,10 +102,11 @@ fn listed(types: &[JobType]) -> String {
     let row = |known: &JobType| {
         let names = Vec::from_iter(arguments(known).map(|(name, _)| name.as_str())).join(", ");
         let purpose = preview(known.description.as_bytes(), 60);
-        vec![known.name.clone(), known.kind.clone(), names, workers(known), purpose]
+        vec![known.name.clone(), known.kind.clone(), names, needs(known), workers(known), purpose]
     };
     let none = "no job types; `althing job install` adds a task, and a worker offers its commands";
-    table(&["TYPE", "KIND", "ARGUMENTS", "WORKERS", "DESCRIPTION"], types.iter().map(row), none)
+    let titles = ["TYPE", "KIND", "ARGUMENTS", "NEEDS", "WORKERS", "DESCRIPTION"];
+    table(&titles, types.iter().map(row), none)
 }
 
 fn described(known: &JobType) -> String {
@@ -90,6 +114,8 @@ fn described(known: &JobType) -> String {
         ("type", known.name.clone()),
         ("kind", known.kind.clone()),
         ("description", known.description.clone()),
+        ("needs", needs(known)),
+        ("inputs", or_blank(usage(known).map(Usage::inputs))),
         ("results go to", or_blank(known.place.as_ref())),
         ("workers", workers(known)),
         ("labels", known.labels.join(", ")),

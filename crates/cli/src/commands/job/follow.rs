@@ -100,7 +100,8 @@ pub(super) async fn job(out: Output, remote: &Remote, id: u64) -> Outcome {
     out.show(&job, || plain(job.value.as_deref().unwrap_or_default()))?;
     if job.state == JobState::Dead {
         let why = or_blank(job.error.as_deref().map(printable));
-        let message = format!("job {id}: is dead: {why}; see `althing job logs {id}`");
+        let remedy = show::revival(&job).unwrap_or_else(|| format!("see `althing job logs {id}`"));
+        let message = format!("job {id}: is dead: {why}; {remedy}");
         return Err(Error::new(Kind::GuestFailed, message).into());
     }
     out.note(&format!("job {id} is {}", job.state.word()));

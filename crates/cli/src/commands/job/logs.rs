@@ -1,13 +1,13 @@
 //! `althing job logs`.
 
-use super::{bar::Bar, follow::Follower, plain};
+use super::{bar::Bar, follow::Follower, plain, show};
 use crate::{
     answer::Answer,
     context::Context,
     exit::{Outcome, Stop},
     output::{Output, size},
 };
-use althing_operations::jobs::{JobLogs, LogsInput};
+use althing_operations::jobs::{JobLogs, JobState, LogsInput};
 use serde_json::json;
 use std::io::{Write as _, stdout};
 
@@ -37,7 +37,13 @@ pub(super) async fn run(context: &Context, Args { id, follow }: Args) -> Outcome
     if logs.next == 0 {
         context.out.note(&format!("job {id} is {}, and has printed nothing", logs.state.word()));
     }
-    print(context.out, &logs, true)
+    print(context.out, &logs, true)?;
+    if logs.state != JobState::Done
+        && let Some(error) = show::ask(&remote, id).await.ok().and_then(|job| job.output.error)
+    {
+        context.out.note(&format!("the last error: {error}"));
+    }
+    Ok(())
 }
 
 fn print(out: Output, logs: &Answer<JobLogs>, is_last: bool) -> Outcome {

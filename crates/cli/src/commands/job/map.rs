@@ -5,7 +5,7 @@ use super::{
     bar::{Bar, Tally},
     follow::{Follower, PAUSE_MAX},
     list,
-    sources::{Mapping, Source},
+    sources::{Code, Mapping, Source},
     work::{Files, Work},
 };
 use crate::{
@@ -35,7 +35,8 @@ const FULL_PAUSE_MAX: Duration = Duration::from_secs(30);
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 Results keep the sub-folders of their inputs. After Ctrl-C, the queued jobs go on. A second run of
-the same command adds jobs only for new and changed capsules. A new --group does everything again.
+the same command adds jobs only for new and changed capsules. A new --group, or new code of the
+task, does everything again.
 
 The exit code is 0 if all jobs are done, 8 if a job is dead, and 1 if a job was cancelled.
 
@@ -75,9 +76,12 @@ struct Summary {
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let out = context.out;
     let mut work = args.work.read(&Files { input: Vec::new(), to: vec![args.to.clone()] })?;
+    // In the check, the folder stands for the one input of each job.
+    work.inputs.push(args.over.clone());
     let remote = context.remote().await?;
     args.work.check(out, &remote, &mut work).await?;
-    let mapping = Mapping::new(work, &args.over, &args.to, args.group)?;
+    let code = Code::of(out, &remote, &work.job_type).await?;
+    let mapping = Mapping::new(work, code, &args.over, &args.to, args.group)?;
     let follower = Follower::new(&remote, Bar::new(out));
     let mut run = Run::begin(follower, mapping, &args.ending).await?;
     let kept = list::overview(&remote).await?.rules.keep_jobs;
@@ -104,6 +108,11 @@ fn report(out: Output, summary: &Summary) -> Outcome {
         out.note(&format!("to follow the jobs: althing job watch --group {}", shell_word(group)));
     } else if *new == 0 && tally.done == *inputs {
         out.note("an earlier run did this work; to do it again, name a new --group");
+    }
+    if tally.failed > 0 {
+        out.note(
+            "if files are at fault, repair them or select others with --ending, and run map again",
+        );
     }
     tally.verdict(out, group)
 }
@@ -257,6 +266,7 @@ impl<'a> Run<'a> {
             own += 1;
             if own <= NAMED_MAX && state == JobState::Dead {
                 let (path, why) = (job.work.inputs.concat(), or_blank(job.error));
+                let why = why.strip_prefix(&format!("{path}: ")).unwrap_or(&why);
                 self.follower.bar.note(format!("job {}, {path}: {why}", job.id));
             }
         };

@@ -12,7 +12,9 @@ use crate::{
     exit::Outcome,
     output::{fields, or_blank, printable, table, time},
 };
-use althing_operations::jobs::{JobSchedules, Missed, Overlap, ScheduleInput, ShownSchedule};
+use althing_operations::jobs::{
+    JobSchedules, JobState, Missed, Overlap, ScheduleInput, ShownSchedule,
+};
 use althing_protocol::{Error, Result};
 use serde_json::json;
 
@@ -70,7 +72,7 @@ pub(super) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Set(args) => set(context, &remote, *args).await,
         Command::List => {
             let all = all(&remote).await?;
-            let titles = ["NAME", "CRON", "ZONE", "TYPE", "NEXT (UTC)", "LAST JOB", "SKIPPED"];
+            let titles = ["NAME", "CRON", "ZONE", "TYPE", "NEXT (UTC)", "LAST JOB", "NOTE"];
             context.out.show(&all, || table(&titles, all.schedules.iter().map(row), "no schedules"))
         }
         Command::Show { name } => {
@@ -98,10 +100,22 @@ async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
     let Set { name, cron, missed, overlap, .. } = args;
     let (zone, zone_name) = (Some(zone.rule), zone.name);
     let input = ScheduleInput { name, cron, zone, zone_name, missed, overlap, work };
+    let former = find(remote, &input.name).await.ok();
     let set: ShownSchedule = remote.ask("action:jobs.schedule.v1", json!(input)).await?;
     // Only the query has the later firings, and the caller may lack its grant.
     let schedule = find(remote, &input.name).await.unwrap_or(set);
+    if let Some(former) = former {
+        context.out.note(&replaced(&former, &schedule));
+    }
     context.out.show(&schedule, || described(&schedule))
+}
+
+fn replaced(former: &ShownSchedule, new: &ShownSchedule) -> String {
+    let text = format!("replaced schedule {}, which had the times {}", former.name, former.cron);
+    if zone(former) == zone(new) {
+        return text;
+    }
+    format!("{text}; the zone changes from {} to {}", zone(former), zone(new))
 }
 
 async fn all(remote: &Remote) -> Result<Answer<JobSchedules>> {
@@ -115,14 +129,15 @@ async fn find(remote: &Remote, name: &str) -> Result<ShownSchedule> {
 }
 
 fn row(schedule: &ShownSchedule) -> Vec<String> {
+    let obstacle = schedule.obstacle.as_ref().map(|waits| &waits.text);
     vec![
         schedule.name.clone(),
         schedule.cron.clone(),
-        schedule.zone_name.as_ref().unwrap_or(&schedule.zone).clone(),
+        zone(schedule).into(),
         schedule.work.job_type.clone(),
         next(schedule),
-        or_blank(schedule.last_job),
-        or_blank(schedule.skipped.as_ref()),
+        last_job(schedule),
+        Vec::from_iter(schedule.skipped.iter().chain(obstacle).cloned()).join("; "),
     ]
 }
 
@@ -137,13 +152,23 @@ fn described(schedule: &ShownSchedule) -> String {
     ];
     pairs.extend(show::work(&schedule.work));
     pairs.extend([
-        ("last job", or_blank(schedule.last_job)),
+        ("last job", last_job(schedule)),
         ("skipped", or_blank(schedule.skipped.as_ref())),
         ("next (UTC)", next(schedule)),
     ]);
     pairs.extend(schedule.later_us.iter().map(|us| ("then", time(*us))));
+    pairs.extend(schedule.obstacle.iter().map(|waits| ("cannot run", show::reason(waits))));
     pairs.retain(|(_, value)| !value.is_empty());
     fields(&pairs)
+}
+
+fn zone(schedule: &ShownSchedule) -> &str {
+    schedule.zone_name.as_ref().unwrap_or(&schedule.zone)
+}
+
+fn last_job(schedule: &ShownSchedule) -> String {
+    let state = schedule.last_state.map_or("no longer kept", JobState::word);
+    or_blank(schedule.last_job.map(|id| format!("{id} ({state})")))
 }
 
 fn next(schedule: &ShownSchedule) -> String {

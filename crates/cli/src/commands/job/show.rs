@@ -47,9 +47,17 @@ fn described(job: &ShownJob, names: &Names) -> String {
     for (name, text) in [("error", &job.error), ("answer", &job.value)] {
         pairs.extend(text.iter().flat_map(|text| text.lines()).map(|line| (name, line.into())));
     }
+    pairs.extend(revival(job).map(|remedy| ("remedy", remedy)));
     pairs.extend(written(job).map(|path| ("wrote", path)));
     pairs.retain(|(_, value)| !value.is_empty());
     fields(&pairs)
+}
+
+/// The retry of a job does not revive the jobs that died with it.
+pub(super) fn revival(job: &ShownJob) -> Option<String> {
+    (job.state == JobState::Dead && !job.after.is_empty()).then(|| {
+        format!("once the earlier jobs are open or done, run `althing job retry {}`", job.id)
+    })
 }
 
 /// Names and values; a value is empty if the work does not have it.
@@ -90,7 +98,9 @@ pub(super) fn detail(job: &ShownJob) -> String {
     match job.state {
         JobState::Running => or_blank(job.progress.as_ref().map(progress)),
         JobState::Done => or_blank(job.written.first().or(job.value.as_ref())).trim_end().into(),
-        JobState::Dead | JobState::Cancelled => or_blank(job.error.as_ref()),
+        JobState::Dead | JobState::Cancelled => {
+            Vec::from_iter(job.error.clone().into_iter().chain(revival(job))).join("; ")
+        }
         _ => or_blank(job.waits.as_ref().map(|waits| &waits.text)),
     }
 }

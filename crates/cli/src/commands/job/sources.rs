@@ -1,12 +1,18 @@
 //! The capsules that `althing job map` works on, and the request for each of them.
 
-use super::follow::Follower;
-use crate::{commands::capsule::select::folder, output::counted};
+use super::{catalogue, follow::Follower};
+use crate::{
+    commands::capsule::select::folder,
+    context::Remote,
+    output::{Output, counted},
+};
 use althing_capsules::{
-    limits::PAGE_ITEMS_MAX, operations::capsule::CapsulePage, path::is_reserved,
+    limits::PAGE_ITEMS_MAX,
+    operations::capsule::{CapsulePage, Stat},
+    path::is_reserved,
 };
 use althing_operations::jobs::{DispatchInput, JobRefusal, JobWork, JobsChanged, ShownJob};
-use althing_protocol::{Error, Kind, Result, limits::BATCH_PAYLOADS_MAX};
+use althing_protocol::{Error, Kind, Result, jobs::package_path, limits::BATCH_PAYLOADS_MAX};
 use serde_json::{Value, json};
 use std::collections::{HashMap, VecDeque};
 
@@ -17,19 +23,56 @@ pub(super) struct Source {
     revision: u64,
 }
 
+/// The package of a task. A host command has the default.
+#[derive(Default)]
+pub(super) struct Code {
+    hash: Option<String>,
+    revision: u64,
+}
+
+impl Code {
+    pub(super) async fn of(out: Output, remote: &Remote, name: &str) -> Result<Self> {
+        let types = catalogue::ask(remote).await?.output.types;
+        if !name.starts_with('/') && !types.iter().any(|one| one.name == name && one.kind == "task")
+        {
+            return Ok(Self::default());
+        }
+        let path = package_path(name);
+        let code = match remote.ask("query:capsule.stat.v1", json!({ "path": path })).await {
+            Ok(Stat { capsule, .. }) => Self { hash: capsule.hash, revision: capsule.revision },
+            Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => Self::default(),
+            Err(error) => return Err(error),
+        };
+        if code.hash.is_none() {
+            out.note(&format!(
+                "map cannot read {path}, so it does not notice new code; after an install, name a \
+                 new --group"
+            ));
+        }
+        Ok(code)
+    }
+}
+
 /// The same work for each capsule of a folder.
 pub(super) struct Mapping {
     pub group: String,
     work: JobWork,
+    code: Code,
     /// Both folders end with a slash.
     over: String,
     to: String,
-    /// The hash of everything that decides the results, without the inputs.
+    /// The hash of everything that decides the results, without the inputs and the code.
     recipe: String,
 }
 
 impl Mapping {
-    pub(super) fn new(work: JobWork, over: &str, to: &str, group: Option<String>) -> Result<Self> {
+    pub(super) fn new(
+        work: JobWork,
+        code: Code,
+        over: &str,
+        to: &str,
+        group: Option<String>,
+    ) -> Result<Self> {
         let (over, to) = (folder(over.trim_end_matches('/')), folder(to.trim_end_matches('/')));
         if over == to {
             return Err(Error::invalid(format!(
@@ -40,7 +83,7 @@ impl Mapping {
         let recipe = digest(json!([work.job_type, work.arguments, work.requires, over, to]));
         let name = work.job_type.rsplit('/').next().unwrap_or_default();
         let group = group.unwrap_or_else(|| format!("{name:.40}-{recipe:.8}"));
-        Ok(Self { group, work, over, to, recipe })
+        Ok(Self { group, work, code, over, to, recipe })
     }
 
     /// The capsules to work on. With `endings`, only the capsules whose names end so, in any case.
@@ -70,22 +113,25 @@ impl Mapping {
         Ok(sources)
     }
 
-    /// Cancels the open jobs for former versions of `sources`: such a job could end last, and
-    /// overwrite the new result. Gives the other open jobs of the group.
+    /// Cancels the open jobs for former versions of `sources` or of the code: such a job could end
+    /// last, and overwrite the new result. Gives the other open jobs of the group.
     pub(super) async fn cancel_outdated(
         &self,
         follower: &Follower<'_>,
         sources: &VecDeque<Source>,
     ) -> Result<Vec<u64>> {
-        let revisions: HashMap<_, _> =
-            sources.iter().map(|one| (&one.path, one.revision)).collect();
+        let sources: HashMap<_, _> = sources.iter().map(|one| (&one.path, one)).collect();
         let (mut outdated, mut others) = (Vec::new(), Vec::new());
-        let sort = |ShownJob { id, state, work, requested, .. }| {
+        let sort = |ShownJob { id, state, work, requested, idempotency_key, .. }| {
+            let is_newer = |source: &&Source| {
+                source.revision.max(self.code.revision) > requested
+                    && idempotency_key != Some(self.key(source))
+            };
             let is_same_work = (&work.job_type, &work.arguments, &work.places)
                 == (&self.work.job_type, &self.work.arguments, &self.work.places);
             match &work.inputs[..] {
                 _ if !state.is_open() => {}
-                [path] if is_same_work && revisions.get(path) > Some(&requested) => {
+                [path] if is_same_work && sources.get(path).is_some_and(is_newer) => {
                     outdated.push(id)
                 }
                 _ => others.push(id),
@@ -115,12 +161,17 @@ impl Mapping {
         endings.is_empty() || endings.iter().any(|ending| path.ends_with(ending))
     }
 
-    pub(super) fn request(&self, Source { path, revision }: &Source) -> DispatchInput {
+    fn key(&self, Source { path, revision }: &Source) -> String {
+        digest(json!([self.recipe, self.code.hash, self.group, path, revision]))
+    }
+
+    pub(super) fn request(&self, source: &Source) -> DispatchInput {
+        let path = &source.path;
         let below = path.strip_prefix(&self.over).and_then(|rest| rest.rsplit_once('/'));
         let folder = below.map(|(folder, _)| folder.to_owned());
         DispatchInput {
             work: JobWork { inputs: vec![path.clone()], folder, ..self.work.clone() },
-            idempotency_key: Some(digest(json!([self.recipe, self.group, path, revision]))),
+            idempotency_key: Some(self.key(source)),
             group: Some(self.group.clone()),
             ..DispatchInput::default()
         }

@@ -2,7 +2,7 @@
 
 use super::{
     duration_us, follow, show,
-    work::{Files, Work},
+    work::{Files, Work, note_no_place},
 };
 use crate::{
     answer::Answer,
@@ -10,8 +10,9 @@ use crate::{
     exit::Outcome,
     output::Output,
 };
+use althing_capsules::operations::capsule::CapsulePage;
 use althing_operations::jobs::{DispatchInput, JobStatus};
-use althing_protocol::Kind;
+use althing_protocol::{Kind, Result};
 use serde_json::json;
 use std::time::UNIX_EPOCH;
 
@@ -75,7 +76,13 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         context.refuse_later("--wait")?;
     }
     if context.globals.later {
-        note_no_place(out, &input);
+        note_no_place(out, &input.work);
+        if !input.after.is_empty() {
+            out.note(
+                "--after takes the number of a job, not of a command in the outbox; a job gets its \
+                 number at the flush",
+            );
+        }
     }
     context.defer(DISPATCH, &json!(input))?;
     let remote = context.remote().await?;
@@ -84,7 +91,6 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         remote.call("query:jobs.list.v1", json!({ "limit": 1 })).await?;
     }
     args.work.check(out, &remote, &mut input.work).await?;
-    note_no_place(out, &input);
     note_missing_inputs(out, &remote, &input).await;
     let mut status: Answer<JobStatus> = remote.ask(DISPATCH, json!(input)).await?;
     if args.wait {
@@ -101,12 +107,6 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     Ok(())
 }
 
-fn note_no_place(out: Output, DispatchInput { work, .. }: &DispatchInput) {
-    if work.places.is_empty() && !work.inputs.is_empty() {
-        out.note("without --to, the job can write no files");
-    }
-}
-
 /// A missing input is no error: the capsule may arrive before a worker takes the job.
 async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput) {
     if out.json() || !input.after.is_empty() {
@@ -115,9 +115,20 @@ async fn note_missing_inputs(out: Output, remote: &Remote, input: &DispatchInput
     for path in &input.work.inputs {
         let found = remote.call("query:capsule.stat.v1", json!({ "path": path })).await;
         if found.is_err_and(|error| error.kind == Kind::NotFound) {
-            out.note(&format!(
-                "input {path} is not in the realm; `althing capsule put` adds a file"
-            ));
+            out.note(&if is_folder(remote, path).await {
+                format!(
+                    "input {path} is a folder; `althing job map --over` makes a job for each file"
+                )
+            } else {
+                format!("input {path} is not in the realm; `althing capsule put` adds a file")
+            });
         }
     }
+}
+
+async fn is_folder(remote: &Remote, path: &str) -> bool {
+    let prefix = format!("{}/", path.trim_end_matches('/'));
+    let input = json!({ "prefix": prefix, "recursive": true, "limit": 1 });
+    let page: Result<CapsulePage> = remote.ask("query:capsule.list.v1", input).await;
+    page.is_ok_and(|page| !page.capsules.is_empty())
 }

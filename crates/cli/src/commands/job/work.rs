@@ -74,18 +74,29 @@ impl Work {
         let types = match catalogue::ask(remote).await {
             Ok(answer) => answer.output.types,
             // The grant for requests is enough to ask for a job.
-            Err(error) if error.kind == Kind::Denied => return Ok(()),
+            Err(error) if error.kind == Kind::Denied => Vec::new(),
             Err(error) => return Err(error),
         };
         if !self.unchecked {
             catalogue::check(&types, work)?;
         }
-        let mut named = types.into_iter().filter(|one| one.name == work.job_type);
-        if let Some(place) = named.find_map(|one| one.place).filter(|_| work.places.is_empty()) {
+        let named = Vec::from_iter(types.into_iter().filter(|one| one.name == work.job_type));
+        let usual = named.iter().find_map(|one| one.place.clone());
+        if let Some(place) = usual.filter(|_| work.places.is_empty()) {
             out.note(&format!("results go to {place}; --to names another folder"));
             work.places.push(place);
         }
+        if named.iter().all(|one| catalogue::usage(one).is_none() && !work.inputs.is_empty()) {
+            note_no_place(out, work);
+        }
         Ok(())
+    }
+}
+
+/// For a type that may write files: an unknown type, or a task with inputs.
+pub(super) fn note_no_place(out: Output, work: &JobWork) {
+    if work.places.is_empty() {
+        out.note(&format!("if {} writes files, the job needs --to", work.job_type));
     }
 }
 

@@ -50,13 +50,14 @@ impl Zone {
             return Ok(Self { rule: "UTC0".into(), name: Some("UTC".into()), is_irregular: false });
         }
         let tables = env::var_os("TZDIR").map_or_else(|| TABLES.into(), PathBuf::from);
-        let file = tables.join(text);
+        let spelt = spelling(&tables, text).unwrap_or_else(|| text.into());
+        let file = tables.join(&spelt);
         if file.is_file() {
             let bytes = Source::File(file.display().to_string()).read(FILE_BYTES_MAX)?;
             let zone = Self::decode(&bytes).ok_or_else(|| {
                 Error::invalid(format!("{}: has no rule of a time zone; {REMEDY}", file.display()))
             })?;
-            let name = if text.starts_with('/') { name_of(&file) } else { Some(text.into()) };
+            let name = if text.starts_with('/') { name_of(&file) } else { Some(spelt) };
             return Ok(Self { name, ..zone });
         }
         // A rule has its offset before any slash.
@@ -79,6 +80,16 @@ impl Zone {
         let is_irregular = last.is_some_and(|time| time > i32::MAX.into());
         (!rule.is_empty()).then(|| Self { rule: rule.into(), name: None, is_irregular })
     }
+}
+
+/// The name of a zone in the upper and lower case of the tables.
+fn spelling(tables: &Path, name: &str) -> Option<String> {
+    let path = name.split('/').try_fold(PathBuf::new(), |above, part| {
+        let mut entries = fs::read_dir(tables.join(&above)).ok()?.flatten();
+        let entry = entries.find(|entry| entry.file_name().eq_ignore_ascii_case(part))?;
+        Some(above.join(entry.file_name()))
+    })?;
+    path.to_str().map(Into::into)
 }
 
 /// The times at which the clock changes, and the bytes after the block.

@@ -150,7 +150,7 @@ pub(crate) async fn flush_first(context: &Context, client: &Client) -> Result<()
 fn line(outbox: &Outbox, report: &Report<'_>) -> String {
     let (id, title) = (report.id, &report.command.title);
     let text = match report.output {
-        Some(output) => format!("{id}  done  {title}  {output}"),
+        Some(output) => format!("{id}  accepted  {title}  {output}"),
         None => format!(
             "{id}  unknown  {title}  was sent, but the realm no longer has the outcome; check \
              whether the command took effect, then run {}",

@@ -46,7 +46,7 @@ fn each_limit_ends_a_job_with_its_reason() {
         ("several --to /out", "more than 100000 bytes"),
         ("many --to /out", "more than 128 files"),
         ("link --to /out", "is a link"),
-        ("link", "--to PATH"),
+        ("link --unchecked", "--to PATH"),
         ("refuse", "3: no photo"),
         (r#"talk {"a":1} --unchecked"#, "argument a: not known"),
         ("flood --attempts 1", "longer than 1 s"),

@@ -80,10 +80,16 @@ pub(super) fn group(queue: &Queue, NameInput { name }: NameInput) -> Result<JobG
 }
 
 pub(super) fn schedules(queue: &Queue, _: Nothing) -> Result<JobSchedules, Fault> {
-    let mut schedules = Vec::from_iter(queue.books().schedules()?.into_iter().map(Into::into));
-    for ShownSchedule { cron, zone, next_us, later_us, .. } in &mut schedules {
-        let calendar = Calendar::parse(cron, zone)?;
-        later_us.extend(iter::successors(*next_us, |us| calendar.next_after(*us)).skip(1).take(2));
+    let (survey, mut schedules) = (Survey::of(queue)?, Vec::new());
+    for row in queue.books().schedules()? {
+        let spec = row.schedule.as_ref().and_then(|schedule| schedule.spec.clone());
+        let obstacle = survey.fitting(spec)?.err();
+        let last_state = queue.books().job(row.last_job)?.map(|job| job.state().into());
+        let shown = ShownSchedule::from(row);
+        let calendar = Calendar::parse(&shown.cron, &shown.zone)?;
+        let firings = iter::successors(shown.next_us, |us| calendar.next_after(*us));
+        let later_us = firings.skip(1).take(2).collect();
+        schedules.push(ShownSchedule { later_us, last_state, obstacle, ..shown });
     }
     Ok(JobSchedules { schedules })
 }

@@ -59,17 +59,20 @@ impl<'a> Survey<'a> {
     /// A reason that needs a person goes before a reason that passes.
     pub(super) fn why(&self, job: &v1::Job) -> Result<JobWait, Halt> {
         let brake = self.lanes.get(&job.lane).and_then(|lane| self.brakes.brake(lane));
-        Ok(match (brake.map(reasons::brake), self.fitting(job)?) {
+        Ok(match (brake.map(reasons::brake), self.fitting(job.spec.clone())?) {
             (Some(brake), fitting) if brake.is_stuck || fitting.is_ok() => brake,
             (_, Err(nobody)) => nobody,
             (_, Ok(workers)) => self.unclaimed(job, &workers)?,
         })
     }
 
-    /// The workers that fit `job` and are not away. The inner error says why there is none.
-    fn fitting(&self, job: &v1::Job) -> Result<Result<Vec<&Worker>, JobWait>, Halt> {
+    /// The workers that fit `spec` and are not away. The inner error says why there is none.
+    pub(super) fn fitting(
+        &self,
+        spec: Option<v1::JobSpec>,
+    ) -> Result<Result<Vec<&Worker>, JobWait>, Halt> {
         let Queue { grants, now_us, .. } = self.queue;
-        let spec = job.spec.clone().unwrap_or_default();
+        let spec = spec.unwrap_or_default();
         let (mut present, mut away, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
         for worker in self.workers.values() {
             match self.queue.books().misfit(grants, &worker.row, &spec, *now_us)? {
@@ -117,7 +120,7 @@ impl<'a> Survey<'a> {
         if let Some(lane) = self.lanes.get(&job.lane)
             && lane.queued > PASSED_JOBS_MAX as u64
             && let Some(first) = self.queue.books().front(&job.lane, lane, 1)?.pop()
-            && self.fitting(&first)?.is_err()
+            && self.fitting(first.spec)?.is_err()
         {
             return Ok(reasons::behind(first.id));
         }

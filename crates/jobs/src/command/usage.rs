@@ -1,0 +1,54 @@
+//! The files that a host command reads and writes. A worker offers these facts as a keyword of the
+//! command's schema, so that a client can refuse a job that must fail.
+
+use althing_protocol::{Error, Result};
+use serde::{Deserialize, Serialize};
+
+/// The inputs and the place that each job of a host command needs.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct Usage {
+    pub(super) inputs: Inputs,
+    /// Whether the command writes files.
+    pub needs_place: bool,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Inputs {
+    None,
+    One,
+    Many,
+}
+
+impl Usage {
+    /// The keyword in the schema.
+    pub const KEYWORD: &str = "x-files";
+
+    /// The number of inputs, in words.
+    pub fn inputs(self) -> &'static str {
+        match self.inputs {
+            Inputs::None => "none",
+            Inputs::One => "exactly one",
+            Inputs::Many => "one or more",
+        }
+    }
+
+    /// Checks the numbers of a job's inputs and places.
+    ///
+    /// # Errors
+    /// `invalid`, naming the flag.
+    pub fn check(self, inputs: usize, places: usize) -> Result<()> {
+        match (self.inputs, inputs) {
+            _ if self.needs_place && places == 0 => Err(no_place()),
+            (Inputs::None, 0) | (Inputs::One, 1) | (Inputs::Many, 1..) => Ok(()),
+            _ => Err(Error::invalid(format!(
+                "inputs: the job has {inputs}, and the command takes {}; correct --input",
+                self.inputs()
+            ))),
+        }
+    }
+}
+
+pub(super) fn no_place() -> Error {
+    Error::invalid("job: has no place for the files of its command; name a folder with --to PATH")
+}

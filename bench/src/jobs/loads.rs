@@ -1,4 +1,4 @@
-//! The loads on the queue. A claim or a result counts when its event reaches the client.
+//! The loads on the queue. A claim or a result counts when its entry reaches the client.
 
 use super::{JOB_TYPE, Pace, Plan, crew::overview};
 use crate::{
@@ -8,8 +8,8 @@ use crate::{
     raw::key,
     writes::{check, window},
 };
-use althing_client::{Client, EventAt, Pending, SubmitStream};
-use althing_protocol::{SYS, jobs, v1};
+use althing_client::{Client, LogEntry, Pending, SubmitStream};
+use althing_protocol::{jobs, v1};
 use anyhow::{Context, Result, bail};
 use futures::{StreamExt, stream::BoxStream};
 use hdrhistogram::Histogram;
@@ -119,19 +119,34 @@ impl load::Client for Filler {
 }
 
 /// A client that signs, and all later events of `topic`.
-async fn connect(node: &Node, topic: &str) -> Result<(Client, Events)> {
+async fn connect(node: &Node, topic: &'static str) -> Result<(Client, Events)> {
     let listener = node.client(None).await?;
-    let events = listener.events(overview(&listener).await?.index + 1, SYS, topic).await?;
-    Ok((node.client(Some(key(0))).await?, Events(events)))
+    let log = listener.log(overview(&listener).await?.index + 1, true).await?;
+    Ok((node.client(Some(key(0))).await?, Events { log, topic, unread: VecDeque::new() }))
 }
 
-struct Events(BoxStream<'static, althing_protocol::Result<EventAt>>);
+/// Reads the log, because the stream of events gathers news for 10 ms. Workers do not wait for that stream.
+struct Events {
+    log: BoxStream<'static, althing_protocol::Result<LogEntry>>,
+    topic: &'static str,
+    unread: VecDeque<v1::Event>,
+}
 
 impl Events {
     /// The job of the next event.
     async fn next(&mut self) -> Result<u64> {
-        let next = tokio::time::timeout(TIMEOUT, self.0.next()).await.context("awaiting a job")?;
-        let event = next.context("the events have ended")??.event.context("an empty event")?;
-        serde_json::from_slice::<Value>(&event.data)?["id"].as_u64().context("the job of an event")
+        let deadline = tokio::time::Instant::now() + TIMEOUT;
+        loop {
+            if let Some(event) = self.unread.pop_front() {
+                let data: Value = serde_json::from_slice(&event.data)?;
+                return data["id"].as_u64().context("the job of an event");
+            }
+            let next = tokio::time::timeout_at(deadline, self.log.next()).await;
+            let entry = next.context("awaiting a job")?.context("the log has ended")??;
+            // A repeated instruction has the outcome of an earlier entry.
+            let outcomes = v1::Result::decode(entry.result())?.outcomes.into_iter();
+            let events = outcomes.filter(|one| one.index == entry.index).flat_map(|one| one.events);
+            self.unread.extend(events.filter(|event| event.topic == self.topic));
+        }
     }
 }

@@ -131,7 +131,7 @@ impl Client {
     /// # Errors
     /// What the operation says.
     pub async fn call(&self, operation: &str, input: Value, read: Freshness) -> Result<Value> {
-        if let (Some(_), Ok(action)) = (&self.key, self.actions.resolve(operation)) {
+        if let (Some(_), Some(action)) = (&self.key, self.actions.find(operation)) {
             return self.sign_and_run(action, input).await;
         }
         let again = if operation.starts_with("query:") { is_passing } else { was_not_begun };

@@ -37,14 +37,18 @@ pub(crate) struct Tasks {
 
 #[derive(Deserialize)]
 struct Stat {
-    capsule: Package,
+    capsule: Capsule,
 }
 
-#[derive(PartialEq, Deserialize)]
+#[derive(Deserialize)]
+struct Capsule {
+    size: u64,
+}
+
+#[derive(PartialEq)]
 struct Package {
     path: String,
     revision: u64,
-    size: u64,
 }
 
 impl Tasks {
@@ -69,14 +73,8 @@ impl Tasks {
 
     async fn find(&self, attempt: &Attempt) -> Result<Task> {
         let path = jobs::package_path(&attempt.spec.job_type);
-        let stat: Stat = attempt.query("query:capsule.stat.v1", json!({ "path": path })).await?;
-        if stat.capsule.size > limits::IMAGE_BYTES_MAX as u64 {
-            return Err(Error::invalid(format!(
-                "package {path}: has more than {} bytes; name the package of a task",
-                limits::IMAGE_BYTES_MAX
-            )));
-        }
-        self.place_of(stat.capsule).get_or_try_init(|| self.load(attempt, &path)).await.cloned()
+        let package = Package { path: path.clone(), revision: attempt.job.package_revision };
+        self.place_of(package).get_or_try_init(|| self.load(attempt, &path)).await.cloned()
     }
 
     /// Attempts that need the same package share one download and one compilation.
@@ -90,6 +88,13 @@ impl Tasks {
     }
 
     async fn load(&self, attempt: &Attempt, path: &str) -> Result<Task> {
+        let stat: Stat = attempt.query("query:capsule.stat.v1", json!({ "path": path })).await?;
+        if stat.capsule.size > limits::IMAGE_BYTES_MAX as u64 {
+            return Err(Error::invalid(format!(
+                "package {path}: has more than {} bytes; name the package of a task",
+                limits::IMAGE_BYTES_MAX
+            )));
+        }
         let (cache, file) = (self.cache.clone(), attempt.dir.join("package"));
         let start = || blocking(move || Engine::new(&cache).map(|engine| Arc::new(engine.into())));
         let engine = Arc::clone(self.engine.get_or_try_init(start).await?);

@@ -57,11 +57,15 @@ impl Registry {
     /// # Errors
     /// `not-found`, with up to three names that are near.
     pub fn resolve(&self, name: &str) -> Result<&Operation> {
-        let found = match name::without_alias(name) {
+        self.find(name).ok_or_else(|| self.unknown(name))
+    }
+
+    /// As [`resolve`](Self::resolve), without the costly search for near names.
+    pub fn find(&self, name: &str) -> Option<&Operation> {
+        match name::without_alias(name) {
             Some(own) => self.operations.get(&own),
             None => self.operations.get(name),
-        };
-        found.ok_or_else(|| self.unknown(name))
+        }
     }
 
     /// All descriptors, by name.

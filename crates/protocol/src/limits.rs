@@ -240,3 +240,5 @@ pub const SCHEDULES_MAX: usize = 256;
 pub const SCHEDULE_LATE_US_MAX: u64 = 60_000_000;
 /// Missed firings of one schedule that become jobs in a row.
 pub const SCHEDULE_MISSED_MAX: u32 = 1_000;
+/// A cron expression, in bytes: enough to list every value of every field.
+pub const CRON_BYTES_MAX: usize = 1 << 10;

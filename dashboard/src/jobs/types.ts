@@ -88,6 +88,8 @@ export interface Schedule {
   zone_name: string | null;
   next_us: Wide | null;
   last_job: number | null;
+  last_state: string | null;
+  obstacle: { text: string } | null;
   skipped: string | null;
   is_refused: boolean;
 }

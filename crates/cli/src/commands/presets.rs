@@ -3,7 +3,7 @@
 use super::grant;
 use crate::context::Remote;
 use althing_node::outputs::admin::{Grant, Grants};
-use althing_protocol::{ACTOR, Result, SYS, is_prefix, jobs::TASKS};
+use althing_protocol::{ACTOR, Kind, Result, SYS, is_prefix, jobs::TASKS};
 use serde_json::json;
 
 /// A grant: program, methods, and perhaps a path.
@@ -69,7 +69,11 @@ pub(super) async fn prepare(remote: &Remote, role: &str) -> Result<Option<String
     if preset(role).is_empty() {
         return Ok(None);
     }
-    let (grants, is_there) = grants_of(remote, role).await?;
+    let (grants, is_there) = match grants_of(remote, role).await {
+        // `sys/role_add` alone is enough for `role add`, whatever the role is called.
+        Err(error) if error.kind == Kind::Denied => return Ok(None),
+        found => found?,
+    };
     if is_there {
         return Ok(None);
     }

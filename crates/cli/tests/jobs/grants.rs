@@ -78,3 +78,14 @@ async fn every_node_refuses_a_forged_result() {
     house.says(&format!("revoke {}", exclusive["id"]));
     submit(&forger, result).await.unwrap();
 }
+
+#[test]
+fn the_name_of_a_ready_made_role_demands_no_more_grants_of_role_add() {
+    let house = House::new();
+    house.says("token new clerk --role locker --out clerk.token");
+    house.says("grant clerk sys/role_add");
+    house.says("key new helper");
+    assert!(
+        house.says("--token-file clerk.token role add worker helper").contains("has role worker")
+    );
+}

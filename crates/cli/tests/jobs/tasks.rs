@@ -75,3 +75,12 @@ fn thumbnails_go_to_their_usual_place() {
     let map = "job map photo-thumbnails --over /photos --to /small --ending .txt";
     house.ends(map, 8, "job 5, /photos/list.txt: is no JPEG");
 }
+
+#[test]
+fn the_revision_in_a_claim_replaces_the_package_that_a_worker_has_loaded() {
+    let house = with_worker("");
+    house.says(&format!("job install {} --name probe", package("task-probe")));
+    house.job_when(house.submit("probe"), "done");
+    house.put("/.althing/tasks/probe", "no package");
+    house.job_when(house.submit("probe"), "dead");
+}

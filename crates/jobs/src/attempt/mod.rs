@@ -149,6 +149,9 @@ impl Attempt {
 
     async fn work(self: &Arc<Self>) -> Result<v1::JobComplete> {
         let (worker, name) = (&self.worker, &self.spec.job_type);
+        if self.job.attempt > 1 {
+            lock(&self.news).log.push(format!("\n[attempt {}]\n", self.job.attempt).as_bytes());
+        }
         let product = match worker.commands.get(name) {
             Some(command) => command.run(self).boxed().await?,
             None => worker.tasks.run(self).boxed().await?,

@@ -18,7 +18,7 @@ pub use usage::Usage;
 use crate::{
     CommandSettings, Settings,
     attempt::{Attempt, Product},
-    blocking, lock,
+    blocking,
     workspace::{OUT, make_private},
 };
 use althing_protocol::{Result, v1};
@@ -100,10 +100,7 @@ fn locate(program: &str, search_path: &OsString) -> Option<PathBuf> {
 
 impl Command {
     pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product> {
-        let Attempt { spec, dir, held, job, news, .. } = &**attempt;
-        if job.attempt > 1 {
-            lock(news).log.push(format!("\n[attempt {}]\n", job.attempt).as_bytes());
-        }
+        let Attempt { spec, dir, held, .. } = &**attempt;
         let line = self.template.fill(held.id, spec, dir)?;
         let out = dir.join(OUT);
         make_private(&out)?;

@@ -9,15 +9,13 @@ mod date;
 mod field;
 mod zone;
 
-use althing_protocol::limits::NAME_BYTES_MAX;
+use althing_protocol::limits::{CRON_BYTES_MAX, NAME_BYTES_MAX};
 use althing_protocol::{Error, Result};
 
 use cron::Cron;
 use zone::{OFFSET_SECONDS_MAX, Zone};
 
 const SECOND_US: u64 = 1_000_000;
-/// Enough to list every value of every field.
-const CRON_BYTES_MAX: usize = 1 << 10;
 /// The search ends here. The rarest day, 29 February on one weekday, returns within 40 years.
 const HORIZON_SECONDS: i64 = 41 * 366 * date::DAY;
 

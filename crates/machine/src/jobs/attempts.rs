@@ -8,9 +8,12 @@ use super::{
 use crate::{
     Call, Fault, Halt,
     family::{Editor, rows},
-    sys::txn,
+    keyspace,
+    sys::{decode_pair, txn},
 };
-use althing_protocol::{Error, Hash, Need, PublicKey, SYS, is_prefix, limits, v1};
+use althing_protocol::{
+    Error, Hash, Need, PublicKey, SYS, is_prefix, jobs::package_path, limits, v1,
+};
 use std::collections::BTreeSet;
 use v1::{JobState, job_fail::Cause, op::Op};
 
@@ -32,12 +35,19 @@ pub(super) fn claim(
         job.attempt += 1;
         job.lease = Some(v1::Lease::new(author, editor.index, editor.now_us, args.ttl_us));
         (job.worker, job.claimed_us, job.advance) = (args.worker.clone(), editor.now_us, None);
+        job.package_revision = package_revision(editor, job)?;
         filing::into(editor, job, JobState::Running)?;
     }
     for lane in jobs.iter().map(|job| &job.lane).collect::<BTreeSet<_>>() {
         lanes::raise_floor(editor, lane)?;
     }
     Ok(v1::JobsClaimed { jobs })
+}
+
+/// 0 if the type has no package.
+fn package_revision(editor: &Editor<'_>, job: &v1::Job) -> Result<u64, Halt> {
+    let key = keyspace::kv(package_path(&spec_of(job)?.job_type).as_bytes());
+    editor.scope.get(&key)?.map_or(Ok(0), |stored| Ok(decode_pair(&stored)?.modify))
 }
 
 pub(super) fn progress(

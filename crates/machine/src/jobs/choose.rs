@@ -25,7 +25,7 @@ const PASSED_BYTES_MAX: usize = 1 << 20;
 /// The jobs of one claim with their events, in bytes. The largest job fits, and so does the outcome.
 const CLAIMED_BYTES_MAX: usize = 48 << 10;
 /// A claim adds this to a job beside the worker's name, in bytes at most.
-const LEASE_BYTES: usize = 112;
+const LEASE_BYTES: usize = 128;
 
 /// Why a worker cannot take a job.
 #[derive(Clone, Debug, PartialEq)]

@@ -39,7 +39,11 @@ function Item({ schedule }: { schedule: Schedule }) {
       <small>
         {plain(type)} at <code>{plain(cron)}</code>, {plain(zone_name ?? zone)}.{" "}
         {last_job !== null && <a href={to.job(last_job)}>Last job: {last_job}</a>}
+        {schedule.last_state && ` (${schedule.last_state})`}
       </small>
+      {schedule.obstacle && (
+        <small class="attention">Its jobs cannot start: {plain(schedule.obstacle.text)}</small>
+      )}
       {skipped !== null && (
         <small class={is_refused ? "attention" : ""}>
           The last firing made no job: {plain(skipped)}

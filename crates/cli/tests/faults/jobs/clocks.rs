@@ -57,7 +57,7 @@ async fn a_leader_with_a_wrong_clock_ends_no_lease() {
     let queue = Queue::at(&cluster, 0).await;
     let worker = Worker::at(&cluster.machines[0], "steady", &["--lease", "50s"]);
     queue.add(1, "gate", json!({})).await;
-    cluster.running().user.says(&["job", "submit", "gate", "--in", "1d"]);
+    cluster.running().user.says(&["job", "submit", "gate", "--to", PLACE, "--in", "1d"]);
     worker.until_at_gate().await;
     for (seconds, is_busy) in [(60, true), (-60, true), (YEAR, false)] {
         cluster.hand_over(0).await;

@@ -11,6 +11,15 @@ use std::fs;
 const REACHED: [&str; 6] =
     ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", "http.names=127.0.0.1"];
 
+/// A process that should end by itself. If a test fails before, the process is killed.
+struct Ending(std::process::Child);
+
+impl Drop for Ending {
+    fn drop(&mut self) {
+        drop(self.0.kill().and_then(|()| self.0.wait()));
+    }
+}
+
 fn start(machine: &User, args: &[&str]) -> Running {
     let mut node = machine.start(args);
     node.line();
@@ -169,8 +178,13 @@ fn it_stops_when_the_log_that_it_read_is_another_one() {
 
     let node = start(&one, &up);
     one.says(&["kv", "put", "/b", "2"]);
-    let (hub, _hub_node) = hub(&invitation);
-    assert_eq!(get(&hub, "/b"), "2");
+    let hub = User::new();
+    let mut hub_node = {
+        let mut observe =
+            hub.command(&["observe", &invitation, "--listen", "127.0.0.1:0", "--json"]);
+        Ending(observe.stderr(fs::File::create(hub.path("said")).unwrap()).spawn().unwrap())
+    };
+    until("it reads along", || (hub.run(&["kv", "get", "/b"]).out.trim_end() == "2").then_some(()));
     node.interrupt();
     fs::remove_dir_all(&data).unwrap();
     fs::rename(&copy, &data).unwrap();
@@ -178,8 +192,8 @@ fn it_stops_when_the_log_that_it_read_is_another_one() {
     for n in 0..20 {
         one.says(&["kv", "put", "/b", &n.to_string()]);
     }
-    until("it finds out", || {
-        let stopped = hub.json(&["status"])["stopped"].as_str()?.to_owned();
-        stopped.contains("not what the voters signed").then_some(())
-    });
+    // The process ends within a second after it has found out, so it may be too late to ask for its status.
+    assert_eq!(until("it ends", || hub_node.0.try_wait().unwrap()).code(), Some(9));
+    let said = fs::read_to_string(hub.path("said")).unwrap();
+    assert!(said.contains("realm: stopped: what this node read"), "{said}");
 }

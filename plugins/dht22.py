@@ -1,6 +1,7 @@
 """The DHT22 (AM2302) at line 4: temperature and humidity. LED 1 shows how warm the room is.
 
-The sensor answers in pulses. A short one is a 0, a long one is a 1. The host times them.
+The sensor answers in pulses. A short one is a 0, a long one is a 1. If the kernel has a driver for
+the line, that driver reads them. Otherwise the host times them, and this plugin decodes them.
 """
 
 from contextlib import suppress
@@ -32,14 +33,26 @@ UNKNOWN = Colour(16, 0, 16)
 
 
 def poll() -> list[Reading]:
-    """Asks the sensor once. It wants two seconds between two questions."""
+    """Measures once. The sensor wants two seconds between two questions."""
     try:
-        temperature, humidity = decode(gpio.edges(PIN, WAKE_US, ANSWER_US))
+        temperature, humidity = measure()
     except Fault as fault:
         show(UNKNOWN)
         return [Reading.bad("temperature", "°C", fault), Reading.bad("humidity", "%", fault)]
     show(next((colour for below, colour in COLOURS_C if temperature < below), HOT))
     return [Reading("temperature", temperature, "°C"), Reading("humidity", humidity, "%")]
+
+
+def measure() -> tuple[float, float]:
+    """Degrees Celsius and percent. The kernel's driver checks only the checksum."""
+    climate = gpio.dht22(PIN)
+    if climate is None:
+        temperature, humidity = decode(gpio.edges(PIN, WAKE_US, ANSWER_US))
+    else:
+        temperature, humidity = climate.celsius, climate.humidity_percent
+    if not (0 <= humidity <= 100 and TEMPERATURE_C[0] <= temperature <= TEMPERATURE_C[1]):
+        raise Broken(f"the sensor gave {temperature} °C and {humidity} %, which it cannot measure")
+    return temperature, humidity
 
 
 def decode(edges: list[gpio.Edge]) -> tuple[float, float]:
@@ -57,8 +70,6 @@ def decode(edges: list[gpio.Edge]) -> tuple[float, float]:
     humidity = int.from_bytes(data[:2]) / 10
     # The highest bit is the sign, and no part of a two's complement.
     temperature = (int.from_bytes(data[2:4]) & 0x7FFF) / 10 * (-1 if data[2] & 0x80 else 1)
-    if humidity > 100 or not TEMPERATURE_C[0] <= temperature <= TEMPERATURE_C[1]:
-        raise Broken(f"the sensor gave {temperature} °C and {humidity} %, which it cannot measure")
     return temperature, humidity
 
 

@@ -3,7 +3,7 @@
 import struct
 import unittest
 
-from althing.plugin import gpio
+from althing.plugin import Broken, gpio
 from althing.plugin.testing import FakeBoard, Registers
 
 from tests import plugin
@@ -121,6 +121,20 @@ class Dht22(unittest.TestCase):
         ]:
             got, reason, board = self.read(pulses(bytes.fromhex(data)))
             self.assertEqual((got, board.leds), (values, {1: colour}), reason)
+
+    def test_the_driver_of_the_kernel_goes_before_the_pulses(self) -> None:
+        cases: list[tuple[gpio.Climate | Broken, list[float | None], str]] = [
+            (gpio.Climate(-18.5, 40.2), [-18.5, 40.2], ""),
+            (gpio.Climate(3276.7, 40.2), [None, None], "it cannot measure"),
+            (Broken("garbled pulses"), [None, None], "garbled pulses"),
+        ]
+        for answer, values, words in cases:
+            with self.subTest(words), FakeBoard() as board:
+                board.edges[4] = pulses(bytes.fromhex("028C015FEE"))
+                board.dht22s[4] = answer
+                readings = plugin("dht22").poll()
+                self.assertEqual([reading.value for reading in readings], values)
+                self.assertIn(words, readings[0].reason)
 
     def test_the_first_edges_do_not_matter(self) -> None:
         self.assertEqual(self.read(pulses(bytes.fromhex("028C015FEE"))[4:])[0], [35.1, 65.2])

@@ -2,18 +2,13 @@
 //!
 //! The logs run here first, and their lines go to a file. Then the same program, built for aarch64,
 //! runs them under an emulator and compares: entry by entry, outcomes, fuel and digests.
-//!
-//! It needs a standard library for the target. The first of these that works is taken:
-//!
-//! 1. the user's own toolchain, when it has the target;
-//! 2. the same after `rustup target add`, when there is rustup;
-//! 3. Debian's packages, which bring the library as source: it is built along.
 
 use crate::{
     Result,
     checkout::{cargo, debug_althing, root, target_dir},
-    command::{run, works},
-    debian, guests,
+    command::{run, step},
+    cross::AARCH64,
+    guests,
 };
 use std::{
     env,
@@ -21,19 +16,9 @@ use std::{
     fs::{self, File},
     path::{Path, PathBuf},
     process::Command,
-    time::Instant,
 };
 
-const TARGET: &str = "aarch64-unknown-linux-gnu";
 const PROFILE: &str = "arm";
-const LINKER: &str = "aarch64-linux-gnu-gcc";
-const EMULATOR: &str = "qemu-aarch64";
-/// Where Debian puts the libraries of the target.
-const SYSROOT: &str = "/usr/aarch64-linux-gnu";
-/// Linker, C library and emulator.
-const CROSS_PACKAGES: [&str; 3] = ["gcc-aarch64-linux-gnu", "libc6-dev-arm64-cross", "qemu-user"];
-/// The compiler, and the standard library as source.
-const RUST_PACKAGES: [&str; 3] = ["rustc-web", "cargo-web", "rust-web-src"];
 /// Guests whose compilation takes minutes under an emulator.
 const SLOW_GUESTS: [&str; 1] = ["counter-python"];
 
@@ -79,20 +64,14 @@ pub(crate) fn test(args: &[OsString]) -> Result<()> {
         command.args(["run", "--backend", "portable"]);
         (command, "with the portable interpreter".to_owned())
     } else {
-        let binary = step(&format!("building it for {TARGET}"), || build(&dir))?;
+        let binary = step("building it for aarch64", || build(&dir))?;
         println!("the binary, for a board: {}", binary.display());
-        (emulated(&binary), format!("on aarch64, under {EMULATOR}"))
+        let mut command = AARCH64.command(&binary);
+        command.arg("--root").arg(root()).arg("run");
+        (command, format!("on aarch64, under {}", AARCH64.emulator()))
     };
     there.args(&options).arg("--against").arg(&lines);
     step(&format!("running it {how}"), || run(&mut there))
-}
-
-fn step<T>(what: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
-    eprintln!("== {what}");
-    let begun = Instant::now();
-    let done = work().map_err(|error| format!("{what}: {error}"))?;
-    eprintln!("== {:.1} s", begun.elapsed().as_secs_f64());
-    Ok(done)
 }
 
 fn without_slow_guests() -> Vec<&'static str> {
@@ -112,87 +91,9 @@ fn record(lines: &Path, options: &[&str]) -> Result<()> {
     run(corpus().arg("run").args(options).stdout(file))
 }
 
-fn emulated(binary: &Path) -> Command {
-    let mut command = Command::new(EMULATOR);
-    // The emulator's own variable for the same.
-    if env::var_os("QEMU_LD_PREFIX").is_none() && Path::new(SYSROOT).is_dir() {
-        command.args(["-L", SYSROOT]);
-    }
-    command.arg(binary).arg("--root").arg(root()).arg("run");
-    command
-}
-
-/// Builds the corpus for the target; gives the binary.
+/// Builds the corpus for aarch64; gives the binary.
 fn build(dir: &Path) -> Result<PathBuf> {
-    provide_cross_tools()?;
-    let linker = format!("CARGO_TARGET_{}_LINKER", TARGET.to_uppercase().replace('-', "_"));
-    let compiler = format!("CC_{}", TARGET.replace('-', "_"));
-    let mut cargo = toolchain()?;
-    cargo
-        .args(["build", "--locked", "--package", "althing-corpus"])
-        .args(["--profile", PROFILE, "--target", TARGET, "--target-dir"])
-        .arg(dir);
-    for variable in [linker, compiler] {
-        if env::var_os(&variable).is_none() {
-            cargo.env(variable, LINKER);
-        }
-    }
-    run(&mut cargo)?;
-    Ok(dir.join(TARGET).join(PROFILE).join("althing-corpus"))
-}
-
-/// The cargo that has, or builds, a standard library for the target.
-fn toolchain() -> Result<Command> {
-    if has_target() {
-        return Ok(cargo());
-    }
-    if works(Command::new("rustup").arg("--version")) {
-        eprintln!("adding the target {TARGET} to the toolchain, with rustup");
-        // Its failure is not the end: there may be no network to it, but to Debian's archive.
-        run(Command::new("rustup").args(["target", "add", TARGET])).ok();
-        if has_target() {
-            return Ok(cargo());
-        }
-    }
-    let advice = format!("`rustup target add {TARGET}`");
-    provide(&RUST_PACKAGES, &advice)?;
-    eprintln!("using Debian's {}", RUST_PACKAGES.join(", "));
-    // By their full names: a rustup in the path would answer to the short ones.
-    let mut cargo = Command::new("/usr/bin/cargo");
-    cargo
-        .args(["-Z", "build-std=std,panic_abort"])
-        .current_dir(root())
-        .env_remove("RUSTUP_TOOLCHAIN")
-        .env("RUSTC", "/usr/bin/rustc")
-        .env("RUSTC_BOOTSTRAP", "1");
-    Ok(cargo)
-}
-
-/// Has the toolchain in use a standard library for the target?
-fn has_target() -> bool {
-    let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
-    let mut rustc = Command::new(rustc);
-    rustc.args(["--print", "target-libdir", "--target", TARGET]).current_dir(root());
-    let Ok(output) = rustc.output() else { return false };
-    let dir = PathBuf::from(String::from_utf8_lossy(&output.stdout).trim());
-    // The directory may be there without the library.
-    fs::read_dir(dir).is_ok_and(|mut files| {
-        files.any(|file| {
-            file.is_ok_and(|file| file.file_name().to_string_lossy().starts_with("libstd-"))
-        })
-    })
-}
-
-fn provide_cross_tools() -> Result<()> {
-    let is_there = |program: &str| works(Command::new(program).arg("--version"));
-    if is_there(LINKER) && is_there(EMULATOR) {
-        return Ok(());
-    }
-    provide(&CROSS_PACKAGES, &format!("put {LINKER} and {EMULATOR} into the path"))
-}
-
-/// Packages of Debian, installed unless they are there.
-fn provide(packages: &[&str], otherwise: &str) -> Result<()> {
-    let install = packages.join(" ");
-    debian::provide(packages, &format!("on Debian `apt-get install {install}`, else {otherwise}"))
+    let mut cargo = AARCH64.cargo_build(dir)?;
+    run(cargo.args(["--package", "althing-corpus", "--profile", PROFILE]))?;
+    Ok(dir.join(AARCH64.target()).join(PROFILE).join("althing-corpus"))
 }

@@ -3,6 +3,7 @@
 use crate::{Result, command::run, node};
 use std::{
     env,
+    ffi::OsStr,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -22,7 +23,12 @@ pub(crate) fn target_dir() -> PathBuf {
 /// The cargo that runs `xtask`, in the checkout. The build script of the page finds Node.js in its
 /// path.
 pub(crate) fn cargo() -> Command {
-    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo_at(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+}
+
+/// As [`cargo`], with the cargo of another toolchain.
+pub(crate) fn cargo_at(program: impl AsRef<OsStr>) -> Command {
+    let mut cargo = Command::new(program);
     cargo.current_dir(root()).env("PATH", node::path());
     // These describe `xtask` itself. The build script of ring watches them, so a change between `cargo xtask` and
     // plain `cargo` would compile ring anew, and everything above it.
@@ -35,6 +41,12 @@ pub(crate) fn cargo() -> Command {
         }
     }
     cargo
+}
+
+/// Builds the optimised `althing` for this machine, and gives its path.
+pub(crate) fn release_althing() -> Result<PathBuf> {
+    run(cargo().args(["build", "--locked", "--release", "--package", "althing-cli"]))?;
+    Ok(target_dir().join("release/althing"))
 }
 
 /// Builds the workspace as its tests need it. Lints apart, every step of the tests uses these files.

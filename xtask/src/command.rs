@@ -1,7 +1,19 @@
 //! Running other programs.
 
 use crate::Result;
-use std::process::{Command, Stdio};
+use std::{
+    process::{Command, Stdio},
+    time::Instant,
+};
+
+/// Announces `what`, does the `work`, and prints the time that it took.
+pub(crate) fn step<T>(what: &str, work: impl FnOnce() -> Result<T>) -> Result<T> {
+    eprintln!("== {what}");
+    let begun = Instant::now();
+    let done = work().map_err(|error| format!("{what}: {error}"))?;
+    eprintln!("== {:.1} s", begun.elapsed().as_secs_f64());
+    Ok(done)
+}
 
 /// Runs `command` to its end; its output goes where ours goes.
 pub(crate) fn run(command: &mut Command) -> Result<()> {

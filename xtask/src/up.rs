@@ -2,8 +2,7 @@
 
 use crate::{
     Result,
-    checkout::{cargo, root, target_dir},
-    command::run,
+    checkout::{release_althing, root, target_dir},
     node,
 };
 use std::{
@@ -32,12 +31,12 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
         eprintln!("    Until then the node serves a plain page. Everything else works.");
     }
     eprintln!("2/3 building althing");
-    run(cargo().args(["build", "--locked", "--release", "--package", "althing-cli"]))?;
+    let binary = release_althing()?;
     eprintln!("3/3 starting the node");
     let bin = target_dir().join("release");
     eprintln!("    in other terminals, first: export PATH=\"{}:$PATH\"\n", bin.display());
 
-    let mut althing = Command::new(bin.join("althing"));
+    let mut althing = Command::new(&binary);
     althing.arg("up").arg("--samples").env("PATH", node::path());
     // The samples' tools stay in the checkout, where the tests find them too.
     if env::var_os("ALTHING_TOOLS").is_none() {
@@ -52,7 +51,7 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
     }
     // The node takes this process over, so that signals and exit codes are its own.
     let error = althing.args(args).exec();
-    Err(format!("{}: cannot be started: {error}", bin.join("althing").display()))
+    Err(format!("{}: cannot be started: {error}", binary.display()))
 }
 
 fn names_data(args: &[OsString]) -> bool {

@@ -19,9 +19,10 @@ pub const EDGES_US_MAX: u32 = 100_000;
 pub const EDGES_MAX: usize = 4096;
 /// The longest sound.
 pub const BEEP_MS_MAX: u32 = 10_000;
+/// The speeds of a serial line.
+pub const BAUD: RangeInclusive<u32> = 50..=4_000_000;
 
 const ADDRESS_MAX: u8 = 0x7F;
-const BAUD: RangeInclusive<u32> = 50..=4_000_000;
 
 /// A conversation on the I²C bus.
 pub fn i2c(address: u8, steps: &[Step]) -> Result<(), Fault> {

@@ -1,14 +1,19 @@
-//! A board: the buses, pins and LEDs that plugins reach, and a simulated one with its devices.
+//! A board: the buses, pins and LEDs that plugins reach. It is real, or simulated with its devices.
 //!
 //! It knows nothing of plugins. What a device's bytes mean is the business of its driver, a plugin.
 
 pub mod check;
+pub mod linux;
 mod machine;
 pub mod simulated;
+mod tally;
 
+pub use linux::Linux;
 use machine::Machine;
 pub use machine::Memory;
 pub use simulated::Simulated;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 /// One step of a conversation with a device on the I²C bus.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +33,26 @@ pub struct Edge {
     pub high: bool,
     /// Microseconds after the host let go of the line.
     pub at_us: u32,
+}
+
+/// The changes of a line for which somebody waits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Slope {
+    /// From low to high.
+    Rising,
+    /// From high to low.
+    Falling,
+    /// Either.
+    Both,
+}
+
+/// One measurement of a DHT22.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Climate {
+    /// The temperature.
+    pub celsius: f64,
+    /// The relative humidity.
+    pub humidity_percent: f64,
 }
 
 /// What an LED shows.
@@ -63,6 +88,10 @@ pub enum Fault {
 
 /// The hardware of a machine. Each call keeps its bus until it is done; calls to other buses go on.
 pub trait Board: Send + Sync {
+    /// The same board, with the bus `name` in place of the first bus of its kind.
+    fn on_bus(&self, name: &str) -> Result<Arc<dyn Board>, Fault> {
+        Err(Fault::Absent(format!("bus {name:?}: this board names no buses")))
+    }
     /// Does all steps with the device at the 7-bit `address`. The bytes that were read, in a row.
     fn i2c(&self, address: u8, steps: &[Step]) -> Result<Vec<u8>, Fault>;
     /// Sends `data`; as many bytes come in meanwhile.
@@ -79,6 +108,15 @@ pub trait Board: Send + Sync {
     fn gpio_write(&self, pin: u8, high: bool) -> Result<(), Fault>;
     /// Holds the line low for `low_us`, lets go of it, and records its changes for `window_us`.
     fn gpio_edges(&self, pin: u8, low_us: u32, window_us: u32) -> Result<Vec<Edge>, Fault>;
+    /// Waits for a change of the line, at most for `within`. Whether a change came. From the first
+    /// call on, a change between two calls counts for the second call.
+    fn gpio_wait(&self, pin: u8, _slope: Slope, _within: Duration) -> Result<bool, Fault> {
+        Err(Fault::Absent(format!("pin {pin}: this board reports no edges")))
+    }
+    /// Asks the kernel's driver for the DHT22 at `pin`. None if no such driver has the pin.
+    fn dht22(&self, _pin: u8) -> Result<Option<Climate>, Fault> {
+        Ok(None)
+    }
     /// Switches the line `frequency_hz` times a second, high for `duty` (0 to 1) of the time.
     fn gpio_pwm(&self, pin: u8, frequency_hz: u32, duty: f64) -> Result<(), Fault>;
     /// How many LEDs its row has.
@@ -113,4 +151,9 @@ pub trait Board: Send + Sync {
     fn is_simulated(&self) -> bool {
         false
     }
+}
+
+/// No code that holds these locks leaves a state behind that others could not go on with.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,17 +1,21 @@
 //! The buses and pins of a simulated board.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::fault::DeviceFault;
 use super::gps::Trouble;
 use super::model::{Model, Moment};
-use super::parts::{Bus, DHT22_PIN, Line, PIN_COUNT};
+use super::parts::{Bus, PIN_COUNT};
+use super::pins::Line;
 use super::{Beep, LED_COUNT, Simulated, dht22, lock};
 use crate::machine::Machine;
-use crate::{Board, Colour, Edge, Fault, Step, check};
+use crate::{Board, Colour, Edge, Fault, Slope, Step, check};
 
 /// A wrong checksum differs from the right one by these bits.
 const WRONG_BITS: u8 = 0x55;
+/// A wait for an edge looks at the line this often.
+const LOOK: Duration = Duration::from_millis(10);
 
 impl Simulated {
     /// The world as a device with this fault sees it.
@@ -77,6 +81,11 @@ fn place(pin: u8) -> Result<usize, Fault> {
 }
 
 impl Board for Simulated {
+    /// Every name means the one bus of its kind, so the configuration of a real board runs here too.
+    fn on_bus(&self, _name: &str) -> Result<Arc<dyn Board>, Fault> {
+        Ok(Arc::new(self.clone()))
+    }
+
     fn i2c(&self, address: u8, steps: &[Step]) -> Result<Vec<u8>, Fault> {
         check::i2c(address, steps)?;
         let _turn = lock(&self.i2c_turn);
@@ -121,22 +130,12 @@ impl Board for Simulated {
     }
 
     fn gpio_read(&self, pin: u8) -> Result<bool, Fault> {
-        let state = self.state();
-        Ok(match state.lines[place(pin)?] {
-            Line::Free => {
-                pin != DHT22_PIN || state.fault(Bus::Gpio(pin)) != Some(DeviceFault::Stuck)
-            }
-            Line::Held(high) => high,
-            Line::Switched { frequency_hz, duty } => {
-                let cycles = self.clock.steady().as_secs_f64() * f64::from(frequency_hz);
-                cycles.fract() < duty
-            }
-        })
+        Ok(self.state().is_high(place(pin)?, self.clock.steady()))
     }
 
     fn gpio_write(&self, pin: u8, high: bool) -> Result<(), Fault> {
         let place = place(pin)?;
-        self.state().lines[place] = Line::Held(high);
+        self.state().set_line(place, Line::Held(high), self.clock.steady());
         Ok(())
     }
 
@@ -147,7 +146,7 @@ impl Board for Simulated {
         self.wait_us(low_us);
         let mut edges = {
             let mut state = self.state();
-            state.lines[place] = Line::Free;
+            state.set_line(place, Line::Free, self.clock.steady());
             match state.fault(Bus::Gpio(pin)) {
                 Some(DeviceFault::Stuck) => return Err(Fault::Stuck),
                 Some(DeviceFault::Unplugged | DeviceFault::NoAnswer) => dht22::release(low_us),
@@ -163,10 +162,24 @@ impl Board for Simulated {
         Ok(edges)
     }
 
+    fn gpio_wait(&self, pin: u8, slope: Slope, within: Duration) -> Result<bool, Fault> {
+        let place = place(pin)?;
+        let end = self.clock.steady().saturating_add(within);
+        let mark = self.state().tally(place, self.clock.steady()).mark(slope);
+        while !self.state().tally(place, self.clock.steady()).report(mark) {
+            let left = end.saturating_sub(self.clock.steady());
+            if left.is_zero() {
+                return Ok(false);
+            }
+            self.clock.sleep(left.min(LOOK));
+        }
+        Ok(true)
+    }
+
     fn gpio_pwm(&self, pin: u8, frequency_hz: u32, duty: f64) -> Result<(), Fault> {
         check::pwm(frequency_hz, duty)?;
         let place = place(pin)?;
-        self.state().lines[place] = Line::Switched { frequency_hz, duty };
+        self.state().set_line(place, Line::Switched { frequency_hz, duty }, self.clock.steady());
         Ok(())
     }
 

@@ -5,6 +5,7 @@
 //! |---|---|
 //! | `parts` | which devices there are, and where |
 //! | `board` | the buses and pins, as plugins reach them |
+//! | `pins` | their levels and edges |
 //! | `climate` | the room |
 //! | `clock` | the time |
 //! | `model`, `bosch` | what the models share |
@@ -23,32 +24,34 @@ mod fault;
 mod gps;
 mod model;
 mod parts;
+mod pins;
 mod plate;
 mod ssd1306;
 #[cfg(test)]
 mod tests;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 pub use clock::{Clock, SystemClock};
 pub use fault::{DeviceFault, UnknownFault};
 
-use crate::{Colour, Fault};
+use crate::{Colour, Fault, lock};
 use climate::Climate;
-use parts::{Part, State};
+use parts::{DHT22_PIN, Part, State};
 
 const LED_COUNT: usize = 8;
 const USUAL_SEED: u64 = 0;
 
-/// A board whose devices are models.
+/// A board whose devices are models. A clone is the same board.
+#[derive(Clone)]
 pub struct Simulated {
     clock: Arc<dyn Clock>,
     climate: Climate,
     /// Held for a moment only, so the page never waits for a plugin.
-    state: Mutex<State>,
+    state: Arc<Mutex<State>>,
     /// Held during a whole conversation, with its delays.
-    i2c_turn: Mutex<()>,
-    gpio_turn: Mutex<()>,
+    i2c_turn: Arc<Mutex<()>>,
+    gpio_turn: Arc<Mutex<()>>,
 }
 
 /// A device of the board, for people.
@@ -89,9 +92,9 @@ impl Simulated {
         Simulated {
             clock,
             climate: Climate { seed },
-            state: Mutex::new(State::new(parts)),
-            i2c_turn: Mutex::default(),
-            gpio_turn: Mutex::default(),
+            state: Arc::new(Mutex::new(State::new(parts))),
+            i2c_turn: Arc::default(),
+            gpio_turn: Arc::default(),
         }
     }
 
@@ -111,8 +114,12 @@ impl Simulated {
     /// # Errors
     /// The board has no such device, or the device cannot fail so.
     pub fn set_fault(&self, device: &str, fault: Option<DeviceFault>) -> Result<(), Fault> {
+        let mut state = self.state();
         let now = self.clock.steady();
-        self.state().set_fault(device, fault, now)
+        state.set_fault(device, fault, now)?;
+        // A DHT22 that is stuck pulls its line down.
+        state.look(DHT22_PIN.into(), now);
+        Ok(())
     }
 
     /// What the board's row of LEDs shows.
@@ -160,9 +167,4 @@ impl Default for Simulated {
     fn default() -> Simulated {
         Simulated::new()
     }
-}
-
-/// No code that holds these locks leaves a state behind that others could not go on with.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

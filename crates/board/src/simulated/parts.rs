@@ -12,6 +12,7 @@ use super::dht22::Dht22;
 use super::fault::{DeviceFault, list};
 use super::gps::Gps;
 use super::model::Model;
+use super::pins::{Line, Watch};
 use super::ssd1306::Ssd1306;
 use super::{Beep, LED_COUNT};
 use crate::{Colour, Fault};
@@ -113,19 +114,6 @@ pub(super) struct Device {
     pub(super) model: Option<Box<dyn Model>>,
 }
 
-/// A line of the board's pins, as the host left it.
-#[derive(Clone, Copy, Default)]
-pub(super) enum Line {
-    /// Nobody holds it, and a resistor pulls it up.
-    #[default]
-    Free,
-    Held(bool),
-    Switched {
-        frequency_hz: u32,
-        duty: f64,
-    },
-}
-
 /// Pins are counted as on a Raspberry Pi.
 pub(super) const PIN_COUNT: usize = 28;
 
@@ -136,6 +124,7 @@ pub(super) struct State {
     pub(super) strip: Strip,
     pub(super) leds: [Colour; LED_COUNT],
     pub(super) lines: [Line; PIN_COUNT],
+    pub(super) watches: [Option<Watch>; PIN_COUNT],
     pub(super) fan_speed: f64,
     pub(super) beep: Option<Beep>,
 }
@@ -150,6 +139,7 @@ impl State {
             strip: Strip::default(),
             leds: Default::default(),
             lines: Default::default(),
+            watches: Default::default(),
             fan_speed: 0.0,
             beep: None,
         }

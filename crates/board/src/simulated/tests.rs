@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::*;
-use crate::{Board, Step};
+use crate::{Board, Slope, Step};
 
 /// A clock that stands still, except when somebody sleeps.
 #[derive(Default)]
@@ -219,4 +219,41 @@ fn what_is_beyond_a_limit_reaches_no_device() {
     ];
     assert!(refused.iter().all(|fault| matches!(fault, Some(Fault::Invalid(_)))), "{refused:?}");
     assert_eq!(clock.steady(), Duration::ZERO);
+}
+
+#[test]
+fn an_edge_between_two_waits_is_reported_once() {
+    let (board, clock) = board();
+    let wait = |pin, slope| board.gpio_wait(pin, slope, Duration::from_secs(1)).unwrap();
+    assert!(!wait(17, Slope::Falling));
+    assert_eq!(clock.steady(), Duration::from_secs(1));
+    board.gpio_write(17, false).unwrap();
+    board.gpio_write(17, true).unwrap();
+    assert!(wait(17, Slope::Falling));
+    assert!(!wait(17, Slope::Falling));
+
+    assert!(!wait(4, Slope::Both));
+    board.set_fault("dht22", Some(DeviceFault::Stuck)).unwrap();
+    assert!(!wait(4, Slope::Rising));
+    assert!(wait(4, Slope::Both));
+    assert!(matches!(board.gpio_wait(28, Slope::Both, Duration::ZERO), Err(Fault::Absent(_))));
+}
+
+#[test]
+fn a_switched_line_has_edges_however_short_its_pulses_are() {
+    let (board, clock) = board();
+    board.gpio_pwm(18, 1, 0.0001).unwrap();
+    clock.sleep(Duration::from_millis(5));
+    assert_eq!(board.gpio_wait(18, Slope::Rising, Duration::from_secs(5)), Ok(true));
+    assert_eq!(clock.steady(), Duration::from_millis(1005));
+}
+
+#[test]
+fn every_name_of_a_bus_leads_to_the_same_devices() {
+    let (board, _clock) = board();
+    let shed = board.on_bus("shed").unwrap();
+    let chip_id = || shed.i2c(0x77, &[write(&[0xD0]), Step::Read(1)]);
+    assert_eq!(chip_id(), Ok(vec![0x61]));
+    board.set_fault("bme680", Some(DeviceFault::Unplugged)).unwrap();
+    assert_eq!(chip_id(), Err(Fault::NoAnswer));
 }

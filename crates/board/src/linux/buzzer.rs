@@ -1,0 +1,79 @@
+//! The buzzer. A thread ends each sound, because the caller does not wait for the end.
+
+use std::sync::Arc;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, SyncSender};
+use std::thread::{self, JoinHandle};
+use std::time::{Duration, Instant};
+
+use super::pins::Pins;
+use crate::Fault;
+
+/// A frequency for silence.
+const SILENT_HZ: u32 = 1000;
+/// If the buzzer cannot be silenced, the thread tries again after this time.
+const RETRY: Duration = Duration::from_secs(1);
+
+pub(super) struct Buzzer {
+    /// None only while the buzzer is dropped.
+    thread: Option<(SyncSender<Sound>, JoinHandle<()>)>,
+}
+
+struct Sound {
+    frequency_hz: u32,
+    length: Duration,
+    begun: SyncSender<Result<(), Fault>>,
+}
+
+impl Buzzer {
+    pub(super) fn start(pins: Arc<Pins>, pin: u8) -> Buzzer {
+        let (sounds, wanted) = mpsc::sync_channel(0);
+        let play = move || play(&pins, pin, &wanted);
+        let thread = thread::Builder::new().name("buzzer".into()).spawn(play);
+        Buzzer { thread: thread.ok().map(|thread| (sounds, thread)) }
+    }
+
+    /// Replaces the sound that plays.
+    pub(super) fn beep(&self, frequency_hz: u32, length: Duration) -> Result<(), Fault> {
+        let (begun, answer) = mpsc::sync_channel(1);
+        let sound = Sound { frequency_hz, length, begun };
+        let sent = self.thread.as_ref().and_then(|(sounds, _)| sounds.send(sound).ok());
+        sent.and_then(|()| answer.recv().ok()).unwrap_or_else(|| {
+            Err(Fault::Broken("the buzzer has no thread; restart the node".into()))
+        })
+    }
+}
+
+impl Drop for Buzzer {
+    /// Waits for silence: a channel of PWM goes on after the end of the process.
+    fn drop(&mut self) {
+        if let Some((sounds, thread)) = self.thread.take() {
+            drop(sounds);
+            thread.join().ok();
+        }
+    }
+}
+
+fn play(pins: &Pins, pin: u8, wanted: &Receiver<Sound>) {
+    let silence = || pins.drive(pin, SILENT_HZ, 0.0);
+    // The last node may have been killed during a sound.
+    silence().ok();
+    let mut end: Option<Instant> = None;
+    loop {
+        let left = end.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
+        match wanted.recv_timeout(left) {
+            Ok(Sound { frequency_hz, length, begun }) => {
+                // A sound that misses its deadline may still begin.
+                let result = pins.drive(pin, frequency_hz, 0.5);
+                end = Some(Instant::now() + length);
+                begun.send(result).ok();
+            }
+            Err(RecvTimeoutError::Timeout) => {
+                end = matches!(silence(), Err(Fault::Broken(_))).then(|| Instant::now() + RETRY);
+            }
+            Err(RecvTimeoutError::Disconnected) => break,
+        }
+    }
+    if end.is_some() {
+        silence().ok();
+    }
+}

@@ -1,0 +1,127 @@
+//! The DHT22, through the kernel's IIO driver `dht11`. The driver times the pulses in its interrupt.
+
+use std::fs;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use rustix::io::Errno;
+
+use super::port::Ports;
+use super::remedy::is;
+use crate::{Climate, Fault};
+
+/// The sensor wants this time from one question to the next.
+const PAUSE: Duration = Duration::from_secs(2);
+/// The driver waits a second for pulses that do not come.
+const FIRST_MAX: Duration = Duration::from_millis(1900);
+/// An answer takes 25 ms. If the driver needs longer, pulses are missing again.
+const SECOND_MAX: Duration = Duration::from_millis(600);
+
+pub(super) struct Sensors {
+    /// The folder of all IIO devices.
+    iio: PathBuf,
+    ports: Ports<Sensor>,
+}
+
+#[derive(Default)]
+struct Sensor {
+    /// When the last question began, and its fault. None if the question had an answer.
+    failed: Option<(Instant, Fault)>,
+}
+
+enum Answer {
+    Final(Result<Climate, Fault>),
+    /// The first garbled answer after a good one.
+    Garbled(Instant, Fault),
+}
+
+impl Sensors {
+    pub(super) fn new(iio: &Path) -> Sensors {
+        Sensors { iio: iio.into(), ports: Ports::new() }
+    }
+
+    /// The pause counts from the start of the first question, so the driver's own wait is a part of it. A
+    /// sensor that keeps failing gets one question a call, and does not slow every cycle down.
+    pub(super) fn read(&self, pin: u8) -> Result<Option<Climate>, Fault> {
+        let Some(folder) = self.find(pin) else { return Ok(None) };
+        let port = self.ports.at(&folder);
+        let ask = |within| port.run(within, move |folder, sensor| Ok(sensor.ask(folder, pin)));
+        match ask(FIRST_MAX)? {
+            Answer::Final(result) => result.map(Some),
+            Answer::Garbled(asked, fault) => {
+                thread::sleep(PAUSE.saturating_sub(asked.elapsed()));
+                match ask(SECOND_MAX) {
+                    Ok(Answer::Final(result)) => result.map(Some),
+                    _ => Err(fault),
+                }
+            }
+        }
+    }
+
+    /// The numbers of IIO devices change from boot to boot. The device tree knows the pin of each.
+    fn find(&self, pin: u8) -> Option<PathBuf> {
+        let folders = fs::read_dir(&self.iio).ok()?.flatten().map(|entry| entry.path());
+        folders.into_iter().find(|folder| {
+            let property = |name| fs::read(folder.join("of_node").join(name)).unwrap_or_default();
+            // The cells of `gpios` are the chip, the line and flags.
+            property("compatible").split(|byte| *byte == 0).any(|name| name == b"dht11")
+                && property("gpios").get(4..8) == Some(&u32::from(pin).to_be_bytes())
+        })
+    }
+}
+
+impl Sensor {
+    fn ask(&mut self, folder: &Path, pin: u8) -> Answer {
+        if let Some((asked, fault)) = &self.failed
+            && asked.elapsed() < PAUSE
+        {
+            return Answer::Final(Err(fault.clone()));
+        }
+        let (asked, had_failed) = (Instant::now(), self.failed.take().is_some());
+        let error = match measure(folder) {
+            Ok(climate) => return Answer::Final(Ok(climate)),
+            Err(error) => error,
+        };
+        let Some(what) = garbling(&error) else {
+            return Answer::Final(Err(Fault::Broken(format!("{}: {error}", folder.display()))));
+        };
+        let fault = Fault::Broken(format!(
+            "the DHT22 at pin {pin} {what}; check its wires and its pull-up resistor"
+        ));
+        self.failed = Some((asked, fault.clone()));
+        if had_failed { Answer::Final(Err(fault)) } else { Answer::Garbled(asked, fault) }
+    }
+}
+
+/// What the sensor did, if `error` says that the driver has missed pulses.
+fn garbling(error: &io::Error) -> Option<&'static str> {
+    let known = [(Errno::IO, "sends garbled pulses"), (Errno::TIMEDOUT, "sends too few pulses")];
+    known.into_iter().find_map(|(errno, what)| is(error, errno).then_some(what))
+}
+
+/// The driver keeps a measurement for two seconds, so both files tell of the same measurement.
+fn measure(folder: &Path) -> io::Result<Climate> {
+    let value = |name| {
+        let text = fs::read_to_string(folder.join(name))?;
+        let thousandths = text.trim().parse::<i32>();
+        let thousandths =
+            thousandths.map_err(|_| io::Error::other(format!("{name} has no number")));
+        thousandths.map(|number| f64::from(number) / 1000.0)
+    };
+    let celsius = value("in_temp_input")?;
+    Ok(Climate { celsius, humidity_percent: value("in_humidityrelative_input")? })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// No ordinary file fails with `ETIMEDOUT`. The tests of the board make `EIO`.
+    #[test]
+    fn a_timeout_of_the_driver_is_worth_a_second_question() {
+        assert!(garbling(&Errno::TIMEDOUT.into()).is_some());
+        assert!(garbling(&Errno::ACCESS.into()).is_none());
+    }
+}

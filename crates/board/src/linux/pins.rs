@@ -1,0 +1,54 @@
+//! The pins of a board: each is a line of the GPIO chip, or has a channel of PWM.
+
+use std::collections::BTreeMap;
+
+use super::gpio::Chip;
+use super::port::Port;
+use super::pwm;
+use super::wiring::Wiring;
+use crate::Fault;
+
+/// Any frequency makes a steady level.
+const LEVEL_HZ: u32 = 1000;
+
+pub(super) struct Pins {
+    chip: Chip,
+    channels: BTreeMap<u8, Port<()>>,
+}
+
+impl Pins {
+    pub(super) fn new(wiring: &Wiring) -> Pins {
+        let channels = wiring.pwm.iter().map(|(pin, folder)| (*pin, Port::new(folder)));
+        Pins { chip: Chip::new(&wiring.gpio), channels: channels.collect() }
+    }
+
+    /// The chip, unless `pin` has PWM: a request of the line would take the pin from its channel.
+    pub(super) fn input(&self, pin: u8) -> Result<&Chip, Fault> {
+        if self.channels.contains_key(&pin) {
+            let reason = format!("pin {pin} is no input: `pwm` in [board] of host.toml names it");
+            return Err(Fault::Invalid(reason));
+        }
+        Ok(&self.chip)
+    }
+
+    pub(super) fn write(&self, pin: u8, high: bool) -> Result<(), Fault> {
+        self.drive(pin, LEVEL_HZ, high.into())
+    }
+
+    pub(super) fn pwm(&self, pin: u8, frequency_hz: u32, duty: f64) -> Result<(), Fault> {
+        let channel = self.channels.get(&pin).ok_or_else(|| {
+            Fault::Absent(format!(
+                "pin {pin} has no PWM; name its channel with `pwm` in [board] of host.toml"
+            ))
+        })?;
+        pwm::set(channel, frequency_hz, duty)
+    }
+
+    /// A pin without PWM is high for any duty above 0. That suits a relay, and a buzzer with its own tone.
+    pub(super) fn drive(&self, pin: u8, frequency_hz: u32, duty: f64) -> Result<(), Fault> {
+        match self.channels.get(&pin) {
+            Some(channel) => pwm::set(channel, frequency_hz, duty),
+            None => self.chip.write(pin, duty > 0.0),
+        }
+    }
+}

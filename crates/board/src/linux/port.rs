@@ -1,0 +1,148 @@
+//! A device whose callers take turns, and wait for a limited time.
+//!
+//! Nothing can interrupt a call that hangs in a driver of the kernel. So a transfer runs on a thread of
+//! its own, and its caller leaves at the deadline. The thread keeps the turn until the kernel returns.
+//! A device therefore has at most one thread, and no transfer begins after its caller has left.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::path::{Path, PathBuf};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use crate::{Fault, lock};
+
+/// A transfer may take this much longer than its bytes and its delays need.
+pub(super) const SLACK: Duration = Duration::from_secs(1);
+/// How long a caller waits for the transfers before it. The delays of one conversation fit in.
+const TURN_MAX: Duration = Duration::from_millis(2500);
+
+/// The file at `path`, with its state `D`.
+pub(super) struct Port<D> {
+    path: Arc<Path>,
+    device: Arc<Mutex<D>>,
+    turns: Arc<Turns>,
+}
+
+#[derive(Default)]
+struct Turns {
+    queue: Mutex<Queue>,
+    changed: Condvar,
+}
+
+/// First come, first served: a plugin that floods a bus cannot starve the others.
+#[derive(Default)]
+struct Queue {
+    /// The deadline of the transfer that runs.
+    running: Option<Instant>,
+    waiting: VecDeque<u64>,
+    tickets: u64,
+}
+
+/// The right to use the device.
+struct Turn(Arc<Turns>);
+
+impl<D: Default + Send + 'static> Port<D> {
+    pub(super) fn new(path: &Path) -> Port<D> {
+        Port { path: path.into(), device: Arc::default(), turns: Arc::default() }
+    }
+
+    /// Does `work` when the device is free. From then on, the caller waits at most for `within`.
+    pub(super) fn run<T: Send + 'static>(
+        &self,
+        within: Duration,
+        work: impl FnOnce(&Path, &mut D) -> Result<T, Fault> + Send + 'static,
+    ) -> Result<T, Fault> {
+        let turn = self.take_turn(within)?;
+        let (path, device) = (Arc::clone(&self.path), Arc::clone(&self.device));
+        let (answer, answered) = mpsc::sync_channel(1);
+        let transfer = move || {
+            let result = work(&path, &mut lock(&device));
+            // The caller's next transfer must find the device free.
+            drop((device, turn));
+            answer.send(result).ok();
+        };
+        let thread = thread::Builder::new().name("board".into()).spawn(transfer);
+        thread.map_err(|error| self.broken(&format!("no thread for the transfer: {error}")))?;
+        match answered.recv_timeout(within) {
+            Ok(result) => result,
+            Err(RecvTimeoutError::Timeout) => Err(self.hangs()),
+            Err(RecvTimeoutError::Disconnected) => Err(self.broken("the transfer has panicked")),
+        }
+    }
+
+    fn take_turn(&self, within: Duration) -> Result<Turn, Fault> {
+        let patience = Instant::now() + TURN_MAX;
+        let mut queue = lock(&self.turns.queue);
+        queue.tickets += 1;
+        let ticket = queue.tickets;
+        queue.waiting.push_back(ticket);
+        let taken = loop {
+            let now = Instant::now();
+            let until = match queue.running {
+                None if queue.waiting.front() == Some(&ticket) => {
+                    queue.running = Some(now + within);
+                    break Ok(Turn(Arc::clone(&self.turns)));
+                }
+                Some(deadline) if deadline <= now => break Err(self.hangs()),
+                _ if patience <= now => {
+                    break Err(self.broken("other plugins keep it busy; poll them less often"));
+                }
+                running => running.map_or(patience, |deadline| deadline.min(patience)),
+            };
+            let woken = self.turns.changed.wait_timeout(queue, until - now);
+            queue = woken.unwrap_or_else(PoisonError::into_inner).0;
+        };
+        queue.waiting.retain(|other| *other != ticket);
+        self.turns.changed.notify_all();
+        taken
+    }
+
+    fn hangs(&self) -> Fault {
+        self.broken(
+            "a transfer has not ended in time; check the wires and the power of its devices",
+        )
+    }
+
+    fn broken(&self, reason: &str) -> Fault {
+        Fault::Broken(format!("{}: {reason}", self.path.display()))
+    }
+}
+
+impl Drop for Turn {
+    fn drop(&mut self) {
+        lock(&self.0.queue).running = None;
+        self.0.changed.notify_all();
+    }
+}
+
+/// One port for each file, so that two names of a bus share its turns.
+pub(super) struct Ports<D>(Mutex<BTreeMap<PathBuf, Arc<Port<D>>>>);
+
+impl<D: Default + Send + 'static> Ports<D> {
+    pub(super) fn new() -> Ports<D> {
+        Ports(Mutex::default())
+    }
+
+    pub(super) fn at(&self, path: &Path) -> Arc<Port<D>> {
+        let mut ports = lock(&self.0);
+        Arc::clone(ports.entry(path.into()).or_insert_with(|| Arc::new(Port::new(path))))
+    }
+}
+
+/// Does `work` with the file in `slot`, and opens the file first if the slot is empty. A fault closes the
+/// file: the device may have been unplugged, and comes back as a new file.
+pub(super) fn with_open<F, T>(
+    slot: &mut Option<F>,
+    open: impl FnOnce() -> Result<F, Fault>,
+    work: impl FnOnce(&mut F) -> Result<T, Fault>,
+) -> Result<T, Fault> {
+    let mut file = slot.take().map_or_else(open, Ok)?;
+    let done = work(&mut file)?;
+    *slot = Some(file);
+    Ok(done)
+}
+
+#[cfg(test)]
+mod tests;

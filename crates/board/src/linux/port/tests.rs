@@ -1,0 +1,81 @@
+#![allow(clippy::unwrap_used)]
+
+use super::*;
+
+const LONG: Duration = Duration::from_secs(60);
+
+type Log = Port<Vec<u32>>;
+
+/// Runs a transfer that ends when the sender is dropped.
+fn blocked(port: &Log, within: Duration, end: mpsc::Receiver<()>) -> Result<(), Fault> {
+    port.run(within, move |_, _| end.recv().or(Ok(())))
+}
+
+fn note(port: &Log, number: u32) -> Result<Vec<u32>, Fault> {
+    port.run(LONG, move |_, log| {
+        log.push(number);
+        Ok(log.clone())
+    })
+}
+
+fn until(port: &Log, holds: impl Fn(&Queue) -> bool) {
+    let begun = Instant::now();
+    while !holds(&lock(&port.turns.queue)) {
+        assert!(begun.elapsed() < LONG);
+        thread::sleep(Duration::from_millis(1));
+    }
+}
+
+#[test]
+fn behind_a_transfer_that_hangs_nothing_piles_up() {
+    let port = Log::new(Path::new("/dev/i2c-7"));
+    let (release, end) = mpsc::channel();
+    let fault = blocked(&port, Duration::from_millis(20), end).unwrap_err();
+    assert!(fault.to_string().starts_with("/dev/i2c-7: a transfer has not ended in time"));
+    for number in 0..1000 {
+        assert_eq!(note(&port, number), Err(fault.clone()));
+    }
+    assert!(lock(&port.turns.queue).waiting.is_empty());
+    assert_eq!(Arc::strong_count(&port.device), 2, "the port, and one thread");
+    drop(release);
+    until(&port, |queue| queue.running.is_none());
+    assert_eq!(note(&port, 7), Ok(vec![7]), "no refused transfer runs late");
+}
+
+#[test]
+fn callers_get_their_turns_in_the_order_of_their_calls() {
+    let port = &Log::new(Path::new("bus"));
+    let (release, end) = mpsc::channel();
+    thread::scope(|scope| {
+        scope.spawn(|| blocked(port, LONG, end));
+        until(port, |queue| queue.running.is_some());
+        for number in 0..4 {
+            scope.spawn(move || note(port, number));
+            until(port, |queue| queue.waiting.len() > number as usize);
+        }
+        drop(release);
+    });
+    assert_eq!(note(port, 4), Ok(vec![0, 1, 2, 3, 4]));
+}
+
+#[test]
+fn a_caller_waits_for_a_long_transfer_only_so_long() {
+    let port = &Log::new(Path::new("bus"));
+    let (release, end) = mpsc::channel();
+    thread::scope(|scope| {
+        scope.spawn(|| blocked(port, LONG, end));
+        until(port, |queue| queue.running.is_some());
+        let begun = Instant::now();
+        assert!(note(port, 0).unwrap_err().to_string().contains("keep it busy"));
+        assert!(begun.elapsed() >= TURN_MAX);
+        drop(release);
+    });
+}
+
+#[test]
+fn a_panic_is_a_fault_and_frees_the_device() {
+    let port = Log::new(Path::new("bus"));
+    assert!(port.run::<()>(LONG, |_, _| panic!("in a library")).is_err());
+    until(&port, |queue| queue.running.is_none());
+    assert_eq!(note(&port, 1), Ok(vec![1]));
+}

@@ -1,0 +1,81 @@
+//! The levels and edges of the simulated pins.
+
+use std::time::Duration;
+
+use super::fault::DeviceFault;
+use super::parts::{Bus, DHT22_PIN, State};
+use crate::tally::Tally;
+
+/// A line of the board's pins, as the host left it.
+#[derive(Clone, Copy, Default)]
+pub(super) enum Line {
+    /// Nobody holds it, and a resistor pulls it up.
+    #[default]
+    Free,
+    Held(bool),
+    Switched {
+        frequency_hz: u32,
+        duty: f64,
+    },
+}
+
+/// The edges of a line, from the first wait on.
+#[derive(Clone, Copy)]
+pub(super) struct Watch {
+    tally: Tally,
+    /// The level and the time at the last look.
+    high: bool,
+    at: Duration,
+}
+
+impl State {
+    pub(super) fn is_high(&self, place: usize, now: Duration) -> bool {
+        match self.lines[place] {
+            Line::Free => {
+                place != usize::from(DHT22_PIN)
+                    || self.fault(Bus::Gpio(DHT22_PIN)) != Some(DeviceFault::Stuck)
+            }
+            Line::Held(high) => high,
+            Line::Switched { frequency_hz, duty } => cycles(now, frequency_hz).fract() < duty,
+        }
+    }
+
+    pub(super) fn set_line(&mut self, place: usize, line: Line, now: Duration) {
+        self.look(place, now);
+        self.lines[place] = line;
+        self.look(place, now);
+    }
+
+    /// The edges of a line until `now`. The first call begins to count.
+    pub(super) fn tally(&mut self, place: usize, now: Duration) -> &mut Tally {
+        self.look(place, now);
+        let first = Watch { tally: Tally::default(), high: self.is_high(place, now), at: now };
+        &mut self.watches[place].get_or_insert(first).tally
+    }
+
+    /// Counts the edges since the last look.
+    pub(super) fn look(&mut self, place: usize, now: Duration) {
+        let (line, high) = (self.lines[place], self.is_high(place, now));
+        let Some(watch) = &mut self.watches[place] else { return };
+        if let Line::Switched { frequency_hz, duty } = line
+            && 0.0 < duty
+            && duty < 1.0
+        {
+            // The level alone misses a pulse between two looks.
+            let (from, to) = (cycles(watch.at, frequency_hz), cycles(now, frequency_hz));
+            for (level, phase) in [(true, 0.0), (false, duty)] {
+                if (to - phase).floor() > (from - phase).floor() {
+                    watch.tally.add(level);
+                }
+            }
+        }
+        if high != watch.high {
+            watch.tally.add(high);
+        }
+        (watch.high, watch.at) = (high, now);
+    }
+}
+
+fn cycles(time: Duration, frequency_hz: u32) -> f64 {
+    time.as_secs_f64() * f64::from(frequency_hz)
+}

@@ -1,0 +1,84 @@
+//! Devices that are missing, are something else, or hang.
+
+use std::io::Write as _;
+use std::time::{Duration, Instant};
+use std::{fs, thread};
+
+use althing_board::linux::Wiring;
+use althing_board::{Board, Colour, Fault, Linux, Slope, Step};
+
+use crate::pwm::{channel, shown};
+use crate::uart::{plug, receive};
+use crate::{assert_says, pipe, strip, until, wiring};
+
+#[test]
+fn a_missing_device_names_its_file_and_the_remedy() {
+    let dir = tempfile::tempdir().unwrap();
+    let board = Linux::new(Wiring { strip: strip(dir.path(), "leds"), ..wiring(dir.path()) });
+    for (result, file, remedy) in [
+        (board.i2c(0x48, &[Step::Read(1)]).map(drop), "i2c", "dtparam=i2c_arm=on"),
+        (board.spi(&[0]).map(drop), "spi", "dtparam=spi=on"),
+        (board.show_leds(&[Colour::default()]), "leds", "`led_spi`"),
+        (board.uart_read(1).map(drop), "uart", "enable_uart=1"),
+        (board.gpio_read(4).map(drop), "gpiochip", "`gpio`"),
+        (board.gpio_wait(4, Slope::Both, Duration::ZERO).map(drop), "gpiochip", "`gpio`"),
+    ] {
+        assert!(matches!(result, Err(Fault::Absent(_))), "{result:?}");
+        assert_says(result, &[dir.path().join(file).to_str().unwrap(), remedy]);
+    }
+    assert_says(board.beep(440, 1), &["no buzzer", "`buzzer`"]);
+    assert_says(board.fan(1.0), &["no fan", "`fan`"]);
+}
+
+#[test]
+fn a_file_that_is_no_device_is_named_and_stays_as_it_is() {
+    let dir = tempfile::tempdir().unwrap();
+    let files = ["i2c", "spi", "gpiochip", "uart"].map(|name| dir.path().join(name));
+    files.iter().for_each(|file| fs::write(file, "notes").unwrap());
+    let board = Linux::new(wiring(dir.path()));
+    assert_says(board.i2c(0x48, &[Step::Write(vec![1])]), &["i2c: is another kind of file"]);
+    assert_says(board.spi(&[1]), &["spi: is another kind of file"]);
+    assert_says(board.gpio_write(4, true), &["gpiochip: is another kind of file"]);
+    assert_says(board.uart_write(&[1]), &["uart: ", "`uart`"]);
+    assert!(files.iter().all(|file| fs::read(file).unwrap() == b"notes"));
+}
+
+#[test]
+fn no_plugin_sends_on_the_bus_of_the_strip() {
+    let dir = tempfile::tempdir().unwrap();
+    let board = Linux::new(Wiring { strip: strip(dir.path(), "spi"), ..wiring(dir.path()) });
+    assert_says(board.spi(&[1]), &["the LED strip has this bus"]);
+    assert!(matches!(board.show_leds(&[Colour::default(); 4]), Err(Fault::Invalid(_))));
+}
+
+#[test]
+fn a_device_that_hangs_in_the_kernel_fails_in_time_and_the_others_go_on() {
+    let dir = tempfile::tempdir().unwrap();
+    let (hung, sound) = (channel(dir.path(), "pwm0"), channel(dir.path(), "pwm1"));
+    pipe(&hung.join("period"));
+    let mut device = plug(&dir.path().join("uart"));
+    let pwm = [(18, hung.clone()), (19, sound)].into();
+    let board = Linux::new(Wiring { pwm, fan: Some(18), ..wiring(dir.path()) });
+    let hangs = |speed| assert_says(board.fan(speed), &["pwm0", "has not ended in time"]);
+
+    let begun = Instant::now();
+    thread::scope(|scope| {
+        for _ in 0..4 {
+            scope.spawn(|| hangs(0.5));
+        }
+    });
+    (0..100).for_each(|_| hangs(1.0));
+    assert!(begun.elapsed() < Duration::from_secs(10), "only the first calls wait");
+    board.gpio_pwm(19, 50, 0.5).unwrap();
+    board.uart_read(1).unwrap();
+    device.write_all(b"on").unwrap();
+    assert_eq!(receive(&board, 2), b"on");
+
+    let mut release = fs::File::options().write(true).open(hung.join("period")).unwrap();
+    fs::remove_file(hung.join("period")).unwrap();
+    fs::write(hung.join("period"), "0").unwrap();
+    release.write_all(b"0").unwrap();
+    drop(release);
+    until("the device to work again", || board.fan(0.25).is_ok());
+    assert_eq!(shown(&hung), ["40000", "10000", "1"]);
+}

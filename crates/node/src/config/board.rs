@@ -1,0 +1,244 @@
+//! `[board]`: the hardware that plugins reach.
+
+use althing_board::linux::{self, Buses, LedChip, Strip, Wiring};
+use althing_board::{Linux, Simulated, check};
+use althing_protocol::{Error, Result};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+/// With a slower clock, a transfer would hold the bus for seconds.
+const SPI_HZ: RangeInclusive<u32> = 10_000..=250_000_000;
+const SPI_MODES: RangeInclusive<u32> = 0..=3;
+
+section! {
+    /// `[board]`: sensors and lights of this machine. Only the kind `linux` uses the other keys.
+    Board {
+        /// What hardware there is.
+        kind: BoardKind = BoardKind::None,
+        /// The I²C bus of a plugin that names no bus.
+        i2c: PathBuf = Buses::default().i2c,
+        /// Its SPI bus.
+        spi: PathBuf = Buses::default().spi,
+        /// The clock of that bus.
+        spi_hz: u32 = Buses::default().spi_hz,
+        /// Polarity and phase of that clock.
+        spi_mode: u8 = Buses::default().spi_mode,
+        /// Its serial line.
+        uart: PathBuf = Buses::default().uart,
+        /// The speed of that line, until a plugin sets another speed.
+        baud: u32 = Buses::default().baud,
+        /// More buses, by name.
+        buses: BTreeMap<String, Bus> = BTreeMap::new(),
+        /// The GPIO chip.
+        gpio: PathBuf = Wiring::default().gpio,
+        /// For each pin with hardware PWM, the folder of its channel.
+        pwm: BTreeMap<String, PathBuf> = BTreeMap::new(),
+        /// The chip in the LEDs of the strip.
+        leds: Leds = Leds::None,
+        /// LEDs of the strip.
+        led_count: u32 = 8,
+        /// The SPI bus of the strip.
+        led_spi: PathBuf = Buses::default().spi,
+        /// The pin of the buzzer.
+        buzzer: Pin = Pin(None),
+        /// The pin of the fan.
+        fan: Pin = Pin(None),
+    }
+}
+
+section! {
+    /// `[board.buses.NAME]`: each key stands in place of the same key of `[board]`.
+    Bus {
+        /// As `board.i2c`.
+        i2c: Option<PathBuf> = None,
+        /// As `board.spi`.
+        spi: Option<PathBuf> = None,
+        /// As `board.spi_hz`.
+        spi_hz: Option<u32> = None,
+        /// As `board.spi_mode`.
+        spi_mode: Option<u8> = None,
+        /// As `board.uart`.
+        uart: Option<PathBuf> = None,
+        /// As `board.baud`.
+        baud: Option<u32> = None,
+    }
+}
+
+/// `board.kind`: the hardware that plugins reach.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum BoardKind {
+    /// None: no plugin runs.
+    None,
+    /// The computer itself: its temperature, load and memory.
+    Machine,
+    /// Devices that are made up.
+    Simulated,
+    /// The buses and pins of this computer.
+    Linux,
+}
+
+impl BoardKind {
+    /// As the configuration spells it.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::None => "none",
+            Self::Machine => "machine",
+            Self::Simulated => "simulated",
+            Self::Linux => "linux",
+        }
+    }
+}
+
+/// `board.leds`: the chip in the LEDs of the strip.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Leds {
+    /// The board has no strip.
+    None,
+    /// One wire.
+    #[serde(alias = "ws2812b")]
+    Ws2812,
+    /// Clock and data.
+    Apa102,
+}
+
+/// The number of a pin, or `"none"`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(try_from = "toml::Value", into = "toml::Value")]
+pub struct Pin(pub Option<u8>);
+
+impl TryFrom<toml::Value> for Pin {
+    type Error = String;
+
+    fn try_from(value: toml::Value) -> Result<Self, String> {
+        match value.as_integer().and_then(|number| u8::try_from(number).ok()) {
+            None if value.as_str() != Some("none") => {
+                Err(format!("{value} is no pin; use a number from 0 to 255, or \"none\""))
+            }
+            pin => Ok(Self(pin)),
+        }
+    }
+}
+
+impl From<Pin> for toml::Value {
+    fn from(pin: Pin) -> Self {
+        pin.0.map_or_else(|| "none".into(), Self::from)
+    }
+}
+
+/// A board, and the same board again if it is simulated.
+type Opened = (Arc<dyn althing_board::Board>, Option<Arc<Simulated>>);
+
+impl Board {
+    /// The board of this machine, unless its kind is `none`. A device that is missing is no error here.
+    pub(crate) fn open(&self) -> Result<Option<Opened>> {
+        Ok(Some(match self.kind {
+            BoardKind::None => return Ok(None),
+            BoardKind::Machine => (Arc::new(althing_drivers::Machine), None),
+            BoardKind::Linux => (Arc::new(Linux::new(self.wiring()?)), None),
+            BoardKind::Simulated => {
+                let simulated = Arc::new(Simulated::new());
+                (simulated.clone(), Some(simulated))
+            }
+        }))
+    }
+
+    /// Checks the keys for every kind, so a file that passes a simulation starts on the real board too.
+    pub(super) fn check(&self) -> Result<()> {
+        self.wiring().map(drop)
+    }
+
+    fn wiring(&self) -> Result<Wiring> {
+        if let (Pin(Some(pin)), true) = (self.fan, self.fan == self.buzzer) {
+            return Err(Error::invalid(format!(
+                "board.fan {pin}: board.buzzer has this pin too; give each a pin of its own"
+            )));
+        }
+        let buses = self.buses("board", &Bus::default())?;
+        let named = self.buses.iter().map(|(name, bus)| {
+            let section = format!("board.buses.{name}");
+            if *bus == Bus::default() {
+                return Err(Error::invalid(format!("{section}: is empty; set i2c, spi or uart")));
+            }
+            Ok((name.clone(), self.buses(&section, bus)?))
+        });
+        Ok(Wiring {
+            buses,
+            named: named.collect::<Result<_>>()?,
+            gpio: file("board.gpio", &self.gpio)?,
+            pwm: self.channels()?,
+            strip: self.strip()?,
+            buzzer: self.buzzer.0,
+            fan: self.fan.0,
+            ..Wiring::default()
+        })
+    }
+
+    /// The keys of `bus`, and those of `[board]` for the rest.
+    fn buses(&self, section: &str, bus: &Bus) -> Result<Buses> {
+        let key = |name| format!("{section}.{name}");
+        let buses = Buses {
+            i2c: file(&key("i2c"), bus.i2c.as_ref().unwrap_or(&self.i2c))?,
+            spi: file(&key("spi"), bus.spi.as_ref().unwrap_or(&self.spi))?,
+            spi_hz: bus.spi_hz.unwrap_or(self.spi_hz),
+            spi_mode: bus.spi_mode.unwrap_or(self.spi_mode),
+            uart: file(&key("uart"), bus.uart.as_ref().unwrap_or(&self.uart))?,
+            baud: bus.baud.unwrap_or(self.baud),
+        };
+        within(&key("spi_hz"), buses.spi_hz, SPI_HZ)?;
+        within(&key("spi_mode"), buses.spi_mode.into(), SPI_MODES)?;
+        within(&key("baud"), buses.baud, check::BAUD)?;
+        Ok(buses)
+    }
+
+    fn channels(&self) -> Result<BTreeMap<u8, PathBuf>> {
+        let mut channels = BTreeMap::new();
+        for (name, folder) in &self.pwm {
+            let key = format!("board.pwm.{name}");
+            let refuse = |reason: &str| Err(Error::invalid(format!("{key}: {reason}")));
+            let Ok(pin) = name.parse::<u8>() else {
+                return refuse("names no pin; use a number from 0 to 255");
+            };
+            if !folder.is_absolute() || linux::pwm_channel(folder).is_none() {
+                return refuse("is no channel; use a folder like /sys/class/pwm/pwmchip0/pwm0");
+            }
+            if channels.iter().any(|(other, taken)| *other == pin || taken == folder) {
+                return refuse("repeats a pin or a channel; give each pin one channel of its own");
+            }
+            channels.insert(pin, folder.clone());
+        }
+        Ok(channels)
+    }
+
+    fn strip(&self) -> Result<Option<Strip>> {
+        let chip = match self.leds {
+            Leds::None => return Ok(None),
+            Leds::Ws2812 => LedChip::Ws2812,
+            Leds::Apa102 => LedChip::Apa102,
+        };
+        within("board.led_count", self.led_count, 1..=linux::LEDS_MAX as u32)?;
+        let spi = file("board.led_spi", &self.led_spi)?;
+        Ok(Some(Strip { chip, spi, count: self.led_count as usize }))
+    }
+}
+
+fn file(key: &str, path: &Path) -> Result<PathBuf> {
+    if path.is_absolute() {
+        return Ok(path.to_owned());
+    }
+    Err(Error::invalid(format!("{key} {path:?}: is no full path; name the device's file in /dev")))
+}
+
+fn within(key: &str, value: u32, range: RangeInclusive<u32>) -> Result<()> {
+    if range.contains(&value) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!("{key} {value}: use {} to {}", range.start(), range.end())))
+}
+
+#[cfg(test)]
+mod tests;

@@ -7,6 +7,7 @@ use include_dir::{Dir, include_dir};
 use std::{
     fs,
     path::{Path, PathBuf},
+    time::SystemTime,
 };
 
 static SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../plugins");
@@ -16,6 +17,9 @@ pub(crate) const INTERPRETER: &str = "python";
 
 /// A file of a machine's folder: names of plugins, a line each.
 const INSTALLED: &str = "installed-once";
+
+/// Endings of the files of plugins.
+pub(crate) const ENDINGS: [&str; 2] = ["py", "wasm"];
 
 /// A shipped plugin.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -84,7 +88,7 @@ impl Folder {
 
     /// Whether it has a plugin called `name`.
     pub(crate) fn has(&self, name: &str) -> bool {
-        ["py", "wasm"].iter().any(|ending| self.0.join(name).with_extension(ending).is_file())
+        ENDINGS.iter().any(|ending| self.0.join(name).with_extension(ending).is_file())
     }
 
     /// The shipped plugins that were ever installed here.
@@ -113,29 +117,31 @@ impl Folder {
         write(&self.0.join(INSTALLED), (names.join("\n") + "\n").as_bytes())
     }
 
-    /// Puts the file `name` in. The node finds it at its next cycle.
+    /// Puts the plugin `name` in, as a file with this `ending`. The node reloads the plugin, even if the
+    /// bytes are the same. There is no moment without a file, in which the node would unload the plugin.
     ///
     /// # Errors
     /// Those of the file system.
-    pub(crate) fn put(&self, name: &str, bytes: &[u8]) -> Result<()> {
-        write(&self.0.join(name), bytes)
+    pub(crate) fn put(&self, name: &str, ending: &str, bytes: &[u8]) -> Result<()> {
+        let path = self.0.join(name).with_extension(ending);
+        if fs::read(&path).is_ok_and(|old| old == bytes) {
+            let touched = fs::File::open(&path).and_then(|it| it.set_modified(SystemTime::now()));
+            touched.map_err(|error| file_error(&path, &error))?;
+        }
+        write(&path, bytes)?;
+        // Of two files with one name, only one can run.
+        let mut others = ENDINGS.iter().filter(|other| **other != ending);
+        others.try_for_each(|other| remove(&path.with_extension(other)))
     }
 
-    /// Removes the plugin `name`. Whether there was one.
+    /// Removes the plugin `name`. Its settings and its saved state stay.
     ///
     /// # Errors
     /// Those of the file system.
-    pub(crate) fn remove(&self, name: &str) -> Result<bool> {
-        let mut existed = false;
-        for ending in ["py", "wasm"] {
-            let path = self.0.join(name).with_extension(ending);
-            match fs::remove_file(&path) {
-                Ok(()) => existed = true,
-                Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
-                Err(error) => return Err(file_error(&path, &error)),
-            }
-        }
-        Ok(existed)
+    pub(crate) fn remove(&self, name: &str) -> Result<()> {
+        ENDINGS.iter().try_for_each(|ending| remove(&self.0.join(name).with_extension(ending)))?;
+        // With this file, the node would go on with the series `running`.
+        remove(&self.0.join("saved").join(name).with_extension("running"))
     }
 
     /// Puts the interpreter for Python in.
@@ -144,6 +150,13 @@ impl Folder {
     /// Those of the file system.
     pub(crate) fn put_interpreter(&self, bytes: &[u8]) -> Result<()> {
         write(&self.0.join("interpreters/python.wasm"), bytes)
+    }
+}
+
+fn remove(path: &Path) -> Result<()> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => Err(file_error(path, &error)),
+        _ => Ok(()),
     }
 }
 
@@ -178,9 +191,12 @@ mod tests {
         assert!(Folder::of(data.path()).unwrap_err().message.contains("--data"));
         fs::create_dir(data.path().join("realm")).unwrap();
         let folder = Folder::of(data.path()).unwrap();
-        folder.put("a.py", b"pass").unwrap();
+        folder.put("a", "wasm", b"").unwrap();
+        folder.put("a", "py", b"pass").unwrap();
+        assert!(!data.path().join("plugins/a.wasm").exists());
         assert!(folder.has("a") && !folder.has("b"));
-        assert_eq!((folder.remove("a").unwrap(), folder.remove("a").unwrap()), (true, false));
+        folder.remove("a").unwrap();
+        assert!(!folder.has("a"));
         for name in ["a", "b", "a"] {
             folder.note(name).unwrap();
         }

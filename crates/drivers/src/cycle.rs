@@ -1,138 +1,235 @@
-//! One cycle: poll the drivers, all at once; update the displays; show the LEDs; hand the readings on.
+//! The clock of the plugins. A cycle polls the drivers, hands their readings on together, updates the
+//! displays, and shows the LEDs. This thread only gives orders and takes answers, so no plugin can hold it up.
 
 use crate::{
-    drivers::{Options, Shared},
-    folder,
-    instance::Loader,
-    latest::now_us,
-    lights::{Light, Row},
+    drivers::Shared,
     limits,
-    operations::PluginShown,
-    plugin::Plugin,
+    plugin::Order,
+    roster::{Call, Roster, Seat},
+    shown::Card,
 };
 use althing_readings::Measurement;
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    sync::{
+        Arc,
+        mpsc::{Receiver, SyncSender},
+    },
+    time::{Duration, Instant},
+};
 
-/// The plugins, and what they have in common.
-pub(crate) struct Cycle {
-    options: Options,
-    loader: Arc<Loader>,
-    shared: Arc<Shared>,
-    plugins: Vec<Plugin>,
-    row: Row,
+/// What the cycle is told. The texts are names of plugins.
+pub(crate) enum Event {
+    /// A new version has taken over.
+    Started(String),
+    /// The plugin has news before its interval ends.
+    Due(String),
+    Polled(String, Vec<Measurement>),
+    Updated(String),
+    Ended(String),
+    /// The node stops.
+    Stop,
 }
 
-impl Cycle {
-    pub(crate) fn new(options: Options, loader: Loader, shared: Arc<Shared>) -> Self {
-        let row = Row::new(options.board.led_count());
-        let loader = Arc::new(loader);
-        Self { options, loader, shared, plugins: Vec::new(), row }
-    }
+pub(crate) struct Cycle<R> {
+    shared: Arc<Shared>,
+    roster: Roster,
+    record: R,
+    /// Wakes the thread that writes the LEDs.
+    leds: SyncSender<()>,
+    /// All intervals count from here. So polls that fall due together make one entry of the log.
+    epoch: Instant,
+    ticked: Instant,
+    next_tick: Instant,
+    next_look: Instant,
+    /// Readings that wait for those of other plugins, and the end of that wait.
+    readings: Vec<Measurement>,
+    readings_until: Option<Instant>,
+    /// The polls under way are those of a cycle.
+    is_in_cycle: bool,
+    /// Until then, the LEDs wait for displays.
+    leds_until: Option<Instant>,
+}
 
-    /// Runs one. What was measured.
-    pub(crate) fn run(&mut self) -> Vec<Measurement> {
-        self.look();
-        for plugin in &mut self.plugins {
-            plugin.tend(&self.loader);
+impl<R: Fn(Vec<Measurement>)> Cycle<R> {
+    pub(crate) fn new(shared: Arc<Shared>, record: R, leds: SyncSender<()>) -> Self {
+        let now = Instant::now();
+        Self {
+            roster: Roster::new(Arc::clone(&shared)),
+            shared,
+            record,
+            leds,
+            epoch: now,
+            ticked: now,
+            next_tick: now,
+            next_look: now,
+            readings: Vec::new(),
+            readings_until: None,
+            is_in_cycle: false,
+            leds_until: None,
         }
-        let measured = self.poll();
-        self.shared.latest.add(&measured);
-        self.update();
-        self.show_leds();
-        self.publish();
-        measured
     }
 
-    /// Looks for plugins that came, changed or went.
-    fn look(&mut self) {
-        let files = match folder::list(&self.options.dir) {
-            Ok(files) => files,
-            Err(error) => {
-                let dir = self.options.dir.display();
-                tracing::warn!(%dir, %error, "the folder of plugins cannot be read");
-                return;
-            }
-        };
-        let mut before: BTreeMap<String, Plugin> =
-            self.plugins.drain(..).map(|plugin| (plugin.file.name.clone(), plugin)).collect();
-        let plugin = |file: folder::File| match before.remove(&file.name) {
-            Some(mut plugin) => {
-                if plugin.file != file {
-                    plugin.change(file);
+    pub(crate) fn run(mut self, events: &Receiver<Event>) {
+        loop {
+            self.step(Instant::now());
+            let waits = self.readings_until.into_iter().chain(self.leds_until);
+            let wake = waits.fold(self.next_tick.min(self.next_look), Instant::min);
+            let first = events.recv_timeout(wake.saturating_duration_since(Instant::now()));
+            for event in first.into_iter().chain(events.try_iter()) {
+                if matches!(event, Event::Stop) {
+                    return self.end(events);
                 }
-                plugin
-            }
-            None => {
-                let is_off = self.options.off.contains(&file.name);
-                Plugin::new(&self.options.dir, file, is_off)
-            }
-        };
-        self.plugins = files.into_iter().map(plugin).collect();
-    }
-
-    /// Polls all drivers at once. Who is late is ended, and delays nobody further.
-    fn poll(&mut self) -> Vec<Measurement> {
-        let interval = self.options.interval;
-        let within = (interval * 6 / 10).max(limits::POLL_MIN);
-        self.plugins.iter_mut().for_each(|plugin| plugin.called_us = now_us());
-        let begun = self.plugins.iter().map(|plugin| plugin.running()?.poll(within));
-        let begun: Vec<_> = begun.collect();
-        let done: Vec<_> = begun.into_iter().map(|call| call.map(|call| call.wait())).collect();
-        let mut measured = Vec::new();
-        let mut lights = Vec::<Light>::new();
-        for (plugin, done) in self.plugins.iter_mut().zip(done) {
-            match done {
-                Some(Ok(mut done)) => {
-                    lights.append(&mut done.lights);
-                    measured.extend(plugin.measured(done, interval));
-                    continue;
-                }
-                Some(Err(ended)) => plugin.ended(&ended),
-                None => {}
-            }
-            measured.extend(plugin.missing(interval));
-        }
-        self.row.apply(&lights);
-        measured
-    }
-
-    fn update(&mut self) {
-        let within = (self.options.interval * 3 / 10).max(limits::POLL_MIN);
-        let latest = self.shared.latest.all();
-        let begun = self.plugins.iter().map(|plugin| plugin.running()?.update(within, &latest));
-        let begun: Vec<_> = begun.collect();
-        let done: Vec<_> = begun.into_iter().map(|call| call.map(|call| call.wait())).collect();
-        for (plugin, done) in self.plugins.iter_mut().zip(done) {
-            match done {
-                Some(Ok(done)) => {
-                    self.row.apply(&done.lights);
-                    plugin.called(&done);
-                }
-                Some(Err(ended)) => plugin.ended(&ended),
-                None => {}
+                self.take(event);
             }
         }
     }
 
-    fn show_leds(&mut self) {
-        let shown = self.row.take().map(|colours| self.options.board.show_leds(colours));
-        if let Some(Err(error)) = shown {
-            tracing::warn!(%error, "the LEDs do not show what they should");
+    fn step(&mut self, now: Instant) {
+        let looks = now >= self.next_look;
+        if looks {
+            self.roster.look();
+            self.next_look = Instant::now() + limits::LOOK_EVERY;
+        }
+        // A reload may have brought a shorter interval.
+        if looks || now >= self.next_tick {
+            self.tick(now);
+        }
+        let gathered = Instant::now() + self.shared.gather();
+        for seat in self.roster.seats.values_mut().filter(|seat| !seat.is_leaving) {
+            if begin(&mut seat.poll, &seat.card, Order::Poll) {
+                self.readings_until.get_or_insert(gathered);
+            }
+        }
+        if self.is_over(self.readings_until, now, |seat| &mut seat.poll) {
+            self.hand_on();
+            for seat in self.roster.seats.values_mut().filter(|seat| !seat.is_leaving) {
+                begin(&mut seat.update, &seat.card, Order::Update);
+            }
+            if std::mem::take(&mut self.is_in_cycle) {
+                self.leds_until.get_or_insert(gathered);
+            }
+        }
+        if self.leds_until.is_some() && self.is_over(self.leds_until, now, |seat| &mut seat.update)
+        {
+            self.leds_until = None;
+            // If the thread still writes, it takes the newest colours next.
+            let _ = self.leds.try_send(());
         }
     }
 
-    /// Keeps what the plugins save, before all of them end.
-    pub(crate) fn end(&mut self) {
-        self.plugins.iter_mut().for_each(Plugin::save);
+    /// Finds the plugins whose interval has ended since the last tick.
+    fn tick(&mut self, now: Instant) {
+        let (epoch, ticked) = (self.epoch, std::mem::replace(&mut self.ticked, now));
+        let common = self.shared.options.interval;
+        self.is_in_cycle |= end_of(common, epoch, ticked) <= now;
+        self.next_tick = end_of(common, epoch, now);
+        for seat in self.roster.seats.values_mut() {
+            let status = seat.card.status();
+            self.next_tick = self.next_tick.min(end_of(status.interval, epoch, now));
+            if end_of(status.interval, epoch, ticked) <= now {
+                seat.poll.is_due |= !seat.poll.is_under_way && seat.rests_until <= now;
+                seat.update.is_due |= status.is_display;
+            }
+        }
     }
 
-    fn publish(&self) {
-        let pages = self.plugins.iter().filter_map(|plugin| {
-            let instance =
-                plugin.running().filter(|instance| instance.kinds().contains(&"page"))?;
-            Some((plugin.file.name.clone(), Arc::clone(instance)))
-        });
-        let shown = self.plugins.iter().map(PluginShown::of);
-        self.shared.publish(shown.collect(), pages.collect(), self.row.shown());
+    /// Whether the wait for calls of one kind is over. Calls that are late are not waited for again.
+    fn is_over(
+        &mut self,
+        until: Option<Instant>,
+        now: Instant,
+        call: fn(&mut Seat) -> &mut Call,
+    ) -> bool {
+        let mut calls = self.roster.seats.values_mut().map(call);
+        if until.is_some_and(|until| now < until) {
+            return calls.all(|call| !call.is_awaited);
+        }
+        calls.for_each(|call| call.is_awaited = false);
+        true
     }
+
+    /// A cycle is handed on even without readings: the recorder notices silent sensors then.
+    fn hand_on(&mut self) {
+        self.readings_until = None;
+        if self.is_in_cycle || !self.readings.is_empty() {
+            (self.record)(std::mem::take(&mut self.readings));
+        }
+    }
+
+    /// Ends the wait of the readings if some are of `plugin`.
+    fn hand_on_those_of(&mut self, plugin: &str) {
+        if self.readings.iter().any(|reading| reading.plugin == plugin) {
+            (self.record)(std::mem::take(&mut self.readings));
+        }
+    }
+
+    fn take(&mut self, event: Event) {
+        match event {
+            Event::Started(name) => self.with(&name, |seat| {
+                let status = seat.card.status();
+                seat.poll.is_due = true;
+                seat.update.is_due = status.is_display;
+                seat.rests_until = Instant::now() + status.interval / 2;
+            }),
+            Event::Due(name) => self.with(&name, |seat| seat.poll.is_due = true),
+            Event::Polled(name, readings) => {
+                self.with(&name, |seat| seat.poll.end());
+                // The recorder takes one reading of a series at a time.
+                self.hand_on_those_of(&name);
+                self.readings.extend(readings);
+            }
+            Event::Updated(name) => self.with(&name, |seat| seat.update.end()),
+            Event::Ended(name) => {
+                // `althing plugins remove` deletes the readings once the plugin has left the list.
+                self.hand_on_those_of(&name);
+                self.roster.ended(&name);
+            }
+            Event::Stop => {}
+        }
+    }
+
+    fn with(&mut self, name: &str, change: impl FnOnce(&mut Seat)) {
+        if let Some(seat) = self.roster.seat(name) {
+            change(seat);
+        }
+    }
+
+    /// Lets all plugins save their state and end.
+    fn end(mut self, events: &Receiver<Event>) {
+        self.roster.seats.values_mut().for_each(Seat::leave);
+        let until = Instant::now() + limits::STOP_MAX;
+        while !self.roster.seats.is_empty()
+            && let Ok(event) = events.recv_timeout(until.saturating_duration_since(Instant::now()))
+        {
+            self.take(event);
+        }
+        for (_, plugin) in self.roster.seats.keys() {
+            tracing::warn!(plugin, "a plugin does not end in time; its newest state is not saved");
+        }
+        self.hand_on();
+        // The cards refer to what holds them.
+        *self.shared.told() = Default::default();
+    }
+}
+
+/// Gives `order` if the call is due and can begin. Returns whether it did.
+fn begin(call: &mut Call, card: &Card, order: Order) -> bool {
+    let begins = call.is_due && !call.is_under_way;
+    if begins {
+        *call = Call { is_due: false, is_under_way: true, is_awaited: !card.status().is_slow };
+        card.order(order);
+    }
+    begins
+}
+
+impl Call {
+    fn end(&mut self) {
+        (self.is_under_way, self.is_awaited) = (false, false);
+    }
+}
+
+/// The end of the interval in which `time` lies.
+fn end_of(interval: Duration, epoch: Instant, time: Instant) -> Instant {
+    let passed_ns = (time - epoch).as_nanos() % interval.as_nanos().max(1);
+    time + interval - Duration::from_nanos(u64::try_from(passed_ns).unwrap_or_default())
 }

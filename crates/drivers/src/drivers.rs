@@ -1,21 +1,30 @@
-//! The thread of the cycles, and what others may ask of it.
+//! The threads of the plugins, and what others may ask of them.
 
 use crate::{
-    cycle::Cycle,
-    instance::{Instance, Loader},
+    command::Fan,
+    cycle::{Cycle, Event},
     latest::Latest,
-    operations::PluginShown,
+    lights::Lights,
+    limits,
+    loader::Loader,
+    permissions::Permissions,
+    plan::Rank,
+    settings::Settings,
+    shown::{Card, PluginShown},
 };
 use althing_board::{Board, simulated::Simulated};
-use althing_plugins::{Engine, Stop};
+use althing_plugins::Engine;
 use althing_protocol::{Error, Result};
 use althing_readings::Measurement;
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        mpsc::{self, Sender},
+    },
     thread::{self, JoinHandle},
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 /// What the machine's owner chose.
@@ -25,14 +34,18 @@ pub struct Options {
     pub dir: PathBuf,
     /// Where compiled plugins are kept. Nothing else uses it.
     pub cache_dir: PathBuf,
+    /// `permission.toml`. If it is missing, it is written.
+    pub permission_file: PathBuf,
     /// The machine's name in readings.
     pub node: String,
     /// Time from one cycle to the next.
     pub interval: Duration,
-    /// Plugins that are switched off.
-    pub off: BTreeSet<String>,
+    /// The sections `[plugins.NAME]`, by name.
+    pub settings: BTreeMap<String, Settings>,
     /// The hardware.
     pub board: Arc<dyn Board>,
+    /// The value of `board.kind`.
+    pub board_kind: String,
     /// The same board, if it is a simulated one.
     pub simulated: Option<Arc<Simulated>>,
 }
@@ -43,24 +56,29 @@ pub struct Drivers {
     thread: Mutex<Option<JoinHandle<()>>>,
 }
 
-/// What the thread tells others.
+/// What the threads have in common.
 pub(crate) struct Shared {
-    pub(crate) latest: Arc<Latest>,
-    pub(crate) interval: Duration,
-    pub(crate) simulated: Option<Arc<Simulated>>,
+    pub(crate) options: Options,
+    pub(crate) loader: Loader,
+    pub(crate) permissions: Permissions,
+    pub(crate) latest: Latest,
+    pub(crate) lights: Lights,
+    pub(crate) fan: Fan,
+    events: Sender<Event>,
     told: Mutex<Told>,
-    stop: Stop,
 }
 
-#[derive(Default)]
+/// What the last look into the folder found.
+#[derive(Clone, Default)]
 pub(crate) struct Told {
-    pub(crate) plugins: Vec<PluginShown>,
-    pub(crate) pages: BTreeMap<String, Arc<Instance>>,
-    pub(crate) leds: Vec<String>,
+    pub(crate) cards: BTreeMap<Rank, Arc<Card>>,
+    pub(crate) off: BTreeMap<Rank, PluginShown>,
+    pub(crate) notices: Vec<String>,
 }
 
 impl Drivers {
-    /// Starts the cycles. `record` gets what each one measured, which may be nothing, and must not wait.
+    /// Starts the cycles. `record` gets what each one measured, which may be nothing, and must not wait. It
+    /// also gets the readings that come between two cycles.
     ///
     /// # Errors
     /// When the cache cannot be used, or the system gives no thread.
@@ -68,38 +86,21 @@ impl Drivers {
         options: Options,
         record: impl Fn(Vec<Measurement>) + Send + 'static,
     ) -> Result<Self> {
-        let engine = Engine::new(&options.cache_dir)?;
-        let latest = Arc::new(Latest::new(options.node.clone()));
-        let board = Arc::clone(&options.board);
-        let loader = Loader::new(engine, board, Arc::clone(&latest), options.dir.clone())
-            .map_err(|error| Error::internal(format!("interfaces of plugins: {error:#}")))?;
-        let shared = Arc::new(Shared {
-            latest,
-            interval: options.interval,
-            simulated: options.simulated.clone(),
-            told: Mutex::default(),
-            stop: Stop::default(),
-        });
-        let (interval, of_thread) = (options.interval, Arc::clone(&shared));
-        let thread = thread::Builder::new().name("plugins".into()).spawn(move || {
-            let mut cycle = Cycle::new(options, loader, Arc::clone(&of_thread));
-            loop {
-                let begun = Instant::now();
-                record(cycle.run());
-                if of_thread.stop.sleep(interval.saturating_sub(begun.elapsed())) {
-                    cycle.end();
-                    return;
-                }
-            }
-        });
-        let thread = thread
-            .map_err(|error| Error::unavailable(format!("thread of the plugins: {error}")))?;
+        let (events, taken) = mpsc::channel();
+        let shared = Arc::new(Shared::new(options, events)?);
+        // The owner finds the file as soon as the node answers.
+        shared.permissions.look();
+        let (leds, wakes) = mpsc::sync_channel(1);
+        let of_leds = Arc::clone(&shared);
+        spawn("leds", move || wakes.iter().for_each(|()| of_leds.lights.show()))?;
+        let cycle = Cycle::new(Arc::clone(&shared), record, leds);
+        let thread = spawn("plugins", move || cycle.run(&taken))?;
         Ok(Self { shared, thread: Mutex::new(Some(thread)) })
     }
 
-    /// Ends the plugins, after the cycle that runs.
+    /// Lets the plugins save their state, and ends them.
     pub fn stop(&self) {
-        self.shared.stop.tell();
+        self.shared.tell(Event::Stop);
         let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
         if let Some(Err(_)) = thread.map(JoinHandle::join) {
             tracing::error!("the thread of the plugins panicked");
@@ -108,27 +109,48 @@ impl Drivers {
 
     /// The picture on the board's display, as PNG.
     pub fn screen(&self) -> Option<Vec<u8>> {
-        self.shared.simulated.as_ref()?.screen_png()
+        self.shared.options.simulated.as_ref()?.screen_png()
     }
 }
 
 impl Drop for Drivers {
     fn drop(&mut self) {
-        self.shared.stop.tell();
+        self.shared.tell(Event::Stop);
     }
 }
 
+fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> Result<JoinHandle<()>> {
+    let thread = thread::Builder::new().name(name.into()).spawn(run);
+    thread.map_err(|error| Error::unavailable(format!("thread of the {name}: {error}")))
+}
+
 impl Shared {
-    pub(crate) fn told(&self) -> MutexGuard<'_, Told> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn new(options: Options, events: Sender<Event>) -> Result<Self> {
+        let loader = Loader::new(Engine::new(&options.cache_dir)?)
+            .map_err(|error| Error::internal(format!("interfaces of plugins: {error:#}")))?;
+        Ok(Self {
+            loader,
+            permissions: Permissions::new(options.permission_file.clone()),
+            latest: Latest::new(options.node.clone()),
+            lights: Lights::new(Arc::clone(&options.board)),
+            fan: Fan::new(Arc::clone(&options.board)),
+            options,
+            events,
+            told: Mutex::default(),
+        })
     }
 
-    pub(crate) fn publish(
-        &self,
-        plugins: Vec<PluginShown>,
-        pages: BTreeMap<String, Arc<Instance>>,
-        leds: Vec<String>,
-    ) {
-        *self.told() = Told { plugins, pages, leds };
+    /// How long the readings of a cycle wait for each other.
+    pub(crate) fn gather(&self) -> Duration {
+        limits::GATHER_MAX.min(self.options.interval / 2)
+    }
+
+    /// After the last cycle, nobody listens.
+    pub(crate) fn tell(&self, event: Event) {
+        let _ = self.events.send(event);
+    }
+
+    pub(crate) fn told(&self) -> MutexGuard<'_, Told> {
+        self.told.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,131 +1,135 @@
-//! The folder of plugins: `NAME.wasm` is a component, `NAME.py` a program for the shared interpreter.
+//! The folder of plugins: `NAME.wasm` is a component, `NAME.py` a program for the shared interpreter, and
+//! `NAME.toml` has settings.
 
-use crate::limits;
 use std::{
-    fs, io,
+    collections::BTreeMap,
+    fs,
+    io::{self, Read, Write},
+    os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     time::SystemTime,
 };
 
 /// The interpreter for plugins in Python, below the folder.
 pub(crate) const INTERPRETER: &str = "interpreters/python.wasm";
-/// What plugins saved, below the folder: a file each.
-const SAVED: &str = "saved";
-/// These come first in each cycle, so the later ones of them win a light that both want.
-const FIRST: [&str; 3] = ["dht22", "bme680", "pi-monitor"];
+/// What the node keeps for plugins, below the folder.
+pub(crate) const SAVED: &str = "saved";
+/// Entries that the node, `althing plugins` or Python make.
+const EXPECTED: [&str; 4] = ["interpreters", SAVED, "installed-once", "__pycache__"];
 /// Characters of a plugin's name. It becomes part of keys.
 const NAME_BYTES_MAX: usize = 64;
+pub(crate) const NAME_RULE: &str = "use 1 to 64 of the characters a-z, 0-9, - and _";
 
-/// A file of the folder.
+/// A file as it was at one look.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct File {
-    pub(crate) name: String,
     pub(crate) path: PathBuf,
-    pub(crate) is_python: bool,
-    /// Tells another content. A file that is written anew has another time or size.
-    stamp: (Option<SystemTime>, u64),
+    /// Tells another content. A file that is written anew has another time, size or inode.
+    stamp: (Option<SystemTime>, u64, u64),
 }
 
-/// The plugins in `dir`, in the order in which they are polled. A folder that is not there has none.
+impl File {
+    pub(crate) fn at(path: PathBuf) -> Option<Self> {
+        let metadata = fs::metadata(&path).ok().filter(fs::Metadata::is_file)?;
+        Some(Self { path, stamp: (metadata.modified().ok(), metadata.len(), metadata.ino()) })
+    }
+
+    pub(crate) fn is_python(&self) -> bool {
+        self.path.extension().is_some_and(|ending| ending == "py")
+    }
+}
+
+/// The files of the folder, by their names without the ending.
+#[derive(Debug, Default)]
+pub(crate) struct Listing {
+    pub(crate) programs: BTreeMap<String, File>,
+    pub(crate) settings: BTreeMap<String, PathBuf>,
+    /// Says for each other file why the node passes over it.
+    pub(crate) notices: Vec<String>,
+}
+
+/// What is in `dir`. A folder that is not there has nothing.
 ///
 /// # Errors
 /// Those of the file system.
-pub(crate) fn list(dir: &Path) -> io::Result<Vec<File>> {
+pub(crate) fn list(dir: &Path) -> io::Result<Listing> {
     let entries = match fs::read_dir(dir) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Listing::default()),
         entries => entries?,
     };
-    let mut files = Vec::new();
-    for entry in entries {
-        files.extend(file(&entry?.path()));
+    let mut paths = entries.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
+    paths.sort();
+    let mut listing = Listing::default();
+    for path in paths {
+        let whole = path.file_name().unwrap_or_default().to_string_lossy();
+        // Editors and copying programs keep their own files under such names.
+        if whole.starts_with(['.', '#']) || whole.ends_with('~') || EXPECTED.contains(&&*whole) {
+            continue;
+        }
+        if let Err(reason) = listing.add(&path, &whole) {
+            listing.notices.push(format!("{}: {reason}", path.display()));
+        }
     }
-    let rank = |file: &File| FIRST.iter().position(|first| *first == file.name);
-    files
-        .sort_by_key(|file| (rank(file).unwrap_or(FIRST.len()), file.name.clone(), file.is_python));
-    // Of two files with one name, the component counts.
-    files.dedup_by(|second, first| second.name == first.name);
-    files.truncate(limits::PLUGINS_MAX);
-    Ok(files)
+    Ok(listing)
 }
 
-fn file(path: &Path) -> Option<File> {
-    let name = path.file_stem()?.to_str()?;
-    let is_python = match path.extension()?.to_str()? {
-        "wasm" => false,
-        "py" => true,
-        _ => return None,
-    };
+impl Listing {
+    fn add(&mut self, path: &Path, whole: &str) -> Result<(), String> {
+        let Some((name, ending @ ("wasm" | "py" | "toml"))) = whole.rsplit_once('.') else {
+            return Err("is no plugin; the node takes NAME.wasm, NAME.py and NAME.toml".into());
+        };
+        if !is_name(name) {
+            return Err(format!("is passed over for its name; {NAME_RULE}"));
+        }
+        let file = File::at(path.into()).ok_or("is no file, or a link to no file")?;
+        if ending == "toml" {
+            self.settings.insert(name.into(), file.path);
+        } else if self.programs.insert(name.into(), file).is_some() {
+            // The paths are sorted, so the component comes second.
+            return Err(format!("runs in place of {name}.py; remove one of the two"));
+        }
+        Ok(())
+    }
+}
+
+/// Whether a plugin can have this name.
+pub(crate) fn is_name(name: &str) -> bool {
     let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_".contains(c);
-    if name.is_empty() || name.len() > NAME_BYTES_MAX || !name.chars().all(fits) {
-        tracing::debug!(path = %path.display(), "not the name of a plugin: a-z, 0-9, - and _");
-        return None;
+    (1..=NAME_BYTES_MAX).contains(&name.len()) && name.chars().all(fits)
+}
+
+/// Reads a file of at most `bytes_max`.
+///
+/// # Errors
+/// In words for the machine's owner.
+pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
+    let failed = |error: io::Error| format!("{}: {error}", path.display());
+    let metadata = fs::metadata(path).map_err(failed)?;
+    // Opening a pipe would wait for ever.
+    if !metadata.is_file() {
+        return Err(format!("{}: is no file", path.display()));
     }
-    // A file that vanishes meanwhile is not there.
-    let metadata = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
-    let stamp = (metadata.modified().ok(), metadata.len());
-    Some(File { name: name.into(), path: path.into(), is_python, stamp })
+    if metadata.len() > bytes_max {
+        let (path, bytes) = (path.display(), metadata.len());
+        return Err(format!("{path}: has {bytes} bytes, and the limit is {bytes_max}"));
+    }
+    let mut bytes = Vec::with_capacity(usize::try_from(metadata.len()).unwrap_or_default());
+    let file = fs::File::open(path).map_err(failed)?;
+    file.take(bytes_max).read_to_end(&mut bytes).map_err(failed)?;
+    Ok(bytes)
 }
 
-/// What the plugin `name` saved, if it did.
-pub(crate) fn saved(dir: &Path, name: &str) -> Option<String> {
-    let path = saved_file(dir, name);
-    let len = fs::metadata(&path).ok()?.len();
-    (len <= limits::SAVED_BYTES_MAX as u64).then(|| fs::read_to_string(&path).ok())?
-}
-
-/// Keeps the saved state of the plugin `name`.
+/// Writes a file whole or not at all: the machine may lose its power at any moment.
 ///
 /// # Errors
 /// Those of the file system.
-pub(crate) fn save(dir: &Path, name: &str, saved: &str) -> io::Result<()> {
-    let path = saved_file(dir, name);
-    fs::create_dir_all(dir.join(SAVED))?;
-    // Whole or not at all: the machine may lose its power at any moment.
+pub(crate) fn write(path: &Path, text: &str) -> io::Result<()> {
+    let dir = path.parent().unwrap_or(path);
+    fs::create_dir_all(dir)?;
     let new = path.with_extension("new");
-    fs::write(&new, saved)?;
-    fs::File::open(&new)?.sync_all()?;
-    fs::rename(&new, &path)
-}
-
-pub(crate) fn saved_file(dir: &Path, name: &str) -> PathBuf {
-    dir.join(SAVED).join(name)
-}
-
-/// Reads a plugin's file.
-///
-/// # Errors
-/// In words for the plugin's owner.
-pub(crate) fn read(path: &Path) -> Result<Vec<u8>, String> {
-    let failed = |error: io::Error| format!("{}: {error}", path.display());
-    let bytes = fs::metadata(path).map_err(failed)?.len();
-    if bytes > limits::FILE_BYTES_MAX {
-        let max = limits::FILE_BYTES_MAX;
-        return Err(format!("{}: has {bytes} bytes, a plugin has {max} at most", path.display()));
-    }
-    fs::read(path).map_err(failed)
-}
-
-#[cfg(test)]
-mod tests {
-    #![allow(clippy::unwrap_used)]
-    use super::*;
-
-    #[test]
-    fn plugins_are_found_in_their_order() {
-        let dir = tempfile::tempdir().unwrap();
-        assert_eq!(list(&dir.path().join("none")).unwrap(), []);
-        for name in ["oled.py", "bme680.wasm", "bme680.py", "dht22.py", "Ä.py", "a.toml", ".x.py"]
-        {
-            fs::write(dir.path().join(name), "").unwrap();
-        }
-        fs::create_dir(dir.path().join("folder.py")).unwrap();
-        let files = list(dir.path()).unwrap();
-        let names: Vec<_> = files.iter().map(|file| (file.name.as_str(), file.is_python)).collect();
-        assert_eq!(names, [("dht22", true), ("bme680", false), ("oled", true)]);
-        assert_eq!(saved(dir.path(), "oled"), None);
-        save(dir.path(), "oled", "{}").unwrap();
-        assert_eq!(saved(dir.path(), "oled").as_deref(), Some("{}"));
-        fs::write(dir.path().join("oled.py"), "pass").unwrap();
-        assert_ne!(list(dir.path()).unwrap()[2], files[2]);
-    }
+    let mut file = fs::File::create(&new)?;
+    file.write_all(text.as_bytes())?;
+    file.sync_all()?;
+    fs::rename(&new, path)?;
+    fs::File::open(dir)?.sync_all()
 }

@@ -1,14 +1,14 @@
-//! A plugin that runs.
+//! A plugin that runs. Each call waits for the answer, until the plugin's deadline.
 
 use crate::{
-    folder,
-    latest::Latest,
-    lights::Light,
+    hands::Hands,
+    latest::now_us,
+    lights::Colours,
     limits,
-    world::{Hands, Measured, Reading, exports::althing::driver as exports, linker},
+    loader::Version,
+    world::{Measured, Reading, exports::althing::driver as exports},
 };
-use althing_board::Board;
-use althing_plugins::{Ended, Engine, Guest, Lines, Pending, Program, State};
+use althing_plugins::{Bounds, Ended, Guest, Level, Line, State, limits::LINES_MAX};
 use exports::{
     display::GuestIndices as Display,
     driver::GuestIndices as Driver,
@@ -17,95 +17,39 @@ use exports::{
     page::GuestIndices as Page,
 };
 use std::{
-    path::PathBuf,
-    sync::{Arc, Mutex, PoisonError},
+    sync::Arc,
     time::{Duration, Instant},
 };
-use wasmtime::component::Linker;
-
-/// Makes instances of files.
-pub(crate) struct Loader {
-    engine: Engine,
-    linker: Linker<State<Hands>>,
-    board: Arc<dyn Board>,
-    latest: Arc<Latest>,
-    dir: PathBuf,
-    /// The interpreter for Python, once it is loaded. Who loads it holds up the others that need it.
-    python: Mutex<Option<Program<Hands>>>,
-}
-
-impl Loader {
-    pub(crate) fn new(
-        engine: Engine,
-        board: Arc<dyn Board>,
-        latest: Arc<Latest>,
-        dir: PathBuf,
-    ) -> wasmtime::Result<Self> {
-        let linker = linker(&engine)?;
-        Ok(Self { engine, linker, board, latest, dir, python: Mutex::default() })
-    }
-
-    /// Starts the plugin `file`, and gives it back what it `saved`. It may take long: a component that is
-    /// new here is compiled first.
-    pub(crate) fn start(
-        &self,
-        file: &folder::File,
-        lines: &Arc<Lines>,
-        saved: Option<String>,
-    ) -> Result<Instance, String> {
-        let bytes = folder::read(&file.path)?;
-        let (program, source) = if file.is_python {
-            let source = althing_protocol::text_of(&file.path.display().to_string(), bytes)
-                .map_err(|error| error.message)?;
-            (self.python()?, Some(source))
-        } else {
-            let program = self.engine.load(&bytes, &self.linker);
-            (program.map_err(|error| format!("{}: {}", file.path.display(), error.message))?, None)
-        };
-        let hands = Hands::new(Arc::clone(&self.board), Arc::clone(&self.latest));
-        let guest = Guest::start(&file.name, &program, lines, hands).map_err(|e| e.message)?;
-        let instance = Instance::begin(guest, &program, source)?;
-        if let Some(saved) = saved {
-            instance.restore(saved).map_err(|ended| {
-                let path = folder::saved_file(&self.dir, &file.name);
-                let path = path.display();
-                format!(
-                    "does not take back what it saved: {ended}; without {path} it starts afresh"
-                )
-            })?;
-        }
-        Ok(instance)
-    }
-
-    fn python(&self) -> Result<Program<Hands>, String> {
-        let mut python = self.python.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(program) = &*python {
-            return Ok(program.clone());
-        }
-        let path = self.dir.join(folder::INTERPRETER);
-        if !path.is_file() {
-            return Err(format!(
-                "needs the interpreter for Python, {}; `althing plugins install python` builds it",
-                path.display()
-            ));
-        }
-        let program = self.engine.load(&folder::read(&path)?, &self.linker);
-        let program = program.map_err(|error| format!("{}: {}", path.display(), error.message))?;
-        Ok(python.insert(program).clone())
-    }
-}
+use wasmtime::{Store, component};
 
 /// What a call gave, beside the answer.
 pub(crate) struct Done<T> {
     pub(crate) answer: T,
-    pub(crate) lights: Vec<Light>,
+    pub(crate) lights: Colours,
     pub(crate) is_simulated: bool,
     pub(crate) memory_bytes: usize,
     pub(crate) took: Duration,
 }
 
+/// Why a call gave no answer. The instance is of no more use.
+#[derive(Debug)]
+pub(crate) struct Failure {
+    pub(crate) reason: String,
+    pub(crate) is_late: bool,
+}
+
+impl From<String> for Failure {
+    fn from(reason: String) -> Self {
+        Self { reason, is_late: false }
+    }
+}
+
+/// None if the plugin lacks the export.
+pub(crate) type Called<T> = Option<Result<Done<T>, Failure>>;
+
 /// A plugin that runs.
 pub(crate) struct Instance {
+    pub(crate) version: Arc<Version>,
     guest: Guest<Hands>,
     driver: Option<Driver>,
     display: Option<Display>,
@@ -116,22 +60,28 @@ pub(crate) struct Instance {
 }
 
 impl Instance {
-    fn begin(
-        guest: Guest<Hands>,
-        program: &Program<Hands>,
-        source: Option<String>,
-    ) -> Result<Self, String> {
+    pub(crate) fn start(version: &Arc<Version>) -> Result<Self, String> {
+        let Version { plan, program, source, reach, .. } = &**version;
+        let mut bounds = Bounds::default();
+        if let Some(bytes) = plan.settings.memory_bytes_max {
+            bounds.memory_bytes_max = usize::try_from(bytes).unwrap_or(bounds.memory_bytes_max);
+        }
+        let hands = Hands::new(Arc::clone(version));
+        let guest = Guest::start_within(bounds, &reach.name, program, &reach.lines, hands);
         let linked = program.linked();
         let mut instance = Self {
-            guest,
+            version: Arc::clone(version),
+            guest: guest.map_err(|error| error.message)?,
             driver: Driver::new(linked).ok(),
             display: Display::new(linked).ok(),
             page: Page::new(linked).ok(),
             memory: Memory::new(linked).ok(),
             world: None,
         };
+        // Only a call tells whether the instance came to be, and an old instance must not go before that.
+        instance.guest.call(limits::START_MAX, |_, _| Ok(())).map_err(|ended| ended.to_string())?;
         if let Some(source) = source {
-            instance.interpret(program, source)?;
+            instance.interpret(source.clone())?;
         }
         if instance.kinds().is_empty() {
             return Err("is no plugin: it exports none of driver, display and page".into());
@@ -139,24 +89,18 @@ impl Instance {
         Ok(instance)
     }
 
-    /// Gives it back what an earlier instance saved.
-    fn restore(&self, saved: String) -> Result<(), Ended> {
-        let Some(memory) = self.memory.clone() else { return Ok(()) };
-        self.guest.call(limits::START_MAX, move |store, instance| {
-            memory.load(&mut *store, instance)?.call_restore(&mut *store, &saved)
-        })
-    }
-
     /// Runs a program in the interpreter, and keeps to its world and its kinds.
-    fn interpret(&mut self, program: &Program<Hands>, source: String) -> Result<(), String> {
-        let interpreter = Interpreter::new(program.linked())
+    fn interpret(&mut self, source: String) -> Result<(), String> {
+        let interpreter = Interpreter::new(self.version.program.linked())
             .map_err(|error| format!("the interpreter is none: {error:#}"))?;
         let loaded = self.guest.call(limits::START_MAX, move |store, instance| {
             let interpreter = interpreter.load(&mut *store, instance)?;
-            let loaded = interpreter.call_load(&mut *store, &source)?;
-            Ok(loaded.and_then(|program| {
-                store.data_mut().data.limit_to(&program.world_name).map(|()| program)
-            }))
+            let loaded = interpreter.call_load(&mut *store, &source);
+            let hands = &mut store.data_mut().data;
+            if let Err(flood) = count_calls(hands) {
+                return Ok(Err(flood));
+            }
+            Ok(loaded?.and_then(|program| hands.limit_to(&program.world_name).map(|()| program)))
         });
         let program = loaded.map_err(|ended| ended.to_string())??;
         let has = |kind| program.kinds.contains(&kind);
@@ -171,104 +115,165 @@ impl Instance {
     pub(crate) fn kinds(&self) -> Vec<&'static str> {
         let kinds = [
             ("driver", self.driver.is_some()),
-            ("display", self.display.is_some()),
+            ("display", self.is_display()),
             ("page", self.page.is_some()),
         ];
         kinds.into_iter().filter_map(|(kind, is_one)| is_one.then_some(kind)).collect()
     }
 
-    /// Begins to poll a driver.
-    pub(crate) fn poll(&self, within: Duration) -> Option<Polling<'_>> {
+    pub(crate) fn is_display(&self) -> bool {
+        self.display.is_some()
+    }
+
+    pub(crate) fn poll(&self) -> Called<Vec<Reading>> {
         let driver = self.driver.clone()?;
-        Some(self.call(within, move |store, instance| {
-            driver.load(&mut *store, instance)?.call_poll(&mut *store)
+        let done =
+            self.call(move |store, instance| driver.load(&mut *store, instance)?.call_poll(store));
+        Some(done.and_then(|done| match (done.answer.len(), limits::READINGS_MAX) {
+            (count, max) if count > max => {
+                Err(format!("returned {count} readings at once, and the limit is {max}").into())
+            }
+            _ => Ok(done),
         }))
     }
 
-    /// Begins to update a display.
-    pub(crate) fn update(&self, within: Duration, readings: &[Measured]) -> Option<Updating<'_>> {
+    pub(crate) fn update(&self, readings: Vec<Measured>) -> Called<()> {
         let display = self.display.clone()?;
-        let readings = readings.to_vec();
-        Some(self.call(within, move |store, instance| {
-            display.load(&mut *store, instance)?.call_update(&mut *store, &readings)
+        Some(self.call(move |store, instance| {
+            display.load(&mut *store, instance)?.call_update(store, &readings)
         }))
     }
 
-    /// Renders a page.
-    pub(crate) fn render(&self, within: Duration, json: String) -> Option<Result<String, Ended>> {
+    pub(crate) fn render(&self, json: String) -> Called<String> {
         let page = self.page.clone()?;
-        let html = self.call(within, move |store, instance| {
-            page.load(&mut *store, instance)?.call_render(&mut *store, &json)
-        });
-        Some(html.wait().map(|done| done.answer))
+        Some(self.call(move |store, instance| {
+            page.load(&mut *store, instance)?.call_render(store, &json)
+        }))
     }
 
-    /// What it wants to keep, if it can say so. It ends after that.
-    pub(crate) fn save(&self, within: Duration) -> Option<String> {
+    /// Asks for the state that the plugin wants to keep.
+    pub(crate) fn save(&self) -> Called<String> {
         let memory = self.memory.clone()?;
-        let saved = self.guest.call(within, move |store, instance| {
-            memory.load(&mut *store, instance)?.call_save(&mut *store)
-        });
-        saved.ok().filter(|saved| saved.len() <= limits::SAVED_BYTES_MAX)
+        Some(self.call(move |store, instance| memory.load(&mut *store, instance)?.call_save(store)))
+    }
+
+    /// Gives the plugin the state that an earlier instance saved.
+    pub(crate) fn restore(&self, saved: String) -> Called<()> {
+        let memory = self.memory.clone()?;
+        Some(self.call(move |store, instance| {
+            memory.load(&mut *store, instance)?.call_restore(store, &saved)
+        }))
     }
 
     fn call<R: Send + 'static>(
         &self,
-        within: Duration,
-        run: impl FnOnce(
-            &mut wasmtime::Store<State<Hands>>,
-            &wasmtime::component::Instance,
-        ) -> wasmtime::Result<R>
+        run: impl FnOnce(&mut Store<State<Hands>>, &component::Instance) -> wasmtime::Result<R>
         + Send
         + 'static,
-    ) -> Pending<'_, Hands, Done<R>> {
-        self.guest.begin(within, move |store, instance| {
-            let begun = Instant::now();
-            let answer = run(&mut *store, instance)?;
-            let took = begun.elapsed();
-            let state = store.data_mut();
-            Ok(Done {
-                answer,
-                lights: std::mem::take(&mut state.data.lights),
-                is_simulated: std::mem::take(&mut state.data.is_simulated),
-                memory_bytes: state.memory_bytes(),
-                took,
-            })
-        })
+    ) -> Result<Done<R>, Failure> {
+        let begun_us = now_us();
+        let done =
+            self.guest.call(self.version.plan.settings.call_max(), move |store, instance| {
+                let begun = Instant::now();
+                let answer = run(&mut *store, instance);
+                let (took, state) = (begun.elapsed(), store.data_mut());
+                if let Err(flood) = count_calls(&mut state.data) {
+                    return Ok(Err(flood));
+                }
+                Ok(Ok(Done {
+                    answer: answer?,
+                    lights: std::mem::take(&mut state.data.lights),
+                    is_simulated: std::mem::take(&mut state.data.is_simulated),
+                    memory_bytes: state.memory_bytes(),
+                    took,
+                }))
+            });
+        let said = self.said_since(begun_us);
+        match done {
+            Err(ended @ Ended::Failed(_)) => {
+                Err(last_words(&said).unwrap_or_else(|| ended.to_string()).into())
+            }
+            _ if said.len() == LINES_MAX => {
+                Err(format!("flooded its log with {LINES_MAX} lines or more in one call").into())
+            }
+            Err(ended) => {
+                Err(Failure { reason: ended.to_string(), is_late: matches!(ended, Ended::Late(_)) })
+            }
+            Ok(done) => Ok(done?),
+        }
+    }
+
+    fn said_since(&self, begun_us: u64) -> Vec<Line> {
+        let lines = &self.version.reach.lines;
+        // After the clock was set back, older lines lie in the future.
+        let is_new = |line: &Line| (begun_us..=now_us()).contains(&line.time_us);
+        if !lines.last(1).iter().any(is_new) {
+            return Vec::new();
+        }
+        lines.last(LINES_MAX).into_iter().filter(is_new).collect()
     }
 }
 
-pub(crate) type Polling<'a> = Pending<'a, Hands, Done<Vec<Reading>>>;
-pub(crate) type Updating<'a> = Pending<'a, Hands, Done<()>>;
+/// Fails if the call that has just ended flooded the board. The next call counts from 0.
+fn count_calls(hands: &mut Hands) -> Result<(), String> {
+    let max = limits::BOARD_CALLS_MAX;
+    match std::mem::take(&mut hands.calls) > max {
+        true => Err(format!("flooded the board with more than {max} requests in one call")),
+        false => Ok(()),
+    }
+}
+
+/// The guest's last words say more than the engine does: SDKs log an error, and Python writes a traceback
+/// to stderr.
+fn last_words(said: &[Line]) -> Option<String> {
+    let last = |level| said.iter().rev().take(limits::LAST_WORDS).find(|line| line.level == level);
+    last(Level::Error).or_else(|| last(Level::Warn)).map(|line| line.text.clone())
+}
 
 #[cfg(test)]
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
+    use crate::{Options, drivers::Shared, folder::File, plan::Plan, reach::Reach};
     use althing_board::simulated::Simulated;
     use std::{env, path::Path};
 
     const SOURCE: &str = "from althing.plugin import Reading\ndef poll():\n    return \
          [Reading('temperature', 21.5, '\u{b0}C')]";
 
+    fn version(dir: &Path) -> Arc<Version> {
+        let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/plugins");
+        let options = Options {
+            dir: dir.into(),
+            cache_dir: built.join("compiled"),
+            permission_file: dir.join("permission.toml"),
+            node: "kitchen".into(),
+            interval: Duration::from_secs(1),
+            settings: Default::default(),
+            board: Arc::new(Simulated::new()),
+            board_kind: "simulated".into(),
+            simulated: None,
+        };
+        let shared = Arc::new(Shared::new(options, std::sync::mpsc::channel().0).unwrap());
+        std::fs::write(dir.join("a.py"), SOURCE).unwrap();
+        let plan = Plan {
+            file: File::at(dir.join("a.py")).unwrap(),
+            interpreter: File::at(built.join("python.wasm")),
+            settings: Default::default(),
+            foreign_bus: None,
+        };
+        let reach = Arc::new(Reach::new("a", &shared, &Arc::default(), None));
+        Arc::new(shared.loader.load(plan, reach).unwrap())
+    }
+
     /// `ALTHING_POLLS=1000000` makes it long.
     #[test]
     fn memory_stays_as_it_is_poll_after_poll() {
         let polls = env::var("ALTHING_POLLS").map_or(3_000, |polls| polls.parse::<u64>().unwrap());
-        let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/plugins");
-        let dir = tempfile::tempdir().unwrap();
-        let interpreter = dir.path().join(folder::INTERPRETER);
-        std::fs::create_dir(interpreter.parent().unwrap()).unwrap();
-        std::os::unix::fs::symlink(built.join("python.wasm"), interpreter).unwrap();
-        let engine = Engine::new(&built.join("compiled")).unwrap();
-        let latest = Arc::new(Latest::new("kitchen".into()));
-        let board = Arc::new(Simulated::new());
-        let loader = Loader::new(engine, board, latest, dir.path().into()).unwrap();
-        std::fs::write(dir.path().join("a.py"), SOURCE).unwrap();
-        let file = folder::list(dir.path()).unwrap().remove(0);
-        let start = || loader.start(&file, &Arc::default(), None).unwrap();
+        let version = version(tempfile::tempdir().unwrap().path());
+        let start = || Instance::start(&version).unwrap();
         let mut instance = start();
-        let poll = |instance: &Instance| instance.poll(limits::START_MAX).unwrap().wait().unwrap();
+        let poll = |instance: &Instance| instance.poll().unwrap().unwrap();
         let (first, begun) = (poll(&instance).memory_bytes, Instant::now());
         for number in 0..polls {
             if number % limits::POLLS_MAX == limits::POLLS_MAX - 1 {

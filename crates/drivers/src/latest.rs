@@ -1,11 +1,14 @@
 //! The newest readings of this machine, for displays, pages and other plugins.
 
-use crate::world::{Measured, Quality, Reading};
+use crate::{
+    limits::READINGS_MAX,
+    world::{Measured, Quality, Reading},
+};
 use althing_readings::Measurement;
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, PoisonError},
-    time::{SystemTime, UNIX_EPOCH},
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
 /// A reading is stale when this many intervals have passed without a new one.
@@ -15,7 +18,8 @@ const INTERVALS_MISSED: u64 = 3;
 #[derive(Debug)]
 pub(crate) struct Latest {
     node: String,
-    readings: Mutex<BTreeMap<(String, String), Measurement>>,
+    /// By plugin and name.
+    readings: Mutex<BTreeMap<String, BTreeMap<String, Measurement>>>,
 }
 
 impl Latest {
@@ -23,23 +27,34 @@ impl Latest {
         Self { node, readings: Mutex::default() }
     }
 
-    /// The machine's name.
-    pub(crate) fn node(&self) -> &str {
-        &self.node
+    /// Takes the readings of one poll of `plugin`. If it has too many series, the oldest go.
+    pub(crate) fn add(&self, plugin: &str, poll: &[Measurement]) {
+        let mut readings = self.lock();
+        let series = readings.entry(plugin.into()).or_default();
+        series.extend(poll.iter().map(|reading| (reading.name.clone(), reading.clone())));
+        while series.len() > READINGS_MAX {
+            let oldest = series.values().min_by_key(|reading| reading.time_us);
+            let name = oldest.map(|reading| reading.name.clone()).unwrap_or_default();
+            series.remove(&name);
+        }
     }
 
-    pub(crate) fn add(&self, cycle: &[Measurement]) {
-        let mut readings = self.readings.lock().unwrap_or_else(PoisonError::into_inner);
-        for reading in cycle {
-            let series = (reading.plugin.clone(), reading.name.clone());
-            readings.insert(series, reading.clone());
-        }
+    /// The newest readings of `plugin`.
+    pub(crate) fn of(&self, plugin: &str) -> Vec<Measurement> {
+        self.lock().get(plugin).into_iter().flat_map(BTreeMap::values).cloned().collect()
+    }
+
+    pub(crate) fn forget(&self, plugin: &str) {
+        self.lock().remove(plugin);
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, BTreeMap<String, Measurement>>> {
+        self.readings.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// All of them, by plugin and name.
     pub(crate) fn all(&self) -> Vec<Measured> {
         let now_us = now_us();
-        let readings = self.readings.lock().unwrap_or_else(PoisonError::into_inner);
         let measured = |reading: &Measurement| Measured {
             node: self.node.clone(),
             plugin: reading.plugin.clone(),
@@ -57,11 +72,14 @@ impl Latest {
                 time_us: Some(reading.time_us),
             },
         };
-        readings.values().map(measured).collect()
+        self.lock().values().flat_map(BTreeMap::values).map(measured).collect()
     }
 }
 
 pub(crate) fn now_us() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
+    micros(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
+}
+
+pub(crate) fn micros(time: Duration) -> u64 {
+    u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
 }

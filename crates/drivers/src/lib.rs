@@ -1,55 +1,98 @@
-//! Plugins that measure, show and render: found in a folder, polled in cycles, started anew when they fail.
+//! Plugins that measure, show and render: found in a folder, polled in cycles, reloaded when they change,
+//! started anew when they fail.
 //!
 //! ```text
-//!   folder     the files of plugins: NAME.wasm, or NAME.py for the interpreter that all of Python share
-//!   world      the interfaces of `wit/driver`, over a board; each world has its own
-//!   instance   a plugin that runs: its exports, its lights, its memory
-//!   plugin     the life of one: load, start, poll, fail, wait, start anew
-//!   cycle      polls all of them at once, writes the LEDs once, hands the readings on
-//!   Drivers    the thread of the cycles, and what others may ask of it
+//!   folder, settings, plan   the files of plugins and the sections of host.toml; which plugins they ask for
+//!   permissions, permit      permission.toml, and one section of it
+//!   world, hands, reach      the interfaces of `wit/driver`; what a plugin reaches through them; its denials
+//!   loader, instance         a plugin's file, compiled; a plugin that runs
+//!   plugin                   the thread of one plugin: poll, fail, wait, start anew, hand over to a new version
+//!   roster                   starts and ends those threads as the folder changes
+//!   cycle, edge              when plugins are polled; hands their readings on together
+//!   lights, command          the LEDs and the fan, which plugins share with commands
+//!   Drivers                  what others may ask of all this
 //! ```
 
+mod command;
 mod cycle;
 mod drivers;
+mod edge;
 mod folder;
+mod hands;
 mod instance;
 mod latest;
 mod lights;
+mod loader;
 mod machine;
 mod operations;
+mod permissions;
+mod permit;
+mod plan;
 mod plugin;
+mod reach;
+mod roster;
+mod settings;
+mod shown;
+mod toml_file;
 mod world;
 
+pub use command::Command;
 pub use drivers::{Drivers, Options};
 pub use machine::Machine;
-pub use operations::{Device, Devices, FaultOutput, LineShown, PluginShown, operations};
+pub use operations::{Device, Devices, FaultOutput, operations};
+pub use settings::{Address, Edge, Settings};
+pub use shown::{Denial, LineShown, PluginShown};
 
 /// Limits of plugins.
 pub mod limits {
-    use std::time::Duration;
+    use std::{ops::RangeInclusive, time::Duration};
 
     /// Plugins of one machine. The folder's other files are left alone.
     pub const PLUGINS_MAX: usize = 200;
     /// Size of a plugin's file. An interpreter of Python with its library has 18 MB.
     pub const FILE_BYTES_MAX: u64 = 64 << 20;
-    /// A plugin must have started, and restored its memory, within this time.
+    /// Size of `permission.toml`, and of a plugin's `NAME.toml`.
+    pub const TOML_BYTES_MAX: u64 = 64 << 10;
+    /// Time between two looks at the files. A change counts once two looks agree.
+    pub const LOOK_EVERY: Duration = Duration::from_millis(250);
+    /// A plugin must have started within this time.
     pub const START_MAX: Duration = Duration::from_secs(20);
-    /// A poll may take this time, however short the interval is.
-    pub const POLL_MIN: Duration = Duration::from_millis(500);
-    /// A plugin may take this time to say what it wants to keep. The others wait.
-    pub const SAVE_MAX: Duration = Duration::from_millis(500);
+    /// Each later call must end within this time, unless `call_ms_max` is set. One call of a board may take
+    /// seconds.
+    pub const CALL_MAX: Duration = Duration::from_secs(10);
+    /// Values of `call_ms_max`.
+    pub const CALL_MS: RangeInclusive<u64> = 10..=60_000;
+    /// Values of `interval_seconds`. The history takes no interval of more than 31 days.
+    pub const INTERVAL_SECONDS: RangeInclusive<u64> = 1..=31 * 24 * 3_600;
+    /// Values of `memory_bytes_max`. The engine reserves no more address space.
+    pub const MEMORY_BYTES: RangeInclusive<u64> =
+        1 << 20..=althing_plugins::limits::MEMORY_BYTES_MAX as u64;
+    /// The readings of a cycle wait this long for each other, or half an interval if that is shorter.
+    pub const GATHER_MAX: Duration = Duration::from_secs(1);
+    /// After an edge, the next edge causes a poll no sooner. Each poll is an entry of the log.
+    pub const EDGE_PAUSE: Duration = Duration::from_millis(100);
+    /// A node that stops waits this long for its plugins to save their state.
+    pub const STOP_MAX: Duration = Duration::from_secs(5);
     /// Readings of one poll.
     pub const READINGS_MAX: usize = 64;
+    /// Requests to the board within one call of a plugin.
+    pub const BOARD_CALLS_MAX: usize = 10_000;
+    /// Denials of one plugin that are logged and shown.
+    pub const DENIALS_MAX: usize = 16;
+    /// Notices that are logged and shown.
+    pub const NOTICES_MAX: usize = 20;
+    /// Characters of a notice, or of the reason for a failure.
+    pub const REASON_CHARS_MAX: usize = 2_000;
     /// What a plugin may save.
     pub const SAVED_BYTES_MAX: usize = 64 << 10;
-    /// What a plugin saves is on disk after so many polls, also if the machine loses its power.
-    pub const POLLS_SAVED: u64 = 120;
+    /// What a plugin saves is on disk after this time, also if the machine loses its power.
+    pub const SAVED_EVERY: Duration = Duration::from_secs(600);
     /// Lines among which the reason of a failure is.
     pub const LAST_WORDS: usize = 10;
     /// HTML of a page.
     pub const PAGE_BYTES_MAX: usize = 1 << 20;
-    /// Polls after which a plugin that can save its memory starts anew: runtimes of languages lose some
-    /// bytes at each call.
+    /// Calls after which a plugin starts anew with its saved state: runtimes of languages lose some bytes at
+    /// each call.
     pub const POLLS_MAX: u64 = 20_000;
     /// A plugin that keeps failing is started anew after this time at the latest.
     pub const BACK_OFF_MAX: Duration = Duration::from_secs(300);

@@ -1,68 +1,132 @@
 //! The row of LEDs. What plugins ask for is collected and shown at once, so that nothing flickers.
 
-use althing_board::Colour;
+use crate::plan::{Rank, rank};
+use althing_board::{Board, Colour, Fault};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
 
-/// A change that a plugin asked for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Light {
-    Set(u8, Colour),
-    All(Colour),
+/// Colours by the numbers of their LEDs.
+pub(crate) type Colours = BTreeMap<usize, Colour>;
+
+/// The row, and the colours that plugins and commands want.
+pub(crate) struct Lights {
+    board: Arc<dyn Board>,
+    /// Held while the board is written. The row is not, so that a slow bus holds up no reader.
+    writing: Mutex<()>,
+    row: Mutex<Row>,
 }
 
-/// The row as it is to be shown.
-#[derive(Debug, Default)]
-pub(crate) struct Row {
-    colours: Vec<Colour>,
-    is_changed: bool,
+#[derive(Default)]
+struct Row {
+    /// A colour lasts from cycle to cycle, so the winner does not depend on which poll ends last.
+    wishes: BTreeMap<Rank, Colours>,
+    commanded: Colours,
+    /// None at first: LEDs may still shine from an earlier start.
+    shown: Option<Vec<Colour>>,
+    fault: Option<Fault>,
 }
 
-impl Row {
-    pub(crate) fn new(count: usize) -> Self {
-        Self { colours: vec![Colour::default(); count], is_changed: count > 0 }
+impl Lights {
+    pub(crate) fn new(board: Arc<dyn Board>) -> Self {
+        Self { board, writing: Mutex::default(), row: Mutex::default() }
     }
 
-    pub(crate) fn apply(&mut self, lights: &[Light]) {
-        for light in lights {
-            let before = self.colours.clone();
-            match *light {
-                Light::All(colour) => self.colours.fill(colour),
-                Light::Set(at, colour) => {
-                    if let Some(shown) = self.colours.get_mut(usize::from(at)) {
-                        *shown = colour;
-                    }
-                }
-            }
-            self.is_changed |= before != self.colours;
+    /// Adds colours to those of `plugin`.
+    pub(crate) fn wish(&self, plugin: &str, colours: Colours) {
+        if !colours.is_empty() {
+            self.row().wishes.entry(rank(plugin)).or_default().extend(colours);
         }
     }
 
-    /// The colours, if they have changed since they were last taken.
-    pub(crate) fn take(&mut self) -> Option<&[Colour]> {
-        std::mem::take(&mut self.is_changed).then_some(&self.colours)
+    /// Leaves `plugin` only the LEDs that `keeps` names.
+    pub(crate) fn retain(&self, plugin: &str, keeps: impl Fn(usize) -> bool) {
+        let (mut row, rank) = (self.row(), rank(plugin));
+        let mut colours = row.wishes.remove(&rank).unwrap_or_default();
+        colours.retain(|at, _| keeps(*at));
+        if !colours.is_empty() {
+            row.wishes.insert(rank, colours);
+        }
+    }
+
+    /// Holds an LED at `colour`, or gives it back to the plugins, and shows that at once.
+    pub(crate) fn hold(&self, at: usize, colour: Option<Colour>) -> Result<(), Fault> {
+        self.check(at)?;
+        let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut commanded = self.row().commanded.clone();
+        match colour {
+            Some(colour) => commanded.insert(at, colour),
+            None => commanded.remove(&at),
+        };
+        self.write(&commanded)?;
+        self.row().commanded = commanded;
+        Ok(())
+    }
+
+    /// Fails if the row has no such LED.
+    pub(crate) fn check(&self, at: usize) -> Result<(), Fault> {
+        let count = self.board.led_count();
+        if at < count {
+            return Ok(());
+        }
+        Err(Fault::Absent(format!("LED {at}: the board has {count} LEDs, counted from 0")))
+    }
+
+    /// Writes the row, if it has changed.
+    pub(crate) fn show(&self) {
+        let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        let commanded = self.row().commanded.clone();
+        let fault = self.write(&commanded).err();
+        self.row().fault = fault;
+    }
+
+    fn write(&self, commanded: &Colours) -> Result<(), Fault> {
+        let row = self.row();
+        let colour = |at| {
+            let wished = || row.wishes.values().rev().find_map(|colours| colours.get(&at));
+            commanded.get(&at).or_else(wished).copied().unwrap_or_default()
+        };
+        let colours: Vec<_> = (0..self.board.led_count()).map(colour).collect();
+        if colours.is_empty() || row.shown.as_ref() == Some(&colours) {
+            return Ok(());
+        }
+        drop(row);
+        self.board.show_leds(&colours)?;
+        self.row().shown = Some(colours);
+        Ok(())
     }
 
     /// The colours as `#rrggbb`.
     pub(crate) fn shown(&self) -> Vec<String> {
-        let text = |c: &Colour| format!("#{:02x}{:02x}{:02x}", c.red, c.green, c.blue);
-        self.colours.iter().map(text).collect()
+        let dark = || vec![Colour::default(); self.board.led_count()];
+        let colours = self.row().shown.clone().unwrap_or_else(dark);
+        colours.iter().map(|c| format!("#{:02x}{:02x}{:02x}", c.red, c.green, c.blue)).collect()
     }
-}
 
-#[cfg(test)]
-mod tests {
-    #![allow(clippy::unwrap_used)]
-    use super::*;
+    /// Tells the owner of a row that fails, and of each plugin that loses an LED to another.
+    pub(crate) fn notices(&self) -> Vec<String> {
+        let row = self.row();
+        let failed = |fault| format!("the LEDs do not show their colours: {fault}");
+        let mut notices: Vec<_> = row.fault.iter().map(failed).collect();
+        let mut winners = BTreeMap::new();
+        for ((_, plugin), colours) in row.wishes.iter().rev() {
+            let mut lost = None;
+            for at in colours.keys() {
+                let winner = *winners.entry(at).or_insert(plugin);
+                lost = lost.or((winner != plugin).then_some((at, winner)));
+            }
+            notices.extend(lost.map(|(at, winner)| {
+                format!(
+                    "{plugin} and {winner} both set LED {at}, and {winner} wins; take the LED out of \
+                     allow_leds of one of them"
+                )
+            }));
+        }
+        notices
+    }
 
-    const RED: Colour = Colour { red: 255, green: 0, blue: 0 };
-
-    #[test]
-    fn the_last_change_counts_and_equal_rows_are_shown_once() {
-        let mut row = Row::new(3);
-        assert!(row.take().is_some(), "LEDs may still shine from an earlier start");
-        row.apply(&[Light::All(RED), Light::Set(1, Colour::default()), Light::Set(9, RED)]);
-        assert_eq!(row.take().unwrap(), [RED, Colour::default(), RED]);
-        row.apply(&[Light::Set(0, RED)]);
-        assert_eq!(row.take(), None);
-        assert_eq!(row.shown(), ["#ff0000", "#000000", "#ff0000"]);
+    fn row(&self) -> MutexGuard<'_, Row> {
+        self.row.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

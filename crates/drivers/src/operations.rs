@@ -1,26 +1,31 @@
 //! Operations about this machine's board and plugins. They change the machine, never the realm.
 
 use crate::{
-    drivers::{Drivers, Shared},
-    latest::now_us,
+    drivers::{Drivers, Shared, Told},
+    latest::{micros, now_us},
     limits,
-    plugin::{Plugin, Stage, micros},
+    plan::rank,
+    plugin::Order,
+    shown::PluginShown,
     world::{Measured, Quality},
 };
 use althing_board::simulated::DeviceFault;
 use althing_operations::{GrantNeeded, Need, Operation};
-use althing_plugins::Lines;
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        mpsc::{self, RecvTimeoutError},
+    },
+    time::{Duration, Instant},
+};
 
 /// What grants name as the program of a node's own operations.
 const PROGRAM: &str = "node";
-/// Lines of a plugin's log in the list.
-const LINES_SHOWN: usize = 50;
-/// A page must be rendered within this time. It waits for a poll of its plugin that runs.
+/// A reader waits this long for a page, which waits for a poll of its plugin.
 const RENDER_MAX: Duration = Duration::from_secs(5);
 
 #[derive(Deserialize, JsonSchema)]
@@ -28,15 +33,15 @@ const RENDER_MAX: Duration = Duration::from_secs(5);
 struct Nothing {}
 
 /// The board of a machine, and its plugins.
-#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Devices {
     /// The machine's name, with which its series begin.
     pub node: String,
-    /// `simulated`, or null for a machine without a board.
+    /// `simulated`, `linux`, or `machine` for the computer alone. Null if no plugin can run here.
     pub board: Option<String>,
     /// Time from one poll to the next, in microseconds.
     pub interval_us: u64,
-    /// All plugins, in the order in which they are polled.
+    /// All plugins, in their order. Of two plugins that set one LED, the later one wins.
     pub plugins: Vec<PluginShown>,
     /// Devices of a simulated board.
     pub devices: Vec<Device>,
@@ -44,6 +49,13 @@ pub struct Devices {
     pub leds: Vec<String>,
     /// Whether the board has a picture to show: GET /v1/board/screen.png.
     pub screen: bool,
+    /// The path of permission.toml on the machine.
+    pub permission_file: Option<String>,
+    /// The mistake for which that file is not in force.
+    pub permission_error: Option<String>,
+    /// What the owner should look at, such as a file that is passed over, or two plugins for one LED.
+    #[serde(default)]
+    pub notices: Vec<String>,
 }
 
 /// A device of a simulated board.
@@ -57,86 +69,6 @@ pub struct Device {
     pub fault: Option<String>,
 }
 
-/// A plugin.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct PluginShown {
-    /// Its name.
-    pub name: String,
-    /// What it does: driver, display, page.
-    pub kinds: Vec<String>,
-    /// The world that it is in. A component imports what it needs, and names none.
-    pub world: Option<String>,
-    /// `starting`, `running`, `failed` or `off`.
-    pub state: String,
-    /// Why it failed.
-    pub error: Option<String>,
-    /// Since when it is in this state, in microseconds since the Unix epoch.
-    pub since_us: u64,
-    /// Calls that it answered.
-    pub polls: u64,
-    /// Calls that it did not answer in time.
-    pub late: u64,
-    /// Duration of the last call, in microseconds.
-    pub poll_us: u64,
-    /// Duration of its last start, in microseconds. The first start on a machine compiles the plugin.
-    pub start_us: u64,
-    /// Its memory.
-    pub memory_bytes: usize,
-    /// The last lines of its log.
-    pub log: Vec<LineShown>,
-    #[serde(skip)]
-    lines: Arc<Lines>,
-}
-
-/// A line of a plugin's log.
-#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-pub struct LineShown {
-    /// In microseconds since the Unix epoch.
-    pub time_us: u64,
-    /// `debug`, `info`, `warn` or `error`.
-    pub level: String,
-    /// The text.
-    pub message: String,
-}
-
-impl PluginShown {
-    pub(crate) fn of(plugin: &Plugin) -> Self {
-        let (state, error) = match &plugin.stage {
-            Stage::Off => ("off", None),
-            Stage::Starting(_) => ("starting", None),
-            Stage::Running(_) => ("running", None),
-            Stage::Failed(reason, _) if reason.is_empty() => ("starting", None),
-            Stage::Failed(reason, _) => ("failed", Some(reason.clone())),
-        };
-        let instance = plugin.running();
-        Self {
-            name: plugin.file.name.clone(),
-            kinds: plugin.kinds.iter().map(|&kind| kind.into()).collect(),
-            world: instance.and_then(|instance| instance.world.clone()),
-            state: state.into(),
-            error,
-            since_us: plugin.since_us,
-            polls: plugin.polls,
-            late: plugin.late,
-            poll_us: plugin.poll_us,
-            start_us: plugin.start_us,
-            memory_bytes: plugin.memory_bytes,
-            log: Vec::new(),
-            lines: Arc::clone(&plugin.lines),
-        }
-    }
-
-    fn with_log(mut self) -> Self {
-        let line = |line: althing_plugins::Line| LineShown {
-            time_us: line.time_us,
-            level: line.level.to_string(),
-            message: line.text,
-        };
-        self.log = self.lines.last(LINES_SHOWN).into_iter().map(line).collect();
-        self
-    }
-}
-
 /// The operations on `drivers`. A machine without plugins has them too, and says that it has none.
 pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
     let shared = drivers.map(|drivers| Arc::clone(&drivers.shared));
@@ -148,7 +80,7 @@ pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
         {
             let shared = shared.clone();
             move |_, _: Nothing| {
-                let devices = devices(shared.as_deref());
+                let devices = shared.as_deref().map(devices).unwrap_or_default();
                 async move { Ok(devices) }
             }
         },
@@ -156,26 +88,28 @@ pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
     vec![list, fault(shared)]
 }
 
-fn devices(shared: Option<&Shared>) -> Devices {
-    let simulated = shared.and_then(|shared| shared.simulated.as_ref());
+fn devices(shared: &Shared) -> Devices {
+    let options = &shared.options;
+    let simulated = options.simulated.as_ref();
     let device = |device: althing_board::simulated::DeviceView| Device {
         name: device.name.into(),
         bus: device.bus,
         fault: device.fault.map(|fault| fault.to_string()),
     };
     // Copied: the cycle waits for this lock.
-    let (plugins, leds) = shared.map_or_else(Default::default, |shared| {
-        let told = shared.told();
-        (told.plugins.clone(), told.leds.clone())
-    });
+    let Told { cards, off: mut plugins, notices } = shared.told().clone();
+    plugins.extend(cards.into_iter().map(|(rank, card)| (rank, card.shown())));
     Devices {
-        node: shared.map(|shared| shared.latest.node().to_owned()).unwrap_or_default(),
-        board: simulated.map(|_| "simulated".into()),
-        interval_us: shared.map_or(0, |shared| micros(shared.interval)),
-        plugins: plugins.into_iter().map(PluginShown::with_log).collect(),
+        node: options.node.clone(),
+        board: Some(options.board_kind.clone()),
+        interval_us: micros(options.interval),
+        plugins: plugins.into_values().collect(),
         devices: simulated.into_iter().flat_map(|board| board.devices()).map(device).collect(),
-        leds,
+        leds: shared.lights.shown(),
         screen: simulated.is_some_and(|board| board.has_screen()),
+        permission_file: Some(options.permission_file.display().to_string()),
+        permission_error: shared.permissions.error(),
+        notices,
     }
 }
 
@@ -207,7 +141,7 @@ fn fault(shared: Option<Arc<Shared>>) -> Operation {
         move |_, input: FaultInput| {
             let shared = shared.clone();
             async move {
-                let board = shared.as_ref().and_then(|shared| shared.simulated.as_ref());
+                let board = shared.as_ref().and_then(|shared| shared.options.simulated.as_ref());
                 let board = board.ok_or_else(|| {
                     Error::not_found(
                         "board: this machine has no simulated one; set board.kind = \"simulated\"",
@@ -231,20 +165,28 @@ impl Drivers {
     /// # Errors
     /// `not-found` when no page plugin of this name runs, `guest-failed` when it fails.
     pub fn render(&self, name: &str) -> Result<String> {
-        let instance = self.shared.told().pages.get(name).cloned();
+        let card = self.shared.told().cards.get(&rank(name)).cloned();
         let missing = || {
             Error::not_found(format!(
                 "plugin {name}: no page plugin of this name runs on this machine"
             ))
         };
-        let instance = instance.ok_or_else(missing)?;
+        let card = card.ok_or_else(missing)?;
         let readings: Vec<Value> = self.shared.latest.all().iter().map(shown).collect();
-        let node = self.shared.latest.node();
+        let node = &self.shared.options.node;
         let json = json!({ "node": node, "now_us": now_us(), "readings": readings }).to_string();
-        let html = instance.render(RENDER_MAX, json).ok_or_else(missing)?;
-        let html = html.map_err(|ended| Error {
+        let (html, rendered) = mpsc::channel();
+        card.order(Order::Render { json, until: Instant::now() + RENDER_MAX, html });
+        let html = match rendered.recv_timeout(RENDER_MAX) {
+            Ok(html) => html,
+            Err(RecvTimeoutError::Disconnected) => return Err(missing()),
+            Err(RecvTimeoutError::Timeout) => {
+                Err(format!("gave no page within {} s", RENDER_MAX.as_secs()))
+            }
+        };
+        let html = html.map_err(|reason| Error {
             kind: althing_protocol::Kind::GuestFailed,
-            ..Error::internal(format!("plugin {name}: {ended}"))
+            ..Error::internal(format!("plugin {name}: {reason}"))
         })?;
         if html.len() > limits::PAGE_BYTES_MAX {
             let (len, max) = (html.len(), limits::PAGE_BYTES_MAX);

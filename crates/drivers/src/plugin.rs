@@ -1,259 +1,328 @@
-//! The life of a plugin: loaded, started, polled, and started anew after it fails.
+//! The life of a plugin: polled, failed, and started anew. Each plugin has a thread for this, so a plugin
+//! that hangs holds up only itself.
+
+mod reload;
+mod report;
+mod saved;
 
 use crate::{
-    folder::{self, File},
-    instance::{Done, Instance, Loader},
-    latest::now_us,
+    cycle::Event,
+    drivers::Shared,
+    edge::Watch,
+    instance::{Called, Done, Failure, Instance},
+    latest::{micros, now_us},
     limits,
-    world::{Quality, Reading},
+    loader::Version,
+    permit::Access,
+    plan::Plan,
+    shown::{Card, PluginShown, Status},
 };
-use althing_plugins::{Ended, Level, Lines};
+use althing_operations::text::on_one_line;
+use althing_plugins::Level;
 use althing_readings::Measurement;
+use reload::{Loaded, Next};
+use report::Report;
+use saved::Saved;
 use std::{
-    collections::BTreeMap,
-    path::{Path, PathBuf},
+    io,
     sync::{
         Arc,
-        mpsc::{self, Receiver, TryRecvError},
+        mpsc::{self, Receiver, Sender},
     },
-    thread,
+    thread::{self, JoinHandle},
     time::{Duration, Instant},
 };
 
-/// A plugin of the folder, whatever became of it.
-pub(crate) struct Plugin {
-    pub(crate) file: File,
-    pub(crate) lines: Arc<Lines>,
-    pub(crate) stage: Stage,
-    /// Since when it is in this stage.
-    pub(crate) since_us: u64,
-    pub(crate) polls: u64,
-    pub(crate) late: u64,
-    pub(crate) poll_us: u64,
-    /// Time that its last start took.
-    pub(crate) start_us: u64,
-    pub(crate) memory_bytes: usize,
-    /// The kinds of plugin that it was when it last ran.
-    pub(crate) kinds: Vec<&'static str>,
-    /// Failures since it last did what it should.
-    failures: u32,
-    /// Polls since the instance started.
-    age: u64,
-    /// When the last call began.
-    pub(crate) called_us: u64,
-    saved: Option<String>,
-    /// The folder of plugins, which keeps what they save.
-    dir: PathBuf,
-    /// What it measured last: names and units. While it fails, these have no value.
-    series: BTreeMap<String, (String, bool)>,
+/// What a plugin's thread is told.
+pub(crate) enum Order {
+    /// Answered with [`Event::Polled`], also by a plugin that is no driver or does not run.
+    Poll,
+    /// Answered with [`Event::Updated`].
+    Update,
+    /// A plugin that is no page drops `html`. Nobody waits after `until`.
+    Render { json: String, until: Instant, html: Sender<Result<String, String>> },
+    /// The file or the settings have changed.
+    Change(Result<Box<Plan>, String>),
+    /// From the thread that loads a version.
+    Loaded(Box<Loaded>),
+    /// The permissions have changed.
+    Permit,
+    /// Answered with [`Event::Ended`].
+    End,
 }
 
-pub(crate) enum Stage {
-    /// Switched off by the machine's owner.
-    Off,
-    Starting(Receiver<(Result<Instance, String>, Duration)>),
-    Running(Arc<Instance>),
-    /// It failed for a reason, and starts anew at a time.
-    Failed(String, Instant),
+pub(crate) struct Plugin {
+    name: String,
+    shared: Arc<Shared>,
+    card: Arc<Card>,
+    shown: PluginShown,
+    /// The last version that took over. It stays until another one does.
+    version: Option<Arc<Version>>,
+    /// An instance of `version`. None while the plugin fails.
+    instance: Option<Instance>,
+    watch: Option<Arc<Watch>>,
+    /// What the folder has, if that is not `version`.
+    next: Option<Next>,
+    is_loading: bool,
+    /// The owner was told that `version` cannot hand over its state.
+    is_state_given_up: bool,
+    /// When a plugin without an instance starts anew.
+    retry: Option<Instant>,
+    /// Failures since it last did all that it should.
+    failures: u32,
+    /// Calls since the instance started.
+    age: u64,
+    is_poll_slow: bool,
+    saved: Saved,
+    report: Report,
 }
 
 impl Plugin {
-    pub(crate) fn new(dir: &Path, file: File, is_off: bool) -> Self {
-        let stage = if is_off { Stage::Off } else { Stage::Failed(String::new(), Instant::now()) };
-        Self {
-            saved: folder::saved(dir, &file.name),
-            dir: dir.to_owned(),
-            file,
-            lines: Arc::default(),
-            stage,
-            since_us: now_us(),
-            polls: 0,
-            late: 0,
-            poll_us: 0,
-            start_us: 0,
-            memory_bytes: 0,
-            kinds: Vec::new(),
+    /// Starts the thread of the plugin `name`. The plugin waits for its first [`Order::Change`].
+    pub(crate) fn spawn(
+        name: &str,
+        shared: &Arc<Shared>,
+    ) -> io::Result<(Arc<Card>, JoinHandle<()>)> {
+        let (orders, taken) = mpsc::channel();
+        let card = Arc::new(Card::new(name, orders, shared.options.interval));
+        let plugin = Self {
+            name: name.into(),
+            shared: Arc::clone(shared),
+            card: Arc::clone(&card),
+            shown: PluginShown::new(name, "starting"),
+            version: None,
+            instance: None,
+            watch: None,
+            next: None,
+            is_loading: false,
+            is_state_given_up: false,
+            retry: None,
             failures: 0,
             age: 0,
-            called_us: 0,
-            series: BTreeMap::new(),
-        }
+            is_poll_slow: false,
+            saved: Saved::new(&shared.options.dir, name),
+            report: Report::new(shared, name),
+        };
+        let thread = thread::Builder::new().name(format!("{name} lives"));
+        Ok((card, thread.spawn(move || plugin.live(&taken))?))
     }
 
-    /// Another file took the place of this one: the new instance gets what the old one saved.
-    pub(crate) fn change(&mut self, file: File) {
-        self.file = file;
-        self.failures = 0;
-        if !matches!(self.stage, Stage::Off) {
-            self.renew();
-        }
-    }
-
-    pub(crate) fn running(&self) -> Option<&Arc<Instance>> {
-        match &self.stage {
-            Stage::Running(instance) => Some(instance),
-            _ => None,
-        }
-    }
-
-    /// Goes on with what needs no plugin: a start that is due, or one that is done.
-    pub(crate) fn tend(&mut self, loader: &Arc<Loader>) {
-        if self.age >= limits::POLLS_MAX {
-            self.renew();
-        } else if self.age > 0 && self.age.is_multiple_of(limits::POLLS_SAVED) {
-            self.save();
-        }
-        if matches!(&self.stage, Stage::Failed(_, until) if *until <= Instant::now()) {
-            self.start(loader);
-        }
-        let Stage::Starting(started) = &self.stage else { return };
-        match started.try_recv() {
-            Ok((Ok(instance), took)) => {
-                self.start_us = micros(took);
-                self.kinds = instance.kinds();
-                self.enter(Stage::Running(Arc::new(instance)));
+    fn live(mut self, orders: &Receiver<Order>) {
+        loop {
+            self.tend();
+            self.publish();
+            let wait = self.retry.map(|at| at.saturating_duration_since(Instant::now()));
+            // The card keeps the channel open, so an error is the end of the wait.
+            let Ok(order) = orders.recv_timeout(wait.unwrap_or(limits::SAVED_EVERY)) else {
+                continue;
+            };
+            match order {
+                Order::Poll => {
+                    let readings = self.poll();
+                    self.answer(Event::Polled(self.name.clone(), readings));
+                }
+                Order::Update => {
+                    self.update();
+                    self.answer(Event::Updated(self.name.clone()));
+                }
+                Order::Render { json, until, html } if Instant::now() < until => {
+                    let page = self.call(|instance| instance.render(json));
+                    page.into_iter().for_each(|page| drop(html.send(page.map(|done| done.answer))));
+                }
+                Order::Render { .. } => {}
+                Order::Change(plan) => self.change(plan),
+                Order::Loaded(loaded) => self.loaded(*loaded),
+                Order::Permit => self.permit(),
+                Order::End => return self.end(),
             }
-            Ok((Err(reason), _)) => self.fail(reason),
-            Err(TryRecvError::Disconnected) => self.fail("its start was cut short".into()),
-            Err(TryRecvError::Empty) => {}
         }
     }
 
-    /// Starts it on a thread of its own, since compiling may take long.
-    fn start(&mut self, loader: &Arc<Loader>) {
-        let (done, started) = mpsc::channel();
-        let (loader, file) = (Arc::clone(loader), self.file.clone());
-        let (lines, saved) = (Arc::clone(&self.lines), self.saved.clone());
-        let spawned =
-            thread::Builder::new().name(format!("{} starts", file.name)).spawn(move || {
-                let begun = Instant::now();
-                let instance = loader.start(&file, &lines, saved);
-                // Nobody waits if the plugin was removed meanwhile.
-                let _ = done.send((instance, begun.elapsed()));
-            });
-        match spawned {
-            Ok(_) => self.enter(Stage::Starting(started)),
-            Err(error) => self.fail(format!("no thread to start it: {error}")),
+    /// Does what is due without an order.
+    fn tend(&mut self) {
+        let is_old = self.age >= limits::POLLS_MAX;
+        if self.instance.is_some() && (is_old || self.saved.is_due()) {
+            match self.save() {
+                Err(reason) if self.instance.is_none() => self.fail(&reason),
+                Err(reason) => self.warn(&reason),
+                Ok(()) => {}
+            }
+        }
+        if is_old && self.instance.take().is_some() {
+            self.retry = Some(Instant::now());
+        }
+        if self.retry.take_if(|at| *at <= Instant::now()).is_some() {
+            match self.version.clone() {
+                Some(version) => self.restart(&version),
+                None => self.load(),
+            }
         }
     }
 
-    /// Asks the plugin what it wants to keep, and puts it on disk.
-    pub(crate) fn save(&mut self) {
-        let saved = self.running().and_then(|instance| instance.save(limits::SAVE_MAX));
-        let Some(saved) = saved.filter(|saved| Some(saved) != self.saved.as_ref()) else { return };
-        let plugin = &self.file.name;
-        if let Err(error) = folder::save(&self.dir, plugin, &saved) {
-            tracing::warn!(plugin, %error, "the saved state of a plugin is not on disk");
+    fn restart(&mut self, version: &Arc<Version>) {
+        let begun = Instant::now();
+        match Instance::start(version).and_then(|new| self.saved.restore(&new).map(|()| new)) {
+            Ok(instance) => self.run(instance, begun.elapsed()),
+            Err(reason) => self.fail(&reason),
         }
-        self.saved = Some(saved);
     }
 
-    /// Ends the instance, and lets a new one begin with what it saved.
-    fn renew(&mut self) {
-        self.save();
-        self.age = 0;
-        self.enter(Stage::Failed(String::new(), Instant::now()));
+    /// Lets `instance` answer from now on. Its start `took` this time.
+    fn run(&mut self, instance: Instance, took: Duration) {
+        self.shown.kinds = instance.kinds().into_iter().map(str::to_owned).collect();
+        self.shown.world.clone_from(&instance.world);
+        self.shown.start_us = micros(took);
+        self.enter("running", None);
+        (self.instance, self.retry, self.age) = (Some(instance), None, 0);
     }
 
-    /// It starts anew after a pause, which is longer each time.
-    pub(crate) fn fail(&mut self, reason: String) {
-        // Authors know their file by its own name, and a list shows one line.
-        let own = format!("{}.py", self.file.name);
-        let lines = reason.lines().map(str::trim).filter(|line| !line.is_empty());
-        let reason = lines.collect::<Vec<_>>().join(": ").replace("plugin.py", &own);
-        self.failures += 1;
-        let pause = Duration::from_secs(1 << self.failures.min(16)).min(limits::BACK_OFF_MAX);
-        self.lines.add(Level::Error, &reason);
-        tracing::warn!(plugin = self.file.name, reason, ?pause, "a plugin failed; it starts anew");
-        self.age = 0;
-        self.enter(Stage::Failed(reason, Instant::now() + pause));
+    fn enter(&mut self, state: &str, error: Option<String>) {
+        (self.shown.state, self.shown.error, self.shown.since_us) = (state.into(), error, now_us());
     }
 
-    pub(crate) fn ended(&mut self, ended: &Ended) {
-        self.late += u64::from(matches!(ended, Ended::Late(_)));
-        // The guest's last words say more than the engine does: SDKs log an error, and Python writes a
-        // traceback to stderr.
-        let lines = self.lines.last(limits::LAST_WORDS);
-        let lines = lines.iter().filter(|line| line.time_us >= self.called_us);
-        let last = |level| lines.clone().rev().find(|line| line.level == level);
-        let words = last(Level::Error).or_else(|| last(Level::Warn));
-        let reason = match (ended, words) {
-            (Ended::Failed(_), Some(line)) => line.text.clone(),
-            _ => ended.to_string(),
-        };
-        self.fail(reason);
+    fn poll(&mut self) -> Vec<Measurement> {
+        let (done, interval) = (self.call(Instance::poll), self.interval());
+        if let Some(reason) = &self.shown.error {
+            return self.report.failed(reason, interval);
+        }
+        let Some(instance) = &self.instance else { return Vec::new() };
+        if !instance.is_display() {
+            self.failures = 0;
+        }
+        let done = done.and_then(Result::ok);
+        self.is_poll_slow = done.as_ref().is_some_and(|done| done.took > self.shared.gather());
+        self.report.measured(done, interval)
     }
 
-    fn enter(&mut self, stage: Stage) {
-        self.stage = stage;
-        self.since_us = now_us();
+    fn update(&mut self) {
+        let readings = self.shared.latest.all();
+        if let Some(Ok(_)) = self.call(|instance| instance.update(readings)) {
+            self.failures = 0;
+        }
     }
 
-    /// The readings of a poll.
-    pub(crate) fn measured(
+    /// Makes a call of the instance, and notes what came of it.
+    fn call<T>(
         &mut self,
-        done: Done<Vec<Reading>>,
-        interval: Duration,
-    ) -> Vec<Measurement> {
-        self.called(&done);
-        let mut readings = done.answer;
-        if readings.len() > limits::READINGS_MAX {
-            let (count, max) = (readings.len(), limits::READINGS_MAX);
-            let text = format!("returned {count} readings; the first {max} are taken");
-            self.lines.add(Level::Warn, &text);
-            readings.truncate(limits::READINGS_MAX);
+        call: impl FnOnce(&Instance) -> Called<T>,
+    ) -> Option<Result<Done<T>, String>> {
+        Some(match call(self.instance.as_ref()?)? {
+            Ok(mut done) => {
+                self.age += 1;
+                self.shown.polls += 1;
+                self.shown.poll_us = micros(done.took);
+                self.shown.memory_bytes = done.memory_bytes;
+                self.shared.lights.wish(&self.name, std::mem::take(&mut done.lights));
+                Ok(done)
+            }
+            Err(Failure { reason, is_late }) => {
+                self.shown.late += u64::from(is_late);
+                self.fail(&reason);
+                Err(reason)
+            }
+        })
+    }
+
+    /// Asks the instance for its state, and keeps it. If `save` traps, the instance is gone afterwards.
+    fn save(&mut self) -> Result<(), String> {
+        self.saved.asked();
+        match self.instance.as_ref().and_then(Instance::save) {
+            None => Ok(()),
+            Some(Ok(done)) => self.saved.keep(done.answer),
+            Some(Err(failure)) => {
+                self.instance = None;
+                Err(format!("`save` failed: {}", failure.reason))
+            }
         }
-        let series = readings
-            .iter()
-            .map(|reading| (reading.name.clone(), (reading.unit.clone(), done.is_simulated)));
-        self.series = series.collect();
-        let measurement = |reading| self.measurement(reading, done.is_simulated, interval);
-        readings.into_iter().map(measurement).collect()
     }
 
-    /// Notes what a call took.
-    pub(crate) fn called<T>(&mut self, done: &Done<T>) {
-        self.failures = 0;
-        self.polls += 1;
-        self.age += 1;
-        self.poll_us = micros(done.took);
-        self.memory_bytes = done.memory_bytes;
+    /// The plugin starts anew after a pause, which is longer each time.
+    fn fail(&mut self, reason: &str) {
+        let reason = self.in_short(reason);
+        self.failures = self.failures.saturating_add(1);
+        let pause = back_off(self.failures);
+        self.card.lines.add(Level::Error, &reason);
+        tracing::warn!(plugin = self.name, reason, ?pause, "a plugin failed; it starts anew");
+        // A green LED must not outlast the plugin that stands behind it.
+        self.shared.lights.retain(&self.name, |_| false);
+        self.enter("failed", Some(reason));
+        (self.instance, self.retry) = (None, Some(Instant::now() + pause));
     }
 
-    /// What it would have measured, without values: it fails for a reason.
-    pub(crate) fn missing(&self, interval: Duration) -> Vec<Measurement> {
-        let Stage::Failed(reason, _) = &self.stage else { return Vec::new() };
-        let reading = |(name, (unit, is_simulated)): (&String, &(String, bool))| {
-            let quality = Quality::Bad(reason.clone());
-            let (name, unit) = (name.clone(), unit.clone());
-            let reading = Reading { name, value: None, unit, quality, time_us: None };
-            self.measurement(reading, *is_simulated, interval)
-        };
-        self.series.iter().map(reading).collect()
+    fn warn(&self, text: &str) {
+        self.card.lines.add(Level::Warn, text);
+        tracing::warn!(plugin = self.name, "{text}");
     }
 
-    fn measurement(&self, reading: Reading, simulated: bool, interval: Duration) -> Measurement {
-        use althing_readings::Quality as Kept;
-        let value = reading.value.filter(|value| value.is_finite());
-        let quality = match (reading.quality, value) {
-            (Quality::Bad(reason), _) => Kept::Bad(reason),
-            (_, None) => Kept::Bad("the plugin gave no number".into()),
-            (Quality::Good, _) => Kept::Good,
-            (Quality::Uncertain(reason), _) => Kept::Uncertain(reason),
-        };
-        Measurement {
-            plugin: self.file.name.clone(),
-            name: reading.name,
-            value: value.filter(|_| !matches!(quality, Kept::Bad(_))),
-            unit: reading.unit,
-            quality,
-            time_us: reading.time_us.unwrap_or_else(now_us),
-            interval_us: micros(interval),
-            simulated,
+    /// Authors know their file by its own name, and a list shows one line.
+    fn in_short(&self, reason: &str) -> String {
+        let own = format!("\"{}\"", self.shown.file.as_deref().unwrap_or(&self.name));
+        // Python underlines the place of an error, which says nothing without the line above.
+        let has_words = |line: &&str| !line.trim_matches(['~', '^']).is_empty();
+        let lines = reason.lines().map(str::trim).filter(has_words);
+        let reason = lines.collect::<Vec<_>>().join(": ").replace("\"plugin.py\"", &own);
+        on_one_line(&reason, limits::REASON_CHARS_MAX)
+    }
+
+    /// A plugin that gets a permission which it lacked waits for no pause and no interval.
+    fn permit(&mut self) {
+        let permit = self.shared.permissions.of(&self.name);
+        self.shared.lights.retain(&self.name, |at| permit.allows(&Access::Led(at)));
+        let is_granted = self.version.as_ref().is_some_and(|it| it.reach.forget_granted());
+        if is_granted {
+            self.retry = self.instance.is_none().then(Instant::now);
+            self.shared.tell(Event::Due(self.name.clone()));
         }
+        if !self.is_loading && self.next.as_ref().is_some_and(|next| next.reach.forget_granted()) {
+            self.load();
+        }
+    }
+
+    fn end(mut self) {
+        if let Err(reason) = self.save() {
+            self.warn(&reason);
+        }
+        (self.instance, self.watch) = (None, None);
+        self.shared.lights.retain(&self.name, |_| false);
+        self.shared.latest.forget(&self.name);
+        self.answer(Event::Ended(self.name.clone()));
+    }
+
+    fn interval(&self) -> Duration {
+        let own = self.version.as_ref().and_then(|it| it.plan.settings.interval_seconds);
+        own.map_or(self.shared.options.interval, Duration::from_secs)
+    }
+
+    /// The list is up to date before anybody hears of `event`.
+    fn answer(&self, event: Event) {
+        self.publish();
+        self.shared.tell(event);
+    }
+
+    fn publish(&self) {
+        let reaches = self.version.iter().map(|version| &version.reach);
+        let reaches = reaches.chain(self.next.iter().map(|next| &next.reach));
+        *self.card.status() = Status {
+            shown: self.shown.clone(),
+            interval: self.interval(),
+            is_slow: self.instance.is_some() && (self.is_poll_slow || self.failures > 0),
+            is_display: self.instance.as_ref().is_some_and(Instance::is_display),
+            reaches: reaches.cloned().collect(),
+            watch: self.watch.as_ref().map(Arc::downgrade).unwrap_or_default(),
+        };
     }
 }
 
-pub(crate) fn micros(time: Duration) -> u64 {
-    u64::try_from(time.as_micros()).unwrap_or(u64::MAX)
+fn back_off(failures: u32) -> Duration {
+    Duration::from_secs(1 << failures.min(16)).min(limits::BACK_OFF_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pause_doubles_up_to_its_limit() {
+        assert_eq!([1, 2, 3, 9, u32::MAX].map(|n| back_off(n).as_secs()), [2, 4, 8, 300, 300]);
+    }
 }

@@ -1,11 +1,9 @@
 //! The plugins of this machine, and the way of their readings into the realm.
 
-use crate::config::{BoardKind, Settings};
+use crate::config::Settings;
 use crate::data_dir;
 use crate::names;
-use althing_board::Board;
-use althing_board::simulated::Simulated;
-use althing_drivers::{Drivers, Machine, Options};
+use althing_drivers::{Drivers, Options};
 use althing_protocol::{Result, SecretKey};
 use althing_readings::{Measurement, Recorder};
 use althing_realm::Realm;
@@ -28,24 +26,17 @@ pub(crate) async fn start(
     realm: &Arc<Realm>,
     secret: SecretKey,
 ) -> Result<Option<Arc<Drivers>>> {
-    let simulated = match settings.board.kind {
-        BoardKind::None => return Ok(None),
-        BoardKind::Machine => None,
-        BoardKind::Simulated => Some(Arc::new(Simulated::new())),
-    };
-    let board = match &simulated {
-        Some(simulated) => Arc::clone(simulated) as Arc<dyn Board>,
-        None => Arc::new(Machine),
-    };
+    let Some((board, simulated)) = settings.board.open()? else { return Ok(None) };
     let node = names::for_readings(realm, &secret.public(), &settings.node.labels).await?;
-    let off = settings.plugins.iter().filter(|(_, plugin)| !plugin.enabled);
     let options = Options {
         dir: data_dir::plugins(dir),
         cache_dir: data_dir::compiled_plugins(dir),
         node: node.clone(),
         interval: Duration::from_secs(settings.polling.interval_seconds.into()),
-        off: off.map(|(name, _)| name.clone()).collect(),
+        permission_file: data_dir::permission_file(dir),
+        settings: settings.plugins.clone(),
         board,
+        board_kind: settings.board.kind.name().into(),
         simulated,
     };
     let (cycles, measured) = mpsc::channel(CYCLES_MAX);
@@ -60,9 +51,15 @@ pub(crate) async fn start(
 
 /// Records cycle by cycle, until the plugins end.
 async fn record(recorder: Recorder, mut measured: mpsc::Receiver<Vec<Measurement>>) {
-    let mut was_told = None;
+    let (mut was_told, mut refused) = (None, Ok(()));
     while let Some(cycle) = measured.recv().await {
-        let told = recorder.record(cycle).await.err().map(|error| error.message);
+        // While the realm is away, each `record` waits for seconds, and the channel would run over.
+        if !measured.is_empty() {
+            refused = refused.and(recorder.add(cycle).await);
+            continue;
+        }
+        let recorded = recorder.record(cycle).await.and(std::mem::replace(&mut refused, Ok(())));
+        let told = recorded.err().map(|error| error.message);
         // The same refusal comes again with each cycle.
         if told != was_told {
             match &told {

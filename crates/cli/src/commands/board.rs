@@ -60,7 +60,13 @@ fn shown(devices: &Devices) -> String {
         vec![device.name.clone(), device.bus.clone(), device.fault.clone().unwrap_or_default()]
     };
     let rows = devices.devices.iter().map(row);
-    let none =
-        "no devices are known here; board.kind = \"simulated\" in the configuration makes some up";
+    let none = match devices.board.as_deref() {
+        Some("linux") => {
+            "this board is real, and only its plugins know its devices; see `althing plugins`"
+        }
+        _ => {
+            "no devices are known here; board.kind = \"simulated\" in the configuration makes some up"
+        }
+    };
     table(&["DEVICE", "BUS", "FAULT"], rows, none)
 }

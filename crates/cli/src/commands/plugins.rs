@@ -4,10 +4,11 @@ use super::build::{build_into, tools};
 use crate::{
     context::{Context, Remote},
     exit::Outcome,
-    output::{printable, table, time},
-    plugins::{self, Folder, INTERPRETER, Shipped},
+    output::{printable, printable_lines, table, time},
+    plugins::{self, ENDINGS, Folder, INTERPRETER, Shipped},
     values::file_error,
 };
+use althing_node::Plugin;
 use althing_node::outputs::{
     devices::{Devices, PluginShown},
     readings::Readings,
@@ -22,16 +23,17 @@ use std::{
 
 /// How often the node is asked whether it has noticed that plugins are gone.
 const PAUSE: Duration = Duration::from_millis(500);
-/// Beyond two of its cycles, in which it must have noticed.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// A plugin ends after a poll and a `save`, each of a minute at most.
+const PATIENCE: Duration = Duration::from_secs(130);
 
 /// List, install and remove the plugins of this machine: drivers of sensors, displays, pages
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = "\
 A node runs plugins if its configuration names a board: board.kind = \"simulated\" makes one up.
-This binary holds some plugins as source. A running node notices at its next cycle that a plugin is
-new, changed or gone.
+This binary holds some plugins as source. A running node notices within a second that a plugin is
+new, changed or gone. A plugin reaches only the hardware that config/permission.toml in the data
+directory allows. The list shows each denial, with the line that grants it.
 
 Examples:
   althing plugins
@@ -84,12 +86,13 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 
 async fn list(context: &Context) -> Outcome {
     let devices: Devices = context.remote().await?.ask("query:device.list.v1", json!({})).await?;
-    let running = &devices.plugins;
-    let is_here = |name: &str| running.iter().any(|plugin| plugin.name == name);
+    let is_here = |name: &str| devices.plugins.iter().any(|plugin| plugin.name == name);
     let others: Vec<_> =
         plugins::all().iter().map(Shipped::name).filter(|name| !is_here(name)).collect();
     let document = json!({
-        "board": devices.board, "plugins": running, "available": others,
+        "board": devices.board, "plugins": devices.plugins, "available": others,
+        "permission_file": devices.permission_file, "permission_error": devices.permission_error,
+        "notices": devices.notices,
     });
     context.out.show(&document, || {
         let row = |plugin: &PluginShown| {
@@ -101,19 +104,45 @@ async fn list(context: &Context) -> Outcome {
                 plugin.error.clone().unwrap_or_default(),
             ]
         };
-        let rows = running.iter().map(row);
-        let mut shown =
-            table(&["PLUGIN", "KIND", "STATE", "CALLS", "ERROR"], rows, "no plugin runs here yet");
+        let none = match devices.board {
+            Some(_) => "no plugin runs here yet",
+            None => "no plugin runs here, because the node has no board; see board.kind",
+        };
+        let rows = devices.plugins.iter().map(row);
+        let mut parts = vec![table(&["PLUGIN", "KIND", "STATE", "CALLS", "ERROR"], rows, none)];
+        parts.extend(needs(&devices).iter().map(|need| printable_lines(need)));
         if !others.is_empty() {
-            let names = others.join(", ");
-            shown.push_str(&format!("\n\n`althing plugins install NAME` adds: {names}"));
+            parts.push(format!("`althing plugins install NAME` adds: {}", others.join(", ")));
         }
-        shown
+        parts.join("\n\n")
     })
 }
 
+/// What needs the machine's owner, a paragraph each.
+fn needs(devices: &Devices) -> Vec<String> {
+    let file = devices.permission_file.as_deref().unwrap_or("permission.toml");
+    let mut needs = Vec::from_iter(devices.permission_error.clone());
+    for PluginShown { name, reload_error, denials, .. } in &devices.plugins {
+        let stays = |error| format!("{name} is not reloaded, and its old version stays: {error}");
+        needs.extend(reload_error.iter().map(stays));
+        let Some(first) = denials.first() else { continue };
+        let what: Vec<_> = denials.iter().map(|denial| denial.what.as_str()).collect();
+        let lines: Vec<_> = denials.iter().map(|denial| denial.line.as_str()).collect();
+        needs.push(format!(
+            "{name} has no permission for {}. Write into {file}:\n  {}\n  {}\n\
+             If the file has this section already, change that section.",
+            what.join(", "),
+            first.section,
+            lines.join("\n  ")
+        ));
+    }
+    needs.extend(devices.notices.iter().cloned());
+    needs
+}
+
 async fn install(context: &Context, args: Install) -> Outcome {
-    let folder = Folder::of(&context.data()?)?;
+    let data = context.data()?;
+    let folder = Folder::of(&data)?;
     let shipped = plugins::all();
     let mut interpreter = Interpreter::default();
     let mut installed = Vec::new();
@@ -135,6 +164,15 @@ async fn install(context: &Context, args: Install) -> Outcome {
             None => take(&folder, Path::new(&name), &mut interpreter).await?,
         };
         context.out.say(format!("{name}: installed"))?;
+        if plugin.is_none() && name != INTERPRETER {
+            context.out.say(format!(
+                "A running node loads it within a second. It reaches only the hardware that \
+                 [plugins.{name}] allows in {}.\n\
+                 Next, run `althing plugins`: it shows whether {name} runs, and the line for each \
+                 permission that {name} lacks.",
+                data.join("config/permission.toml").display()
+            ))?;
+        }
         installed.push(name);
     }
     context.out.show(&json!({ "installed": installed }), String::new)
@@ -161,13 +199,25 @@ async fn remove(context: &Context, names: &[String]) -> Outcome {
         let text = format!("plugin {name}: is not on this machine; see `althing plugins`");
         return Err(Error::not_found(text).into());
     }
+    // A node that does not run measures nothing, and its readings can go later.
+    let remote = context.remote().await.ok();
+    let mut gone = names.to_vec();
+    if let Some(remote) = &remote {
+        // Sections that name the file with `plugin` end too.
+        let devices: Result<Devices> = remote.ask("query:device.list.v1", json!({})).await;
+        let is_gone = |plugin: &PluginShown| {
+            let file = plugin.file.as_ref().and_then(|file| file.rsplit_once('.'));
+            file.is_some_and(|(stem, _)| names.iter().any(|name| name == stem))
+        };
+        let plugins = devices.into_iter().flat_map(|devices| devices.plugins);
+        gone.extend(plugins.filter(is_gone).map(|plugin| plugin.name));
+    }
     for name in names {
         folder.remove(name)?;
         context.out.say(format!("{name}: removed"))?;
     }
-    // A node that does not run measures nothing, and its readings can go later.
-    if let Ok(remote) = context.remote().await {
-        forget(&remote, names).await?;
+    if let Some(remote) = &remote {
+        forget(remote, &gone).await?;
     }
     context.out.show(&json!({ "removed": names }), String::new)
 }
@@ -179,9 +229,8 @@ async fn forget(remote: &Remote, names: &[String]) -> Result<()> {
         let devices: Devices = remote.ask("query:device.list.v1", json!({})).await?;
         let is_gone = |plugin: &PluginShown| !names.contains(&plugin.name);
         if !devices.plugins.iter().all(is_gone) {
-            // The node notices it at its next cycle, and writes their readings until then.
-            let cycle = Duration::from_micros(devices.interval_us);
-            if begun.elapsed() > cycle * 2 + PATIENCE {
+            // The node lets a poll end, and writes their readings until then.
+            if begun.elapsed() > PATIENCE {
                 return Err(Error::unavailable(
                     "the files are removed, but the node still runs the plugins; see its log",
                 ));
@@ -235,11 +284,11 @@ async fn bring(folder: &Folder, plugin: Shipped, python: &mut Interpreter) -> Re
     match plugin {
         Shipped::Script { name, source } => {
             python.provide(folder).await?;
-            folder.put(&format!("{name}.py"), source)?;
+            folder.put(name, "py", source)?;
         }
         Shipped::Project { name } => {
             let component = build(name).await?;
-            folder.put(&format!("{name}.wasm"), &component)?;
+            folder.put(name, "wasm", &component)?;
         }
     }
     folder.note(plugin.name())
@@ -249,12 +298,11 @@ async fn bring(folder: &Folder, plugin: Shipped, python: &mut Interpreter) -> Re
 async fn take(folder: &Folder, file: &Path, python: &mut Interpreter) -> Result<String> {
     let name = file.file_stem().and_then(|name| name.to_str()).unwrap_or_default();
     let ending = file.extension().and_then(|ending| ending.to_str()).unwrap_or_default();
-    let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_".contains(c);
-    if !["py", "wasm"].contains(&ending) || name.is_empty() || !name.chars().all(fits) {
+    if !ENDINGS.contains(&ending) || Plugin::default().check(name).is_err() {
         let names: Vec<_> = plugins::all().iter().map(Shipped::name).collect();
         return Err(Error::invalid(format!(
             "{}: is no plugin that althing brings along ({}), and no file NAME.py or NAME.wasm, where \
-             NAME has the characters a-z, 0-9, - and _",
+             NAME has 1 to 64 of the characters a-z, 0-9, - and _",
             file.display(),
             names.join(", ")
         )));
@@ -267,9 +315,7 @@ async fn take(folder: &Folder, file: &Path, python: &mut Interpreter) -> Result<
     if ending == "py" {
         python.provide(folder).await?;
     }
-    // Of two files with one name, only one can run.
-    folder.remove(name)?;
-    folder.put(&format!("{name}.{ending}"), &bytes)?;
+    folder.put(name, ending, &bytes)?;
     Ok(name.to_owned())
 }
 

@@ -9,7 +9,6 @@ use althing_readings::Measurement;
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 use std::{
-    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     sync::{Arc, mpsc},
@@ -44,23 +43,51 @@ impl Authority for Everybody {
     }
 }
 
+fn place(dir: &Path, name: &str) -> PathBuf {
+    match name {
+        "host.toml" | "permission.toml" => dir.join(name),
+        _ => dir.join("plugins").join(name),
+    }
+}
+
 pub fn checkout() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
+pub const INTERVAL: Duration = Duration::from_millis(200);
+
+/// A program that adds `step` to its saved number at each poll, after it has run `first` once.
+pub fn counter(step: u32, first: &str) -> String {
+    format!(
+        "import time\nfrom althing.plugin import Reading, gpio, leds\nstate = {{'n': 0}}\ndef poll():\n    \
+         state['n'] += {step}\n    return [Reading('n', state['n'], '')]\n{first}"
+    )
+}
+
+pub fn reading<'a>(cycle: &'a [Measurement], plugin: &str, name: &str) -> Option<&'a Measurement> {
+    cycle.iter().find(|reading| reading.plugin == plugin && reading.name == name)
+}
+
+pub fn value(cycle: &[Measurement], plugin: &str, name: &str) -> Option<f64> {
+    reading(cycle, plugin, name)?.value
+}
+
+/// Whether `value` is a text with these `words`.
+pub fn says(value: &Value, words: &str) -> bool {
+    value.as_str().is_some_and(|text| text.contains(words))
+}
+
 impl Machine {
-    /// A machine with the plugins `sources`, a name and a program each.
-    pub fn with(sources: &[(&str, &str)], interval: Duration) -> Self {
+    /// A machine with these `files` in its folder of plugins. `host.toml` has the sections of plugins, without
+    /// `plugins.`. That file and `permission.toml` lie elsewhere.
+    pub fn with(files: &[(&str, &str)], interval: Duration) -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let built = checkout().join("target/plugins");
-        let interpreter = built.join("python.wasm");
+        let interpreter = checkout().join("target/plugins/python.wasm");
         assert!(interpreter.is_file(), "run `cargo xtask guests`, which builds {interpreter:?}");
-        fs::create_dir(dir.path().join("interpreters")).unwrap();
-        std::os::unix::fs::symlink(interpreter, dir.path().join("interpreters/python.wasm"))
-            .unwrap();
-        for (name, source) in sources {
-            fs::write(dir.path().join(name).with_extension("py"), source).unwrap();
-        }
+        let interpreters = dir.path().join("plugins/interpreters");
+        fs::create_dir_all(&interpreters).unwrap();
+        std::os::unix::fs::symlink(interpreter, interpreters.join("python.wasm")).unwrap();
+        files.iter().for_each(|(name, text)| fs::write(place(dir.path(), name), text).unwrap());
         Self::start(dir, interval)
     }
 
@@ -72,13 +99,16 @@ impl Machine {
 
     fn start(dir: TempDir, interval: Duration) -> Self {
         let board = Arc::new(Simulated::new());
+        let host = fs::read_to_string(place(dir.path(), "host.toml")).unwrap_or_default();
         let options = Options {
-            dir: dir.path().to_owned(),
+            dir: dir.path().join("plugins"),
             cache_dir: checkout().join("target/plugins/compiled"),
+            permission_file: place(dir.path(), "permission.toml"),
             node: "kitchen".into(),
             interval,
-            off: BTreeSet::from(["off".to_owned()]),
+            settings: toml::from_str(&host).unwrap(),
             board: Arc::clone(&board) as _,
+            board_kind: "simulated".into(),
             simulated: Some(Arc::clone(&board)),
         };
         let (record, cycles) = mpsc::channel();
@@ -88,8 +118,38 @@ impl Machine {
         Self { drivers: Arc::new(drivers.unwrap()), board, cycles, dir, interval }
     }
 
-    pub fn write(&self, name: &str, source: &str) {
-        fs::write(self.dir.path().join(name).with_extension("py"), source).unwrap();
+    pub fn path(&self, name: &str) -> PathBuf {
+        place(self.dir.path(), name)
+    }
+
+    pub fn write(&self, name: &str, bytes: impl AsRef<[u8]>) {
+        fs::write(self.path(name), bytes).unwrap();
+    }
+
+    /// Waits for a condition.
+    pub fn wait(&self, what: &str, holds: impl Fn() -> bool) {
+        let begun = Instant::now();
+        while !holds() {
+            assert!(begun.elapsed() < PATIENCE, "{what}: {:#}", self.devices());
+            std::thread::sleep(Duration::from_millis(20));
+        }
+    }
+
+    /// Waits until `field` of the plugin `name` has these `words`.
+    pub fn hear(&self, name: &str, field: &str, words: &str) {
+        self.wait(words, || self.plugin(name)[field].to_string().contains(words));
+    }
+
+    /// Waits for the next value of a series, after all that were recorded until now.
+    pub fn fresh(&self, plugin: &str, name: &str) -> f64 {
+        self.cycles.try_iter().for_each(drop);
+        self.next(plugin, name)
+    }
+
+    /// Waits for the next value of a series.
+    pub fn next(&self, plugin: &str, name: &str) -> f64 {
+        let cycle = self.until(name, |cycle| value(cycle, plugin, name).is_some());
+        value(&cycle, plugin, name).unwrap()
     }
 
     /// The next cycle in which something was measured.
@@ -112,8 +172,7 @@ impl Machine {
             if fits(&cycle) {
                 return cycle;
             }
-            let plugins = self.devices();
-            assert!(begun.elapsed() < PATIENCE, "{what}: {cycle:?} {plugins:#}");
+            assert!(begun.elapsed() < PATIENCE, "{what}: {cycle:?} {:#}", self.devices());
         }
     }
 

@@ -1,15 +1,15 @@
 #![allow(clippy::unwrap_used)]
 
-use crate::common::Machine;
-use std::time::Duration;
+use crate::common::{INTERVAL, Machine, counter, reading, value};
+use althing_readings::Quality;
+use std::{cell::RefCell, collections::BTreeSet, time::Duration};
 
-const GOOD: &str = "
-from althing.plugin import Reading
-count = 0
-def poll():
-    global count
-    count += 1
-    return [Reading('count', count, '')]
+const HOST: &str = "
+off.enabled = false
+loops.call_ms_max = 100
+sleeps.call_ms_max = 100
+capped.memory_bytes_max = 25165824
+rattles.call_ms_max = 60000
 ";
 
 /// Programs that misbehave, and words of the error that their owner reads.
@@ -17,6 +17,7 @@ const BAD: &[(&str, &str, &str)] = &[
     ("loops", "def poll():\n    while True: pass", "did not end within"),
     ("sleeps", "import time\ndef poll():\n    time.sleep(10**6)", "did not end within"),
     ("eats", "def poll():\n    all = []\n    while True: all.append(bytes(10**6))", "MemoryError"),
+    ("capped", "def poll():\n    bytes(20 << 20)\n    return []", "MemoryError"),
     ("opens", "def poll():\n    return [open('/etc/hostname').read()]", "Error"),
     ("syntax", "def poll(:\n    pass", "SyntaxError"),
     ("nothing", "x = 1", "poll"),
@@ -27,6 +28,17 @@ const BAD: &[(&str, &str, &str)] = &[
         "",
     ),
     (
+        "many",
+        "from althing.plugin import Reading\ndef poll():\n    return [Reading(f'a{n}', 1.0) for n in range(65)]",
+        "65 readings",
+    ),
+    ("talks", "def poll():\n    for n in range(200): print(n)\n    return []", "flooded its log"),
+    (
+        "rattles",
+        "from althing.plugin import Fault, gpio\ndef poll():\n    while True:\n        try: gpio.read(4)\n        except Fault: pass",
+        "flooded the board",
+    ),
+    (
         "reaches",
         "from althing.plugin import gpio\nWORLD = 'oled-plugin'\ndef update(readings):\n    gpio.read(4)",
         "oled-plugin",
@@ -34,40 +46,78 @@ const BAD: &[(&str, &str, &str)] = &[
 ];
 
 #[test]
-fn a_bad_plugin_delays_nobody_and_says_what_is_wrong() {
-    let mut sources: Vec<_> = BAD.iter().map(|(name, source, _)| (*name, *source)).collect();
-    sources.extend([("good", GOOD), ("off", GOOD)]);
-    let machine = Machine::with(&sources, Duration::from_millis(1_000));
-    let count = |cycle: &[althing_readings::Measurement]| {
-        cycle.iter().find(|reading| reading.plugin == "good").and_then(|reading| reading.value)
-    };
-    machine.until("all have failed", |_| {
-        BAD.iter().all(|(name, _, words)| {
-            let plugin = machine.plugin(name);
-            let log = plugin["log"].to_string();
-            plugin["state"] != "running" && log.contains("error") && log.contains(words)
-        })
+fn a_bad_plugin_gives_a_bad_reading_with_the_reason() {
+    let names: Vec<_> = BAD.iter().map(|(name, ..)| format!("{name}.py")).collect();
+    let mut files: Vec<_> = names.iter().zip(BAD).map(|(name, bad)| (&**name, bad.1)).collect();
+    let good = counter(1, "");
+    files.extend([("good.py", &*good), ("off.py", &good), ("host.toml", HOST)]);
+    files.push(("permission.toml", "plugins.rattles.allow_gpio = [4]"));
+    let machine = Machine::with(&files, INTERVAL);
+    let told = RefCell::new(BTreeSet::new());
+    machine.until("all have failed", |cycle| {
+        for (name, _, words) in BAD {
+            let quality = reading(cycle, name, "running").map(|reading| &reading.quality);
+            if matches!(quality, Some(Quality::Bad(reason)) if reason.contains(words)) {
+                told.borrow_mut().insert(name);
+            }
+        }
+        told.borrow().len() == BAD.len()
     });
-    let first = count(&machine.cycle()).unwrap();
-    let second = count(&machine.cycle()).unwrap();
-    assert!((second - first - 1.0).abs() < 0.1, "its variables live on, cycle by cycle");
+    assert_eq!(machine.next("good", "n") + 1.0, machine.next("good", "n"));
     assert_eq!(machine.plugin("off")["state"], "off");
+    assert!(machine.plugin("syntax")["log"].to_string().contains("syntax.py"));
 }
 
 #[test]
-fn a_changed_plugin_goes_on_with_its_state() {
-    let source = |step: u32| {
-        format!(
-            "from althing.plugin import Reading\nstate = {{'n': 0}}\ndef poll():\n    \
-             state['n'] += {step}\n    return [Reading('n', state['n'], '')]"
-        )
-    };
-    let machine = Machine::with(&[("counts", &source(1))], Duration::from_millis(400));
-    let n = |cycle: &[althing_readings::Measurement]| cycle[0].value.unwrap_or_default();
-    machine.until("three", |cycle| n(cycle) >= 3.0);
-    machine.write("counts", &source(1_000));
-    let cycle = machine.until("the new program", |cycle| n(cycle) >= 1_000.0);
-    assert!(n(&cycle) >= 1_003.0, "{cycle:?}");
-    let machine = machine.restart();
-    assert!(n(&machine.cycle()) >= 2_003.0, "it goes on after a restart of the machine");
+fn a_poll_or_a_save_that_hangs_holds_up_no_other_plugin() {
+    let hangs = "import time\ndef poll():\n    print('hangs')\n    time.sleep(10**6)";
+    let slow = "class Slow(dict):\n    def items(self):\n        print('hangs')\n        \
+                time.sleep(10**6)\nstate = Slow(n=0)";
+    let host = "polls.call_ms_max = 60000\nsaves.call_ms_max = 60000";
+    let (good, saves) = (counter(1, ""), counter(1, slow));
+    let files =
+        [("good.py", &*good), ("polls.py", hangs), ("saves.py", &saves), ("host.toml", host)];
+    let machine = Machine::with(&files, INTERVAL);
+    machine.next("saves", "n");
+    machine.write("saves.py", counter(2, ""));
+    for name in ["polls", "saves"] {
+        machine.hear(name, "log", "hangs");
+    }
+    let first = machine.fresh("good", "n");
+    machine.until("five more polls", |cycle| value(cycle, "good", "n") >= Some(first + 5.0));
+    for name in ["polls", "saves"] {
+        let plugin = machine.plugin(name);
+        assert!(plugin["error"].is_null() && plugin["reload_error"].is_null(), "{plugin}");
+    }
+    let begun = std::time::Instant::now();
+    machine.drivers.stop();
+    assert!(begun.elapsed() < Duration::from_secs(30), "nor do they hold up the node's end");
+}
+
+#[test]
+fn a_failure_reaches_the_series_of_the_plugin_and_ends() {
+    let source = "from althing.plugin import Reading\npolls = 0\ndef poll():\n    global polls\n    \
+                  polls += 1\n    return [Reading('n', 1 / (2 - polls), 'V')]";
+    let machine = Machine::with(&[("a.py", source), ("b.py", "x = (")], INTERVAL);
+    machine.next("a", "n");
+    let cycle = machine.until("the trap", |cycle| reading(cycle, "a", "n").is_some());
+    let bad = reading(&cycle, "a", "n").unwrap();
+    assert!(matches!(&bad.quality, Quality::Bad(why) if why.contains("ZeroDivision")), "{bad:?}");
+    assert!(bad.unit == "V" && reading(&cycle, "a", "running").is_none());
+    machine.next("a", "n");
+
+    machine.until("no start", |cycle| reading(cycle, "b", "running").is_some());
+    machine.write("b.py", counter(1, ""));
+    assert_eq!(machine.next("b", "running"), 1.0);
+    assert_eq!(machine.restart().next("b", "running"), 1.0, "the series never falls silent");
+}
+
+#[test]
+fn a_page_that_traps_starts_anew() {
+    let machine = Machine::with(&[("a.py", "def render(text):\n    return 1 / 0")], INTERVAL);
+    machine.hear("a", "state", "running");
+    assert!(machine.drivers.render("a").unwrap_err().message.contains("ZeroDivision"));
+    machine.wait("a new instance", || {
+        machine.drivers.render("a").unwrap_err().message.contains("ZeroDivision")
+    });
 }

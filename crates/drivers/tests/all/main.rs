@@ -6,4 +6,8 @@
 
 mod common;
 mod faults;
+mod outputs;
+mod permissions;
+mod reload;
+mod settings;
 mod shipped;

@@ -1,12 +1,8 @@
 #![allow(clippy::unwrap_used)]
 
-use crate::common::{Machine, checkout};
+use crate::common::{Machine, checkout, reading, value};
 use althing_readings::{Measurement, Quality};
 use std::{fs, time::Duration};
-
-fn value(cycle: &[Measurement], plugin: &str, name: &str) -> Option<f64> {
-    cycle.iter().find(|reading| reading.plugin == plugin && reading.name == name)?.value
-}
 
 /// The models and the drivers were written apart: they agree only if both are right.
 #[test]
@@ -15,8 +11,9 @@ fn every_sensor_measures_the_same_room() {
     let source = |name: &str| {
         fs::read_to_string(checkout().join("plugins").join(name).with_extension("py")).unwrap()
     };
-    let sources: Vec<_> = names.iter().map(|name| (*name, source(name))).collect();
-    let sources: Vec<_> = sources.iter().map(|(name, source)| (*name, source.as_str())).collect();
+    let sources: Vec<_> = names.iter().map(|name| (format!("{name}.py"), source(name))).collect();
+    let sources: Vec<_> =
+        sources.iter().map(|(name, source)| (name.as_str(), source.as_str())).collect();
     let machine = Machine::with(&sources, Duration::from_secs(2));
     let sensors = ["dht22", "bme680", "aht20", "bmp280"];
     let temperatures = |cycle: &[Measurement]| -> Vec<f64> {
@@ -31,15 +28,21 @@ fn every_sensor_measures_the_same_room() {
     assert!(cycle.iter().all(|reading| reading.simulated || reading.plugin == "pi-monitor"));
 
     machine.until("a picture", |_| machine.drivers.screen().is_some_and(|png| png.len() > 200));
-    let leds = machine.devices()["leds"].clone();
-    assert!(leds.as_array().unwrap()[..3].iter().all(|led| *led != "#000000"), "{leds}");
+    machine.wait("three LEDs", || {
+        machine.devices()["leds"].as_array().unwrap()[..3].iter().all(|led| *led != "#000000")
+    });
+    machine.hear("dashboard", "state", "running");
+    for name in names {
+        machine.wait(name, || name == "dashboard" || machine.plugin(name)["polls"] != 0);
+        assert_eq!(machine.plugin(name)["denials"], serde_json::json!([]), "{name}");
+    }
     let html = machine.drivers.render("dashboard").unwrap();
     assert!(html.contains("kitchen") && !html.contains("<script"), "{html}");
 
     let fault = Some("unplugged".parse().unwrap());
     machine.board.set_fault("bme680", fault).unwrap();
     let cycle = machine.until("no number of a sensor that is gone", |cycle| {
-        value(cycle, "bme680", "temperature").is_none()
+        reading(cycle, "bme680", "temperature").is_some_and(|reading| reading.value.is_none())
     });
     let gone = cycle.iter().find(|reading| reading.plugin == "bme680").unwrap();
     assert!(matches!(&gone.quality, Quality::Bad(reason) if !reason.is_empty()), "{gone:?}");

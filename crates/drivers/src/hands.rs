@@ -1,0 +1,137 @@
+//! What stands between an instance and the board: its world, its settings, its permissions, and a count.
+
+use crate::{
+    lights::Colours,
+    limits::BOARD_CALLS_MAX,
+    loader::Version,
+    permit::Access,
+    world::{Fault, fault},
+};
+use althing_board::{Board, Colour};
+use althing_plugins::State;
+use std::sync::Arc;
+
+/// The interfaces that a plugin's world may lack. Each world of single devices has its own.
+pub(crate) const WORLDS: &[(&str, &[&str])] = &[
+    ("dht22-plugin", &["gpio", "leds"]),
+    ("pi-monitor-plugin", &["system", "leds", "fan"]),
+    ("bme680-plugin", &["i2c", "leds", "buzzer"]),
+    ("oled-plugin", &["i2c"]),
+    ("dashboard-plugin", &[]),
+    ("page-plugin", &[]),
+    ("driver-plugin", BOARD),
+    ("display-plugin", BOARD),
+];
+const BOARD: &[&str] =
+    &["i2c", "spi", "uart", "gpio", "leds", "system", "buzzer", "fan", "sensors"];
+
+pub(crate) type Answer<T> = Result<T, Fault>;
+
+/// What the host keeps for an instance: what it can reach, and what came of it since the last look.
+pub(crate) struct Hands {
+    pub(crate) version: Arc<Version>,
+    interfaces: &'static [&'static str],
+    world: String,
+    /// The pin that the setting `pin` replaces: the first one that the plugin asks for.
+    replaced_pin: Option<u8>,
+    pub(crate) lights: Colours,
+    /// Whether something that is simulated has answered.
+    pub(crate) is_simulated: bool,
+    /// Calls of the board within the plugin's present call.
+    pub(crate) calls: usize,
+}
+
+impl Hands {
+    /// The hands of a component, which can call no more than it imports.
+    pub(crate) fn new(version: Arc<Version>) -> Self {
+        Self {
+            version,
+            interfaces: BOARD,
+            world: "driver-plugin".into(),
+            replaced_pin: None,
+            lights: Colours::new(),
+            is_simulated: false,
+            calls: 0,
+        }
+    }
+
+    /// Leaves only what the world called `name` imports.
+    ///
+    /// # Errors
+    /// When there is no such world.
+    pub(crate) fn limit_to(&mut self, name: &str) -> Result<(), String> {
+        let world = WORLDS.iter().find(|(world, _)| *world == name);
+        let (_, interfaces) = world.ok_or_else(|| {
+            let all: Vec<_> = WORLDS.iter().map(|(name, _)| *name).collect();
+            format!("world {name:?}: does not exist; there are {}", all.join(", "))
+        })?;
+        (self.interfaces, self.world) = (interfaces, name.to_owned());
+        Ok(())
+    }
+
+    /// Begins each call of `interface`. A flood of calls ends the instance.
+    pub(crate) fn of<'a>(state: &'a mut State<Self>, interface: &str) -> Answer<&'a mut Self> {
+        let hands = &mut state.data;
+        hands.calls += 1;
+        if hands.calls > BOARD_CALLS_MAX {
+            // A plugin may catch the fault and go on. The next epoch stops it.
+            state.stop.tell();
+            hands.version.program.linked().engine().increment_epoch();
+        }
+        // An instance that was ended must leave the board to its successor.
+        if state.stop.is_told() {
+            return Err(Fault::Broken("the plugin is being ended".into()));
+        }
+        if !hands.interfaces.contains(&interface) {
+            return Err(Fault::Denied(format!("the world {} has no {interface}", hands.world)));
+        }
+        Ok(hands)
+    }
+
+    /// The board, if the plugin has the permission for `access`.
+    pub(crate) fn may(&self, access: &Access) -> Answer<&dyn Board> {
+        self.version.reach.check(access).map_err(Fault::Denied)?;
+        Ok(&*self.version.board)
+    }
+
+    /// The same for a call that measures.
+    pub(crate) fn measures(&mut self, access: &Access) -> Answer<&dyn Board> {
+        self.is_simulated |= self.version.board.is_simulated();
+        self.may(access)
+    }
+
+    /// The real address for the one that the plugin `asked` for.
+    pub(crate) fn address(&self, asked: u8) -> Answer<u8> {
+        // No line of `permission.toml` could grant an address that does not exist.
+        althing_board::check::i2c(asked, &[]).map_err(fault)?;
+        Ok(self.version.plan.settings.address.map_or(asked, |address| address.0))
+    }
+
+    /// The real pin for the one that the plugin `asked` for.
+    pub(crate) fn pin(&mut self, asked: u8) -> Answer<u8> {
+        let Some(pin) = self.version.plan.settings.pin else { return Ok(asked) };
+        match *self.replaced_pin.get_or_insert(asked) {
+            first if first == asked => Ok(pin),
+            // An output must never land on the line of an input.
+            first => Err(Fault::Invalid(format!(
+                "the plugin uses the pins {first} and {asked}, but the setting `pin` replaces one pin; \
+                 remove the setting"
+            ))),
+        }
+    }
+
+    pub(crate) fn light(&mut self, at: usize, colour: Colour) -> Answer<()> {
+        self.version.reach.shared.lights.check(at).map_err(fault)?;
+        self.may(&Access::Led(at))?;
+        self.lights.insert(at, colour);
+        Ok(())
+    }
+
+    /// Sets each LED for which the plugin has the permission.
+    pub(crate) fn light_all(&mut self, colour: Colour) -> Answer<()> {
+        let count = self.may(&Access::Leds)?.led_count();
+        let own = (0..count).filter(|at| self.version.reach.allows(&Access::Led(*at)));
+        self.lights.extend(own.map(|at| (at, colour)));
+        Ok(())
+    }
+}

@@ -1,0 +1,86 @@
+//! Reads and compiles the file of a plugin.
+
+use crate::{
+    folder::{self, File},
+    hands::Hands,
+    limits::FILE_BYTES_MAX,
+    plan::Plan,
+    reach::Reach,
+    world::linker,
+};
+use althing_board::Board;
+use althing_plugins::{Engine, Program, State};
+use std::sync::{Arc, Mutex, PoisonError};
+use wasmtime::component::Linker;
+
+/// A plugin's file as it was loaded. Instances start from it, whatever becomes of the file.
+pub(crate) struct Version {
+    pub(crate) plan: Plan,
+    pub(crate) program: Program<Hands>,
+    /// If `program` is the interpreter, the text that the interpreter runs.
+    pub(crate) source: Option<String>,
+    /// The board with the plugin's own bus.
+    pub(crate) board: Arc<dyn Board>,
+    pub(crate) reach: Arc<Reach>,
+}
+
+/// Makes versions of plans.
+pub(crate) struct Loader {
+    engine: Engine,
+    linker: Linker<State<Hands>>,
+    /// The interpreter for Python. The first plugin that needs it compiles it, and the others wait.
+    python: Mutex<Option<(File, Program<Hands>)>>,
+}
+
+impl Loader {
+    pub(crate) fn new(engine: Engine) -> wasmtime::Result<Self> {
+        Ok(Self { linker: linker(&engine)?, engine, python: Mutex::default() })
+    }
+
+    /// It may take long: a component that is new here is compiled first.
+    pub(crate) fn load(&self, plan: Plan, reach: Arc<Reach>) -> Result<Version, String> {
+        let options = &reach.shared.options;
+        let board = match &plan.settings.bus {
+            Some(bus) => options.board.on_bus(bus).map_err(|fault| fault.to_string())?,
+            None => Arc::clone(&options.board),
+        };
+        if !plan.file.is_python() {
+            let program = self.compile(&plan.file)?;
+            return Ok(Version { plan, program, source: None, board, reach });
+        }
+        let Some(interpreter) = &plan.interpreter else {
+            return Err(format!(
+                "needs the interpreter for Python, {}; `althing plugins install python` builds it",
+                options.dir.join(folder::INTERPRETER).display()
+            ));
+        };
+        let path = &plan.file.path;
+        let bytes = folder::read(path, FILE_BYTES_MAX)?;
+        let source = althing_protocol::text_of(&path.display().to_string(), bytes);
+        let source = Some(source.map_err(|error| error.message)?);
+        Ok(Version { program: self.python(interpreter)?, plan, source, board, reach })
+    }
+
+    fn python(&self, file: &File) -> Result<Program<Hands>, String> {
+        let mut python = self.python.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((_, program)) = python.as_ref().filter(|(loaded, _)| loaded == file) {
+            return Ok(program.clone());
+        }
+        Ok(python.insert((file.clone(), self.compile(file)?)).1.clone())
+    }
+
+    fn compile(&self, file: &File) -> Result<Program<Hands>, String> {
+        let bytes = folder::read(&file.path, FILE_BYTES_MAX)?;
+        self.engine.load(&bytes, &self.linker).map_err(|error| {
+            let path = file.path.display();
+            // The parser has two ways to say so: at the head of a section, and within a module.
+            let is_cut = ["unexpected end", "is out of bounds (bound"];
+            match bytes.is_empty() || is_cut.iter().any(|words| error.message.contains(words)) {
+                true => {
+                    format!("{path}: ends too early, after {} bytes; copy it again", bytes.len())
+                }
+                false => format!("{path}: {}", error.message),
+            }
+        })
+    }
+}

@@ -1,0 +1,167 @@
+//! One section of `permission.toml`, and the line that would allow more.
+
+use crate::settings::Address;
+use serde::{
+    Deserialize, Deserializer,
+    de::{SeqAccess, Visitor},
+};
+use std::{collections::BTreeSet, fmt, marker::PhantomData};
+
+/// Something that needs a permission.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Access {
+    /// A bus that a file in the folder of plugins chose.
+    Bus(String),
+    I2c(u8),
+    Gpio(u8),
+    Led(usize),
+    /// At least one LED, for calls that set all LEDs of the plugin.
+    Leds,
+    Spi,
+    Uart,
+    Sensors,
+    System,
+    Buzzer,
+    Fan,
+}
+
+impl Access {
+    pub(crate) fn key(&self) -> &'static str {
+        match self {
+            Self::Bus(_) => "allow_buses",
+            Self::I2c(_) => "allow_i2c",
+            Self::Gpio(_) => "allow_gpio",
+            Self::Led(_) | Self::Leds => "allow_leds",
+            Self::Spi => "allow_spi",
+            Self::Uart => "allow_uart",
+            Self::Sensors => "allow_sensors",
+            Self::System => "allow_system",
+            Self::Buzzer => "allow_buzzer",
+            Self::Fan => "allow_fan",
+        }
+    }
+
+    /// How the list of its key names it. None if the key must be `true`.
+    fn item(&self) -> Option<String> {
+        match self {
+            Self::Bus(name) => Some(toml::Value::from(name.as_str()).to_string()),
+            Self::I2c(address) => Some(format!("0x{address:02X}")),
+            Self::Gpio(pin) => Some(pin.to_string()),
+            Self::Led(at) => Some(at.to_string()),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Access {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Bus(_) => "the bus",
+            Self::I2c(_) => "the I²C address",
+            Self::Gpio(_) => "pin",
+            Self::Led(_) => "LED",
+            Self::Leds => "the LEDs",
+            Self::Spi => "the SPI bus",
+            Self::Uart => "the serial line",
+            Self::Sensors => "the readings of other plugins",
+            Self::System => "this computer's temperature, load and memory",
+            Self::Buzzer => "the buzzer",
+            Self::Fan => "the fan",
+        })?;
+        self.item().map_or(Ok(()), |item| write!(f, " {item}"))
+    }
+}
+
+/// What one plugin may reach.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default, expecting = "a section [plugins.NAME]")]
+pub(crate) struct Permit {
+    allow_i2c: Allowed<Address>,
+    allow_gpio: Allowed<u8>,
+    allow_leds: Allowed<usize>,
+    allow_buses: Allowed<String>,
+    allow_spi: bool,
+    allow_uart: bool,
+    allow_sensors: bool,
+    allow_system: bool,
+    allow_buzzer: bool,
+    allow_fan: bool,
+}
+
+impl Permit {
+    pub(crate) fn allows(&self, access: &Access) -> bool {
+        match access {
+            Access::Bus(name) => self.allow_buses.has(name),
+            Access::I2c(address) => self.allow_i2c.has(&Address(*address)),
+            Access::Gpio(pin) => self.allow_gpio.has(pin),
+            Access::Led(at) => self.allow_leds.has(at),
+            Access::Leds => self.allow_leds.is_all || !self.allow_leds.listed.is_empty(),
+            Access::Spi => self.allow_spi,
+            Access::Uart => self.allow_uart,
+            Access::Sensors => self.allow_sensors,
+            Access::System => self.allow_system,
+            Access::Buzzer => self.allow_buzzer,
+            Access::Fan => self.allow_fan,
+        }
+    }
+
+    /// The line of `key` that allows the `wanted` accesses of this key. It keeps what is allowed already,
+    /// since a section has each key once.
+    pub(crate) fn line<'a>(&self, key: &str, wanted: impl Iterator<Item = &'a Access>) -> String {
+        let mut all: BTreeSet<Access> = wanted.cloned().collect();
+        all.extend(self.allow_buses.listed.iter().cloned().map(Access::Bus));
+        all.extend(self.allow_i2c.listed.iter().map(|address| Access::I2c(address.0)));
+        all.extend(self.allow_gpio.listed.iter().copied().map(Access::Gpio));
+        all.extend(self.allow_leds.listed.iter().copied().map(Access::Led));
+        let items = all.iter().filter(|access| access.key() == key).map(Access::item);
+        match items.collect::<Option<Vec<_>>>() {
+            Some(items) => format!("{key} = [{}]", items.join(", ")),
+            None => format!("{key} = true"),
+        }
+    }
+}
+
+/// A list, or `true` for everything, or `false` for nothing.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Allowed<T> {
+    is_all: bool,
+    listed: BTreeSet<T>,
+}
+
+impl<T> Default for Allowed<T> {
+    fn default() -> Self {
+        Self { is_all: false, listed: BTreeSet::new() }
+    }
+}
+
+impl<T: Ord> Allowed<T> {
+    fn has(&self, item: &T) -> bool {
+        self.is_all || self.listed.contains(item)
+    }
+}
+
+impl<'de, T: Deserialize<'de> + Ord> Deserialize<'de> for Allowed<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(ListOrBool(PhantomData))
+    }
+}
+
+/// An untagged enum would hide which item of a list is wrong.
+struct ListOrBool<T>(PhantomData<T>);
+
+impl<'de, T: Deserialize<'de> + Ord> Visitor<'de> for ListOrBool<T> {
+    type Value = Allowed<T>;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a list in square brackets, or true for all")
+    }
+
+    fn visit_bool<E>(self, is_all: bool) -> Result<Allowed<T>, E> {
+        Ok(Allowed { is_all, listed: BTreeSet::new() })
+    }
+
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Allowed<T>, A::Error> {
+        let listed = std::iter::from_fn(|| items.next_element().transpose());
+        Ok(Allowed { is_all: false, listed: listed.collect::<Result<_, _>>()? })
+    }
+}

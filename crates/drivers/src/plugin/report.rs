@@ -1,0 +1,102 @@
+//! The readings of a plugin: what it measured, or why it measures nothing.
+
+use crate::{
+    drivers::Shared,
+    folder,
+    instance::Done,
+    latest::{micros, now_us},
+    world::{self, Reading},
+};
+use althing_readings::{Measurement, Quality};
+use std::{path::PathBuf, sync::Arc, time::Duration};
+
+/// The series that carries the reason if a plugin fails before it has a series of its own.
+const RUNNING: &str = "running";
+
+pub(super) struct Report {
+    shared: Arc<Shared>,
+    plugin: String,
+    /// A series that ends looks like a silent sensor. So once the plugin has [`RUNNING`], the series goes
+    /// on, and this file remembers that over a restart.
+    marker: PathBuf,
+    has_running: bool,
+    /// The known series are those of an earlier version.
+    is_outdated: bool,
+}
+
+impl Report {
+    pub(super) fn new(shared: &Arc<Shared>, plugin: &str) -> Self {
+        let marker = shared.options.dir.join(folder::SAVED).join(plugin).with_extension(RUNNING);
+        let (shared, has_running) = (Arc::clone(shared), marker.exists());
+        Self { shared, plugin: plugin.into(), marker, has_running, is_outdated: false }
+    }
+
+    /// The series of the next good poll replace the known ones.
+    pub(super) fn expect_other_series(&mut self) {
+        self.is_outdated = true;
+    }
+
+    /// The readings of a plugin that runs. A plugin that is no driver has no `poll`.
+    pub(super) fn measured(
+        &mut self,
+        poll: Option<Done<Vec<Reading>>>,
+        interval: Duration,
+    ) -> Vec<Measurement> {
+        if std::mem::take(&mut self.is_outdated) {
+            self.shared.latest.forget(&self.plugin);
+        }
+        let (readings, simulated) =
+            poll.map(|done| (done.answer, done.is_simulated)).unwrap_or_default();
+        let measurement = |reading| self.measurement(reading, simulated, interval);
+        let mut all: Vec<_> = readings.into_iter().map(measurement).collect();
+        self.add_running(&mut all, interval);
+        self.shared.latest.add(&self.plugin, &all);
+        all
+    }
+
+    /// Each series of the plugin, without a value and with the `reason`.
+    pub(super) fn failed(&mut self, reason: &str, interval: Duration) -> Vec<Measurement> {
+        let mut all = self.shared.latest.of(&self.plugin);
+        if all.is_empty()
+            && !std::mem::replace(&mut self.has_running, true)
+            && let Err(error) = folder::write(&self.marker, "")
+        {
+            tracing::warn!(path = %self.marker.display(), %error, "a file cannot be written");
+        }
+        self.add_running(&mut all, interval);
+        for reading in &mut all {
+            (reading.value, reading.quality) = (None, Quality::Bad(reason.into()));
+            (reading.time_us, reading.interval_us) = (now_us(), micros(interval));
+        }
+        self.shared.latest.add(&self.plugin, &all);
+        all
+    }
+
+    fn add_running(&self, all: &mut Vec<Measurement>, interval: Duration) {
+        if self.has_running && all.iter().all(|reading| reading.name != RUNNING) {
+            let (name, unit, quality) = (RUNNING.into(), String::new(), world::Quality::Good);
+            let reading = Reading { name, value: Some(1.0), unit, quality, time_us: None };
+            all.push(self.measurement(reading, false, interval));
+        }
+    }
+
+    fn measurement(&self, reading: Reading, simulated: bool, interval: Duration) -> Measurement {
+        let value = reading.value.filter(|value| value.is_finite());
+        let quality = match (reading.quality, value) {
+            (world::Quality::Bad(reason), _) => Quality::Bad(reason),
+            (_, None) => Quality::Bad("the plugin gave no number".into()),
+            (world::Quality::Good, _) => Quality::Good,
+            (world::Quality::Uncertain(reason), _) => Quality::Uncertain(reason),
+        };
+        Measurement {
+            plugin: self.plugin.clone(),
+            name: reading.name,
+            value: value.filter(|_| !matches!(quality, Quality::Bad(_))),
+            unit: reading.unit,
+            quality,
+            time_us: reading.time_us.unwrap_or_else(now_us),
+            interval_us: micros(interval),
+            simulated,
+        }
+    }
+}

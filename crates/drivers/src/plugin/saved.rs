@@ -1,0 +1,67 @@
+//! The state of a plugin between two instances: the file `saved/NAME`.
+
+use crate::{folder, instance::Instance, limits};
+use std::{
+    path::{Path, PathBuf},
+    time::Instant,
+};
+
+pub(super) struct Saved {
+    path: PathBuf,
+    /// A state that the disk did not take. Otherwise the file counts, so that the owner can delete it.
+    unwritten: Option<String>,
+    asked: Instant,
+}
+
+impl Saved {
+    pub(super) fn new(dir: &Path, name: &str) -> Self {
+        Self { path: dir.join(folder::SAVED).join(name), unwritten: None, asked: Instant::now() }
+    }
+
+    /// Whether the plugin should be asked for its state again.
+    pub(super) fn is_due(&self) -> bool {
+        self.asked.elapsed() >= limits::SAVED_EVERY
+    }
+
+    pub(super) fn asked(&mut self) {
+        self.asked = Instant::now();
+    }
+
+    pub(super) fn keep(&mut self, state: String) -> Result<(), String> {
+        let (bytes, max) = (state.len(), limits::SAVED_BYTES_MAX);
+        if bytes > max {
+            return Err(format!("`save` gave {bytes} bytes, and the limit is {max}"));
+        }
+        self.unwritten = None;
+        // A memory card lasts longer without writes that change nothing.
+        if self.state().is_ok_and(|old| old.unwrap_or_default() == state) {
+            return Ok(());
+        }
+        if let Err(error) = folder::write(&self.path, &state) {
+            let path = self.path.display();
+            tracing::warn!(%path, %error, "the saved state of a plugin is not on disk");
+            self.unwritten = Some(state);
+        }
+        Ok(())
+    }
+
+    /// Gives `instance` the state, if there is one.
+    pub(super) fn restore(&self, instance: &Instance) -> Result<(), String> {
+        let restored = self.state().and_then(|state| {
+            let done = state.and_then(|state| instance.restore(state)).transpose();
+            done.map(drop).map_err(|failure| format!("`restore` failed: {}", failure.reason))
+        });
+        restored.map_err(|reason| {
+            let path = self.path.display();
+            format!("{reason}; to start without the state, remove the plugin, then {path}")
+        })
+    }
+
+    fn state(&self) -> Result<Option<String>, String> {
+        if self.unwritten.is_some() || !self.path.exists() {
+            return Ok(self.unwritten.clone());
+        }
+        let bytes = folder::read(&self.path, limits::SAVED_BYTES_MAX as u64)?;
+        String::from_utf8(bytes).map(Some).map_err(|_| "the saved state is damaged".into())
+    }
+}

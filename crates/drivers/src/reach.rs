@@ -1,0 +1,88 @@
+//! What one version of a plugin reaches: its permissions, and what it was denied.
+
+use crate::{drivers::Shared, limits::DENIALS_MAX, permit::Access, shown::Denial};
+use althing_plugins::{Level, Lines};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+/// Decides each access of a plugin. It lasts through restarts, so that a denial is logged once. A reload
+/// brings a new one, since the new version may not ask for the same.
+pub(crate) struct Reach {
+    pub(crate) name: String,
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) lines: Arc<Lines>,
+    foreign_bus: Option<Access>,
+    denied: Mutex<BTreeSet<Access>>,
+}
+
+impl Reach {
+    pub(crate) fn new(
+        name: &str,
+        shared: &Arc<Shared>,
+        lines: &Arc<Lines>,
+        foreign_bus: Option<String>,
+    ) -> Self {
+        Self {
+            name: name.into(),
+            shared: Arc::clone(shared),
+            lines: Arc::clone(lines),
+            foreign_bus: foreign_bus.map(Access::Bus),
+            denied: Mutex::default(),
+        }
+    }
+
+    pub(crate) fn allows(&self, access: &Access) -> bool {
+        self.shared.permissions.allows(&self.name, access)
+    }
+
+    /// The error is the denial, with the line that grants the access.
+    pub(crate) fn check(&self, access: &Access) -> Result<(), String> {
+        let is_on_bus =
+            matches!(access, Access::I2c(_) | Access::Gpio(_) | Access::Spi | Access::Uart);
+        let mut needed = self.foreign_bus.iter().filter(|_| is_on_bus).chain([access]);
+        needed.find(|access| !self.allows(access)).map_or(Ok(()), |access| Err(self.deny(access)))
+    }
+
+    fn deny(&self, access: &Access) -> String {
+        let plugin = &self.name;
+        let line = self.shared.permissions.of(plugin).line(access.key(), [access].into_iter());
+        let text = format!(
+            "no permission for {access}; in permission.toml, under [plugins.{plugin}], write {line}"
+        );
+        let mut denied = self.denied();
+        if denied.len() < DENIALS_MAX && denied.insert(access.clone()) {
+            drop(denied);
+            self.lines.add(Level::Warn, &text);
+            let file = self.shared.options.permission_file.display();
+            tracing::warn!(plugin, %file, "{text}");
+        }
+        text
+    }
+
+    /// Forgets the denials that are granted by now. Returns whether there were any.
+    pub(crate) fn forget_granted(&self) -> bool {
+        self.denied().extract_if(.., |access| self.allows(access)).count() > 0
+    }
+
+    fn denied(&self) -> MutexGuard<'_, BTreeSet<Access>> {
+        self.denied.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The open denials of the versions of one plugin: one for each key of `permission.toml`.
+pub(crate) fn denials(versions: &[Arc<Reach>]) -> Vec<Denial> {
+    let Some(Reach { name, shared, .. }) = versions.first().map(Arc::as_ref) else {
+        return Vec::new();
+    };
+    let permit = shared.permissions.of(name);
+    let denied: BTreeSet<_> = versions.iter().flat_map(|reach| reach.denied().clone()).collect();
+    let open: Vec<_> = denied.into_iter().filter(|access| !permit.allows(access)).collect();
+    let denial = |of_key: &[Access]| Denial {
+        what: of_key.iter().map(Access::to_string).collect::<Vec<_>>().join(", "),
+        section: format!("[plugins.{name}]"),
+        line: permit.line(of_key[0].key(), of_key.iter()),
+    };
+    open.chunk_by(|a, b| a.key() == b.key()).map(denial).collect()
+}

@@ -1,0 +1,164 @@
+//! Keeps the plugins that run in step with the folder and with `permission.toml`.
+
+use crate::{
+    drivers::{Shared, Told},
+    limits::NOTICES_MAX,
+    plan::{self, Rank, Wanted, rank},
+    plugin::{Order, Plugin},
+    shown::{Card, PluginShown},
+};
+use althing_operations::text::on_one_line;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    thread::JoinHandle,
+    time::Instant,
+};
+
+/// A plugin that has a thread, as the cycle sees it.
+pub(crate) struct Seat {
+    pub(crate) card: Arc<Card>,
+    thread: JoinHandle<()>,
+    /// It was told to end. A plugin of the same name waits, because it needs the saved state.
+    pub(crate) is_leaving: bool,
+    pub(crate) poll: Call,
+    pub(crate) update: Call,
+    /// A sensor needs a rest between its first poll and the next.
+    pub(crate) rests_until: Instant,
+}
+
+/// One kind of call. A plugin never has two of a kind under way, so orders cannot pile up.
+#[derive(Default)]
+pub(crate) struct Call {
+    pub(crate) is_due: bool,
+    pub(crate) is_under_way: bool,
+    /// The cycle waits a little for the answer.
+    pub(crate) is_awaited: bool,
+}
+
+pub(crate) struct Roster {
+    shared: Arc<Shared>,
+    pub(crate) seats: BTreeMap<Rank, Seat>,
+    /// What the last look found, and what the plugins were told.
+    seen: Option<BTreeMap<Rank, Wanted>>,
+    taken: BTreeMap<Rank, Wanted>,
+    off: BTreeMap<Rank, PluginShown>,
+    /// The notices of the last look, and those that the owner was told.
+    noticed: BTreeSet<String>,
+    notices: Vec<String>,
+}
+
+impl Roster {
+    pub(crate) fn new(shared: Arc<Shared>) -> Self {
+        Self {
+            shared,
+            seats: BTreeMap::new(),
+            seen: None,
+            taken: BTreeMap::new(),
+            off: BTreeMap::new(),
+            noticed: BTreeSet::new(),
+            notices: Vec::new(),
+        }
+    }
+
+    /// Looks for plugins and permissions that came, changed or went.
+    pub(crate) fn look(&mut self) {
+        if self.shared.permissions.look() {
+            self.seats.values().for_each(|seat| seat.card.order(Order::Permit));
+        }
+        let options = &self.shared.options;
+        let mut notices = match plan::look(&options.dir, &options.settings) {
+            Ok(plans) => [self.take(plans.plugins), plans.notices].concat(),
+            Err(error) => vec![format!("{}: {error}; no plugin changes", options.dir.display())],
+        };
+        let names: Vec<_> = self.taken.keys().map(|(_, name)| name.as_str()).collect();
+        notices.splice(..0, self.shared.permissions.notices(&names));
+        notices.splice(..0, self.shared.lights.notices());
+        notices.splice(..0, self.seats.values().filter_map(|seat| seat.card.notice()));
+        self.notice(notices);
+        let cards = self.seats.iter().map(|(rank, seat)| (rank.clone(), Arc::clone(&seat.card)));
+        *self.shared.told() =
+            Told { cards: cards.collect(), off: self.off.clone(), notices: self.notices.clone() };
+    }
+
+    /// Acts on each change that two looks in a row agree on: a file that is being written is left alone.
+    /// Returns notices.
+    fn take(&mut self, found: BTreeMap<Rank, Wanted>) -> Vec<String> {
+        let seen = self.seen.take();
+        let is_settled =
+            |rank: &Rank| seen.as_ref().is_none_or(|it| it.get(rank) == found.get(rank));
+        let is_news = |rank: &&Rank| self.taken.get(rank) != found.get(rank) && is_settled(rank);
+        let news: BTreeSet<_> =
+            found.keys().chain(self.taken.keys()).filter(is_news).cloned().collect();
+        let notices =
+            news.iter().filter_map(|rank| self.set(rank, found.get(rank)).err()).collect();
+        self.seen = Some(found);
+        notices
+    }
+
+    fn set(&mut self, rank: &Rank, wanted: Option<&Wanted>) -> Result<(), String> {
+        let name = &rank.1;
+        match (wanted, self.seats.get_mut(rank)) {
+            (_, Some(seat)) if seat.is_leaving => return Ok(()),
+            (Some(Wanted::On(plan)), Some(seat)) => seat.card.order(Order::Change(plan.clone())),
+            (Some(Wanted::On(plan)), None) => {
+                let (card, thread) = Plugin::spawn(name, &self.shared)
+                    .map_err(|error| format!("{name} waits for a thread: {error}"))?;
+                card.order(Order::Change(plan.clone()));
+                self.seats.insert(rank.clone(), Seat::new(card, thread));
+            }
+            (Some(Wanted::Off) | None, Some(seat)) => {
+                tracing::info!(plugin = name, "a plugin is unloaded");
+                seat.leave();
+            }
+            (Some(Wanted::Off) | None, None) => {}
+        }
+        match wanted {
+            Some(Wanted::Off) => self.off.insert(rank.clone(), PluginShown::new(name, "off")),
+            _ => self.off.remove(rank),
+        };
+        match wanted {
+            Some(wanted) => self.taken.insert(rank.clone(), wanted.clone()),
+            None => self.taken.remove(rank),
+        };
+        Ok(())
+    }
+
+    /// Logs each notice once. A notice that lasts for one look only is about a file on its way.
+    fn notice(&mut self, mut found: Vec<String>) {
+        let more = found.len().saturating_sub(NOTICES_MAX);
+        found.truncate(NOTICES_MAX);
+        found.extend((more > 0).then(|| format!("{more} more notices are left out")));
+        let shorten = |text: &String| on_one_line(text, crate::limits::REASON_CHARS_MAX);
+        let mut notices: Vec<_> = found.iter().map(shorten).collect();
+        let before = std::mem::replace(&mut self.noticed, notices.iter().cloned().collect());
+        notices.retain(|notice| before.contains(notice));
+        for notice in notices.iter().filter(|notice| !self.notices.contains(notice)) {
+            tracing::warn!("plugins: {notice}");
+        }
+        self.notices = notices;
+    }
+
+    pub(crate) fn seat(&mut self, name: &str) -> Option<&mut Seat> {
+        self.seats.get_mut(&rank(name))
+    }
+
+    /// The thread of the plugin `name` has said its last word.
+    pub(crate) fn ended(&mut self, name: &str) {
+        if let Some(Err(_)) = self.seats.remove(&rank(name)).map(|seat| seat.thread.join()) {
+            tracing::error!(plugin = name, "the thread of a plugin panicked");
+        }
+    }
+}
+
+impl Seat {
+    fn new(card: Arc<Card>, thread: JoinHandle<()>) -> Self {
+        let (poll, update) = Default::default();
+        Self { card, thread, is_leaving: false, poll, update, rests_until: Instant::now() }
+    }
+
+    pub(crate) fn leave(&mut self) {
+        self.is_leaving = true;
+        self.card.order(Order::End);
+    }
+}

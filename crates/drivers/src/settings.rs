@@ -1,0 +1,130 @@
+//! What the owner chooses for one plugin: `[plugins.NAME]` of `host.toml`, or `NAME.toml` in the folder.
+
+use crate::{folder, limits};
+use althing_board::Slope;
+use serde::{Deserialize, Serialize};
+use std::{ops::RangeInclusive, time::Duration};
+
+/// The settings of one plugin. A key that is not set leaves the choice to the next source.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Settings {
+    /// Whether the plugin runs.
+    pub enabled: Option<bool>,
+    /// The name of its file, without the ending. By default the plugin's own name.
+    pub plugin: Option<String>,
+    /// A bus of `[board]`, in place of the first bus of that kind.
+    pub bus: Option<String>,
+    /// The I²C address, in place of each address that the plugin asks for.
+    pub address: Option<Address>,
+    /// The pin, in place of the pin that the plugin asks for.
+    pub pin: Option<u8>,
+    /// Seconds from one poll to the next, in place of `polling.interval_seconds`.
+    pub interval_seconds: Option<u64>,
+    /// The changes of a line that cause a poll.
+    pub edge: Option<Edge>,
+    /// The line of `edge`. By default `pin`.
+    pub edge_pin: Option<u8>,
+    /// The plugin's memory.
+    pub memory_bytes_max: Option<u64>,
+    /// The time for one call of the plugin.
+    pub call_ms_max: Option<u64>,
+}
+
+/// An I²C address of 7 bits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(try_from = "toml::Value")]
+pub struct Address(pub(crate) u8);
+
+impl TryFrom<toml::Value> for Address {
+    type Error = String;
+
+    fn try_from(value: toml::Value) -> Result<Self, String> {
+        let number = value.as_integer().ok_or_else(|| {
+            format!("{value} is no I²C address; write a number without quotes, such as 0x3C or 60")
+        })?;
+        match u8::try_from(number) {
+            Ok(address @ ..0x80) => Ok(Self(address)),
+            Ok(wide) => Err(format!(
+                "0x{wide:02X} is no I²C address of 7 bits; if the data sheet counts 8 bits, write 0x{:02X}",
+                wide >> 1
+            )),
+            Err(_) => Err(format!("{number} is no I²C address; use 0x00 to 0x7F")),
+        }
+    }
+}
+
+/// The changes of a line that cause a poll.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Edge {
+    /// From low to high.
+    Rising,
+    /// From high to low.
+    Falling,
+    /// Either.
+    Both,
+}
+
+impl Settings {
+    /// Whether the plugin runs.
+    pub fn is_enabled(&self) -> bool {
+        self.enabled.unwrap_or(true)
+    }
+
+    /// Checks what types alone do not say about the settings of the plugin `name`.
+    ///
+    /// # Errors
+    /// Names the key, the reason and the remedy.
+    pub fn check(&self, name: &str) -> Result<(), String> {
+        if !folder::is_name(name) {
+            return Err(format!("{name:?} is no name of a plugin; {}", folder::NAME_RULE));
+        }
+        if let Some(file) = self.plugin.as_ref().filter(|file| !folder::is_name(file)) {
+            let rule = folder::NAME_RULE;
+            return Err(format!("plugin = {file:?}: name the file without its ending, and {rule}"));
+        }
+        within("interval_seconds", self.interval_seconds, limits::INTERVAL_SECONDS)?;
+        within("memory_bytes_max", self.memory_bytes_max, limits::MEMORY_BYTES)?;
+        within("call_ms_max", self.call_ms_max, limits::CALL_MS)
+    }
+
+    /// These settings, with those of `below` for the keys that are not set.
+    pub(crate) fn over(self, below: Self) -> Self {
+        Self {
+            enabled: self.enabled.or(below.enabled),
+            plugin: self.plugin.or(below.plugin),
+            bus: self.bus.or(below.bus),
+            address: self.address.or(below.address),
+            pin: self.pin.or(below.pin),
+            interval_seconds: self.interval_seconds.or(below.interval_seconds),
+            edge: self.edge.or(below.edge),
+            edge_pin: self.edge_pin.or(below.edge_pin),
+            memory_bytes_max: self.memory_bytes_max.or(below.memory_bytes_max),
+            call_ms_max: self.call_ms_max.or(below.call_ms_max),
+        }
+    }
+
+    /// The line whose changes cause a poll, if there is one.
+    pub(crate) fn watched(&self) -> Result<Option<(u8, Slope)>, String> {
+        let slope = match (self.edge, self.edge_pin) {
+            (None, None) => return Ok(None),
+            (Some(Edge::Rising), _) => Slope::Rising,
+            (Some(Edge::Falling), _) => Slope::Falling,
+            (Some(Edge::Both), _) | (None, Some(_)) => Slope::Both,
+        };
+        let pin = self.edge_pin.or(self.pin).ok_or("edge: has no line to watch; set edge_pin")?;
+        Ok(Some((pin, slope)))
+    }
+
+    pub(crate) fn call_max(&self) -> Duration {
+        self.call_ms_max.map_or(limits::CALL_MAX, Duration::from_millis)
+    }
+}
+
+fn within(key: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<(), String> {
+    match value.filter(|value| !range.contains(value)) {
+        Some(value) => Err(format!("{key} = {value}: use {} to {}", range.start(), range.end())),
+        None => Ok(()),
+    }
+}

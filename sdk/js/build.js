@@ -7,7 +7,7 @@
 // `TOOLS` is a `node_modules` with esbuild, which makes one file of `app.js` and all that it
 // imports, and componentize-qjs, which puts that file and an interpreter into a component.
 
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -18,6 +18,18 @@ const [app, wit, tools, out] = process.argv.slice(2).map((path) => resolve(path)
 const require = createRequire(join(tools, "none.js"));
 const esbuild = require("esbuild");
 const { componentize } = require("componentize-qjs");
+
+/** The world of a driver that exports `state`. No world of the host requires the export `memory`. */
+const STATEFUL = "stateful-driver-plugin";
+
+/** A copy of the worlds of drivers, with the world `STATEFUL` among them. */
+async function statefulWorlds() {
+  const dir = join(out, "wit");
+  await cp(join(wit, "driver"), dir, { recursive: true, dereference: true });
+  const world = `world ${STATEFUL} { include driver-plugin; export memory; }`;
+  await writeFile(join(dir, "stateful.wit"), world);
+  return dir;
+}
 
 /** One file of `text` and all that it imports. */
 async function bundled(text, options) {
@@ -45,10 +57,13 @@ async function checked() {
   const text = `import * as app from "./app.js";
     import { kindOf } from ${source("contract.js")};
     import { descriptionOf } from ${source("description.js")};
-    const { default: contract, poll } = app;
+    import { save } from ${source("plugin/state.js")};
+    const { default: contract, poll, state } = app;
     const kind = kindOf(contract);
+    const hasState = !kind.isContract && state !== undefined;
+    if (hasState) save(state);
     const description = kind.isContract ? descriptionOf(contract) : null;
-    export default { ...kind, description, isDriver: typeof poll === "function" };`;
+    export default { ...kind, description, hasState, isDriver: typeof poll === "function" };`;
   const dir = await mkdtemp(join(tmpdir(), "althing-"));
   try {
     const file = join(dir, "check.mjs");
@@ -60,7 +75,7 @@ async function checked() {
 }
 
 /** The world of `app.js`, the folder that has it, and the text that exports what it wants. */
-function target({ isContract, migrates, isDriver }) {
+function target({ isContract, migrates, isDriver, hasState }) {
   if (isContract) {
     const guest = JSON.stringify(join(sdk, "src/guest.js"));
     const exports = migrates ? "apply, query, migration" : "apply, query";
@@ -74,9 +89,9 @@ function target({ isContract, migrates, isDriver }) {
     );
   }
   const guest = JSON.stringify(join(sdk, "src/plugin/guest.js"));
-  const text = `import { poll } from "./app.js"; import { exported } from ${guest};
-    export const { driver } = exported(poll);`;
-  return { folder: "driver", world: "driver-plugin", text };
+  const text = `import * as app from "./app.js"; import { exported } from ${guest};
+    export const { ${hasState ? "driver, memory" : "driver"} } = exported(app);`;
+  return { folder: "driver", world: hasState ? STATEFUL : "driver-plugin", text };
 }
 
 async function main() {
@@ -88,7 +103,7 @@ async function main() {
     external: ["althing:*"],
   });
   const { component } = await componentize({
-    witPath: join(wit, folder),
+    witPath: world === STATEFUL ? await statefulWorlds() : join(wit, folder),
     world,
     jsSource: source,
     // Without the component model's own asynchrony, which the hosts have not.

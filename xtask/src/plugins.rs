@@ -1,5 +1,7 @@
 //! Tests and checks of what lies in `plugins/`, and of the part of the SDK for Python that belongs to it.
 
+mod templates;
+
 use crate::{
     Result,
     checkout::{cargo, root},
@@ -54,7 +56,8 @@ pub(crate) fn lint() -> Result<()> {
     run(Command::new(bin.join("ruff"))
         .args(["check", "--cache-dir"])
         .arg(cache.join("ruff"))
-        .args([plugins, sdk.join("althing/plugin"), peer]))
+        .args([plugins, sdk.join("althing/plugin"), peer]))?;
+    templates::lint(&bin, &cache)
 }
 
 /// The plugins that are one file each.

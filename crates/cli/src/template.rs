@@ -2,7 +2,7 @@
 //!
 //! A template is a whole project, whose name becomes the name of the new one.
 
-use crate::values::file_error;
+use crate::{plugins::INTERPRETER, values::file_error};
 use althing_packaging::Language;
 use althing_protocol::{ACTOR, Error, ProgramId, Result, SYS};
 use include_dir::{Dir, DirEntry, include_dir};
@@ -29,6 +29,7 @@ pub(crate) enum Kind {
     Transform,
     Extension,
     Task,
+    Driver,
 }
 
 impl Kind {
@@ -40,6 +41,7 @@ impl Kind {
             Self::Transform => "transform",
             Self::Extension => "extension",
             Self::Task => "task",
+            Self::Driver => "driver",
         }
     }
 
@@ -51,6 +53,7 @@ impl Kind {
             Self::Transform => "margin",
             Self::Extension => "wordcount",
             Self::Task => "sieve",
+            Self::Driver => "frostwatch",
         }
     }
 
@@ -83,6 +86,11 @@ pub(crate) fn project(kind: Kind, name: &ProgramId, language: Language) -> Resul
         return Err(Error::invalid(format!(
             "{name}: is a part of every realm, which takes no other program of that id; choose \
              another name"
+        )));
+    }
+    if kind == Kind::Driver && name.as_str() == INTERPRETER {
+        return Err(Error::invalid(format!(
+            "{name}: is the name of the interpreter that plugins in Python share; choose another name"
         )));
     }
     let template = kind.template(language).ok_or_else(|| {
@@ -237,6 +245,7 @@ mod tests {
                 ["src/lib.rs", "vendor/sdk/rust/wit/extension/world.wit"],
             ),
             (Kind::Task, &[Language::Rust], ["src/lib.rs", "vendor/sdk/rust/wit/task/world.wit"]),
+            (Kind::Driver, &Language::ALL[..], ["permission.toml", "vendor/wit/driver/world.wit"]),
         ] {
             for language in languages {
                 check(kind, *language, own);
@@ -278,8 +287,9 @@ mod tests {
 
     #[test]
     fn a_name_that_no_realm_takes_is_told_in_words() {
-        for name in [SYS, ACTOR] {
-            let error = project(Kind::Actor, &ProgramId::new(name).unwrap(), Language::Rust);
+        for (kind, name) in [(Kind::Actor, SYS), (Kind::Actor, ACTOR), (Kind::Driver, INTERPRETER)]
+        {
+            let error = project(kind, &ProgramId::new(name).unwrap(), Language::Rust);
             let message = error.unwrap_err().message;
             assert!(message.ends_with("choose another name"), "{message}");
         }

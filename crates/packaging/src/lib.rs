@@ -23,6 +23,7 @@ mod prepare;
 mod project;
 mod python;
 mod rust;
+mod script;
 mod single_file;
 mod transform;
 mod world;

@@ -43,6 +43,14 @@ pub fn is_extension(image: &[u8]) -> bool {
     names.walk(image).is_ok() && names.are_of_extension()
 }
 
+/// Whether `image` is a component that exports the interface `driver`.
+pub(crate) fn is_driver(image: &[u8]) -> bool {
+    let mut names = Names::default();
+    let exports =
+        |names: &Names, wanted| names.exports.iter().any(|n| interface(n) == Some(wanted));
+    names.walk(image).is_ok() && exports(&names, "driver") && !exports(&names, INTERPRETER)
+}
+
 /// What there is to know about a plugin.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plugin {

@@ -5,7 +5,8 @@ use crate::{
     command::run,
     fresh, is_extension, is_task, js,
     manifest::{FILE, ManifestFile, file_error},
-    python, rust,
+    plugin::is_driver,
+    python, rust, script,
 };
 use althing_protocol::{Error, Hash, Result};
 use std::{
@@ -24,7 +25,7 @@ const SUPPORT: &str = "vendor";
 pub enum Language {
     /// It has a `Cargo.toml`.
     Rust,
-    /// It has an `app.py`.
+    /// It has an `app.py`. A plugin has a `plugin.py` instead.
     Python,
     /// It has an `app.js`.
     Js,
@@ -101,6 +102,8 @@ pub struct Built {
     pub is_extension: bool,
     /// Whether the component is a task.
     pub is_task: bool,
+    /// Whether the component is a driver.
+    pub is_driver: bool,
 }
 
 impl Project {
@@ -145,6 +148,11 @@ impl Project {
         self.manifest.name.as_str()
     }
 
+    /// Whether it is a plugin in Python, which becomes no component: see [`Project::build_script`].
+    pub fn is_script(&self) -> bool {
+        self.language == Language::Python && !self.dir.join(self.language.mark()).is_file()
+    }
+
     /// The folder of the SDK for its language.
     pub(crate) fn sdk(&self) -> PathBuf {
         self.support.join("sdk").join(self.language.name())
@@ -169,6 +177,13 @@ impl Project {
     /// `invalid` when the sources do not build: the compiler said why on stderr. `unavailable` when
     /// a tool is missing that cannot be installed here.
     pub fn build(&self, tools: &Tools, out: &Path) -> Result<Built> {
+        if self.is_script() {
+            return Err(Error::invalid(format!(
+                "{}: is a plugin in Python, which becomes no component; `althing build` says how to \
+                 install it",
+                self.name()
+            )));
+        }
         fs::create_dir_all(out).map_err(|e| file_error(out, &e))?;
         // Compilers run in the directory of the project, where a relative path has another meaning.
         let out = out.canonicalize().map_err(|e| file_error(out, &e))?;
@@ -207,7 +222,24 @@ impl Project {
             self.manifest.check_is_for_program()?;
         }
         let (hash, bytes) = (Hash::of(&image), image.len() as u64);
-        Ok(Built { component, manifest, hash, bytes, is_extension, is_task })
+        Ok(Built {
+            component,
+            manifest,
+            hash,
+            bytes,
+            is_extension,
+            is_task,
+            is_driver: is_driver(&image),
+        })
+    }
+
+    /// Builds a plugin in Python into the directory `out`, and gives its file `NAME.py`.
+    ///
+    /// # Errors
+    /// `invalid` when a node would not load the source: Python said why on stderr. `unavailable` when
+    /// Python is missing.
+    pub fn build_script(&self, tools: &Tools, out: &Path) -> Result<PathBuf> {
+        script::build(self, tools, out)
     }
 
     /// Runs the unit tests of the project, natively. What they say goes to stderr. `out` is the
@@ -237,8 +269,10 @@ fn language(dir: &Path) -> Result<Language> {
         Language::ALL.into_iter().filter(|language| dir.join(language.mark()).is_file()).collect();
     match *found.as_slice() {
         [language] => Ok(language),
+        [] if dir.join(script::FILE).is_file() => Ok(Language::Python),
         [] => Err(Error::not_found(format!(
-            "{}: has no sources: Cargo.toml for Rust, app.py for Python, app.js for JavaScript",
+            "{}: has no sources: Cargo.toml for Rust, app.py or plugin.py for Python, app.js for \
+             JavaScript",
             dir.display()
         ))),
         [first, second, ..] => Err(Error::invalid(format!(
@@ -322,6 +356,17 @@ mod tests {
             assert_eq!((project.language(), project.name()), (language, "x"));
             assert!(project.sdk().is_dir() && project.wit().is_dir());
         }
+    }
+
+    #[test]
+    fn a_module_called_plugin_makes_no_plugin_of_a_program() {
+        let dir = dir(&["althing.toml", "plugin.py", "vendor/sdk/python/", "vendor/wit/contract/"]);
+        let project = Project::open(dir.path()).unwrap();
+        assert!(project.is_script());
+        let refused = project.build(&Tools::at(dir.path().into(), |_| {}), dir.path()).unwrap_err();
+        assert!(refused.message.contains("becomes no component"), "{refused}");
+        fs::write(dir.path().join("app.py"), "").unwrap();
+        assert!(!Project::open(dir.path()).unwrap().is_script());
     }
 
     #[test]

@@ -86,20 +86,25 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
 
 /// What runs the unit tests of `project`, natively.
 pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
+    let mut unittest = native(project, tools)?;
+    unittest
+        .args(["-m", "unittest", "discover", "--start-directory", "tests", "--top-level-directory"])
+        .arg(".")
+        .current_dir(project.dir());
+    Ok(unittest)
+}
+
+/// The Python of this machine, with the SDK of `project` in its path.
+pub(crate) fn native(project: &Project, tools: &Tools) -> Result<Command> {
     const ADVICE: &str = "install Python 3.11 or newer (on Debian: `apt-get install python3`)";
     if !works(Command::new("python3").arg("--version")) {
         debian_install(tools, &["python3"], ADVICE)?;
     }
     let mut paths = vec![project.sdk()];
     paths.extend(env::var_os("PYTHONPATH").iter().flat_map(env::split_paths));
-    let mut unittest = Command::new("python3");
-    unittest
-        .args(["-m", "unittest", "discover", "--start-directory", "tests", "--top-level-directory"])
-        .arg(".")
-        .current_dir(project.dir())
-        .env("PYTHONPATH", joined(&paths)?)
-        .env("PYTHONDONTWRITEBYTECODE", "1");
-    Ok(unittest)
+    let mut python = Command::new("python3");
+    python.env("PYTHONPATH", joined(&paths)?).env("PYTHONDONTWRITEBYTECODE", "1");
+    Ok(python)
 }
 
 fn install(tools: &Tools, python: &Path, requirements: &Path, to: &Path) -> Result<()> {

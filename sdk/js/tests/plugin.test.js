@@ -56,6 +56,14 @@ test("the rest of the board does what it is told", () => {
   assert.deepEqual(board.lines, [{ level: "warn", text: "odd" }]);
 });
 
+test("the kernel has a DHT22 at some pins", () => {
+  const board = new FakeBoard();
+  const climate = { celsius: 21.5, humidityPercent: 40 };
+  board.dht22s.set(4, climate).set(5, new Fault(undefined, "no-answer"));
+  assert.deepEqual(board.run(() => [gpio.dht22(4), gpio.dht22(6)]), [climate, null]);
+  assert.throws(() => board.run(() => gpio.dht22(5)), { kind: "no-answer" });
+});
+
 test("what is not there is a fault", () => {
   const board = new FakeBoard();
   board.devices.set(0x10, new Fault(undefined, "stuck"));

@@ -1,4 +1,4 @@
-import type { Bytes, Colour, Edge, Fault, Measured } from "./plugin.js";
+import type { Bytes, Climate, Colour, Edge, Fault, Measured } from "./plugin.js";
 
 /** A device on the I²C bus. */
 export interface Device {
@@ -37,6 +37,8 @@ export class FakeBoard {
   pins: Map<number, boolean | Fault>;
   /** The changes that each line will show. */
   edges: Map<number, Edge[] | Fault>;
+  /** What `gpio.dht22` gives, by pin. The kernel has no driver for other pins. */
+  dht22s: Map<number, Climate | Fault>;
   /** The lines that are switched. */
   pwm: Map<number, { frequencyHz: number; duty: number }>;
   leds: Colour[];

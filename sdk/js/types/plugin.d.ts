@@ -89,6 +89,12 @@ export interface Edge {
   atUs: number;
 }
 
+/** One measurement of a DHT22. */
+export interface Climate {
+  celsius: number;
+  humidityPercent: number;
+}
+
 /** The board's lines, by their numbers. */
 export namespace gpio {
   /** Whether the line is high. */
@@ -97,6 +103,11 @@ export namespace gpio {
   function write(pin: number, high: boolean): void;
   /** Holds the line low for `lowUs`, lets go of it, and records its changes for `windowUs`. */
   function edges(pin: number, lowUs: number, windowUs: number): Edge[];
+  /**
+   * Asks the kernel's driver for the DHT22 at `pin`. If no such driver has the pin, the answer is null,
+   * and `edges` can time the pulses.
+   */
+  function dht22(pin: number): Climate | null;
   /** Switches the line `frequencyHz` times a second, high for `duty` of the time: 0 to 1. */
   function pwm(pin: number, frequencyHz: number, duty: number): void;
 }

@@ -38,7 +38,7 @@ world = exports(One)[0]()
 def play(line: str) -> subprocess.CompletedProcess[str]:
     """Runs a line with the exports ``world`` of an actor."""
     return subprocess.run(
-        [sys.executable, "-c", HOST + ACTOR + line],
+        [sys.executable, "-B", "-c", HOST + ACTOR + line],
         env={"PYTHONPATH": str(SDK)},
         capture_output=True,
         text=True,

@@ -28,7 +28,7 @@ class Built(NamedTuple):
 
 def run(*args: str, paths: list[Path]) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        [sys.executable, *args],
+        [sys.executable, "-B", *args],
         cwd=paths[0],
         env={"PYTHONPATH": ":".join(map(str, [SDK, *paths]))},
         capture_output=True,

@@ -127,6 +127,12 @@ class Buses(unittest.TestCase):
             log.warn(12)
             self.assertEqual(board.lines, [("warn", "12")])
 
+    def test_the_kernel_has_a_dht22_at_some_pins(self) -> None:
+        with FakeBoard() as board:
+            board.dht22s = {4: gpio.Climate(celsius=21.5, humidity_percent=40), 5: NoAnswer()}
+            self.assertEqual((gpio.dht22(4), gpio.dht22(6)), ((21.5, 40), None))
+            self.assertRaises(NoAnswer, gpio.dht22, 5)
+
     def test_without_a_board_the_error_says_how_to_get_one(self) -> None:
         with self.assertRaisesRegex(RuntimeError, "with althing.plugin.testing.FakeBoard"):
             log.info("hello")

@@ -75,18 +75,27 @@ pub mod actor_migration {
     });
 }
 
-/// The world of a plugin that measures. Its types are those that authors use.
+/// The world of a plugin that measures, with the optional export `memory`. Its types are those that authors use.
 #[cfg(feature = "plugin")]
 pub mod plugin {
     wit_bindgen::generate!({
         path: "wit/driver",
-        world: "driver-plugin",
+        inline: "
+            package althing:sdk;
+
+            world driver {
+                include althing:driver/driver-plugin@0.1.0;
+                export althing:driver/memory@0.1.0;
+            }
+        ",
+        world: "althing:sdk/driver",
         pub_export_macro: true,
         default_bindings_module: "althing_sdk::bindings::plugin",
         with: {
             "althing:driver/types@0.1.0": crate::plugin,
             "althing:driver/i2c@0.1.0/step": crate::plugin::i2c::Step,
             "althing:driver/gpio@0.1.0/edge": crate::plugin::gpio::Edge,
+            "althing:driver/gpio@0.1.0/climate": crate::plugin::gpio::Climate,
             "althing:driver/system@0.1.0/memory-use": crate::plugin::system::MemoryUse,
             "althing:driver/log@0.1.0/level": crate::log::Level,
         },

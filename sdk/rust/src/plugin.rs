@@ -1,6 +1,7 @@
 //! Drivers: plugins that measure. They run on one machine, and nothing of them is replicated.
 //!
 //! A driver is a type that is polled once a cycle. It lives on between two polls, with its fields.
+//! With [`Driver::save`] and [`Driver::restore`], its state also outlasts a reload and a restart of the node.
 //!
 //! ```
 //! use althing_sdk::{driver, plugin::{Driver, Reading, i2c}};
@@ -49,6 +50,15 @@ pub use types::{Colour, Fault, Measured, Quality, Reading};
 pub trait Driver: Default {
     /// Measures, once a cycle. A value that could not be measured is a [`Reading::bad`].
     fn poll(&mut self) -> Vec<Reading>;
+
+    /// The state for the next instance: at most 64 KiB. Empty text keeps nothing.
+    fn save(&self) -> String {
+        String::new()
+    }
+
+    /// Takes the text of [`save`](Driver::save), before the first poll. Another version of the driver may have
+    /// saved the text.
+    fn restore(&mut self, _saved: &str) {}
 }
 
 /// Makes a [`Driver`] the one that this crate exports. Once per crate.
@@ -70,6 +80,20 @@ macro_rules! driver {
                 }
             }
 
+            impl $crate::bindings::plugin::exports::althing::driver::memory::Guest for Component {
+                fn save() -> ::std::string::String {
+                    $crate::plugin::__enter();
+                    DRIVER.with_borrow($crate::plugin::Driver::save)
+                }
+
+                fn restore(saved: ::std::string::String) {
+                    $crate::plugin::__enter();
+                    if !saved.is_empty() {
+                        DRIVER.with_borrow_mut(|it| $crate::plugin::Driver::restore(it, &saved));
+                    }
+                }
+            }
+
             $crate::bindings::plugin::export!(
                 Component with_types_in $crate::bindings::plugin
             );
@@ -77,7 +101,7 @@ macro_rules! driver {
     };
 }
 
-/// A poll begins, for [`driver!`](crate::driver!).
+/// A call begins, for [`driver!`](crate::driver!).
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
 pub fn __enter() {

@@ -67,6 +67,14 @@ fn registers_go_on_from_where_they_were() {
 }
 
 #[test]
+fn the_kernel_has_a_dht22_at_some_pins() {
+    let climate = gpio::Climate { celsius: 21.5, humidity_percent: 40.0 };
+    let dht22s = [(4, Ok(climate)), (5, Err(Fault::NoAnswer))].into();
+    let answers = FakeBoard { dht22s, ..FakeBoard::default() }.run(|| [4, 5, 6].map(gpio::dht22));
+    assert_eq!(answers, [Ok(Some(climate)), Err(Fault::NoAnswer), Ok(None)]);
+}
+
+#[test]
 fn the_rest_of_the_board_does_what_it_is_told() {
     let mut board = FakeBoard { received: b"abc".to_vec(), ..FakeBoard::default() };
     let edges = [gpio::Edge { high: true, at_us: 5 }, gpio::Edge { high: false, at_us: 50 }];

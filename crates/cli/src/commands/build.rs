@@ -1,5 +1,7 @@
 //! `althing build`.
 
+pub(super) mod driver;
+
 use super::{
     inspect::{self, Inspected},
     packages::FOLDER,
@@ -18,10 +20,10 @@ use std::path::{Path, PathBuf};
 /// Build a project: a package for `althing deploy`, an extension, a task, a plugin or a transform
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The package is DIR/build/NAME.wasm with its manifest NAME.toml. The output of the compiler goes to
-stderr. The command installs missing tools: packages of the system if it may, other tools into the
-directory that the environment variable ALTHING_TOOLS names [default: althing/tools in the user's
-cache directory].
+The package is DIR/build/NAME.wasm with its manifest NAME.toml. A plugin in Python becomes
+DIR/build/NAME.py. The output of the compiler goes to stderr. The command installs missing tools:
+packages of the system if it may, other tools into the directory that the environment variable
+ALTHING_TOOLS names [default: althing/tools in the user's cache directory].
 
 Examples:
   althing build
@@ -41,16 +43,40 @@ pub(crate) struct Args {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let project = Project::open(&args.dir)?;
     let out = args.out.unwrap_or_else(|| out(&project));
+    if project.is_script() {
+        return script(context, &project, out).await;
+    }
     let tools = if args.locked { tools()?.locked() } else { tools()? };
     let built = build_into(&project, tools, out).await?;
     let inspected = inspect::read(&built.component)?;
-    let document = json!({
+    let permission = if built.is_driver { driver::permission(&project)? } else { None };
+    let mut document = json!({
         "program": project.name(), "version": project.manifest().package.version,
         "language": project.language().name(), "component": built.component,
         "manifest": built.manifest, "inspection": inspected.document(),
     });
-    context.out.show(&document, || shown(&built, &inspected))?;
+    let mut text = shown(&built, &inspected);
+    if built.is_driver && inspected.is_accepted() {
+        document["file"] = json!(built.component);
+        document["permission"] = json!(permission);
+        text += &driver::advice(context, project.name(), &built.component, permission.as_deref());
+    }
+    context.out.show(&document, || text)?;
     if inspected.is_accepted() { Ok(()) } else { Err(Stop::Refuted) }
+}
+
+/// Builds a plugin in Python, which has no component to inspect.
+async fn script(context: &Context, project: &Project, out: PathBuf) -> Outcome {
+    let permission = driver::permission(project)?;
+    let file = driver::script(project, out).await?;
+    let document = json!({
+        "program": project.name(), "version": project.manifest().package.version,
+        "language": project.language().name(), "file": file, "permission": permission,
+    });
+    context.out.show(&document, || {
+        let pairs = [("file", here(&file)), ("kind", "plugin in Python".to_owned())];
+        fields(&pairs) + &driver::advice(context, project.name(), &file, permission.as_deref())
+    })
 }
 
 /// The component that `source` names: a shipped package, a project or a file. Sources are built first.
@@ -132,7 +158,7 @@ fn shown(built: &Built, inspected: &Inspected) -> String {
     let component = here(&built.component);
     let mut pairs = vec![("component", component.clone()), ("manifest", here(&built.manifest))];
     pairs.extend(inspected.summary());
-    if inspected.is_accepted() {
+    if inspected.is_accepted() && !built.is_driver {
         let next = match (inspected.is_transform(), inspected.is_plugin()) {
             _ if built.is_extension => "extension install",
             _ if built.is_task => "job install",

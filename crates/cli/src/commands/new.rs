@@ -19,6 +19,7 @@ pub(crate) enum Command {
     Transform(Transform),
     Extension(Extension),
     Task(Task),
+    Driver(Driver),
 }
 
 /// Make a contract that builds at once, with tests and a README
@@ -104,11 +105,25 @@ pub(crate) struct Task {
     dir: Option<PathBuf>,
 }
 
+/// Make a driver, which reads a sensor, with types, tests and a README
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The new driver reads an AHT20 thermometer, which the simulated board has. Its tests need no node and
+no hardware. To build the project, you need `althing` and a toolchain for the language.
+
+Examples:
+  althing new driver cellar --lang python
+  althing new driver cellar --lang rust --dir drivers/cellar")]
+pub(crate) struct Driver {
+    #[command(flatten)]
+    project: Project,
+}
+
 #[derive(Debug, clap::Args)]
 struct Project {
     /// Name of the project and id of the program: 1 to 64 characters of a-z 0-9 - _, a letter first
     name: String,
-    /// Language of the project: rust, python (no transforms) or js (only contracts)
+    /// Language of the project: rust, python (no transforms) or js (only contracts and drivers)
     #[arg(long = "lang", value_name = "LANGUAGE")]
     language: Language,
     /// Directory of the project; must be new or empty [default: NAME]
@@ -121,6 +136,7 @@ pub(crate) fn run(context: &Context, command: Command) -> Outcome {
         Command::Contract(args) => make(context, Kind::Contract, args.project),
         Command::Actor(args) => actor(context, args),
         Command::Transform(args) => make(context, Kind::Transform, args.project),
+        Command::Driver(args) => make(context, Kind::Driver, args.project),
         Command::Extension(args) => extension(context, args),
         Command::Task(Task { name, language, dir }) => {
             make(context, Kind::Task, Project { name, language, dir })
@@ -159,6 +175,7 @@ fn next(kind: Kind, name: &ProgramId, language: Language, dir: &Path) -> String 
         Kind::Transform => ("a transform", built("transform FILE --image")),
         Kind::Extension => ("an extension", built("extension install")),
         Kind::Task => ("a task", "althing job install .".into()),
+        Kind::Driver => ("a driver", "althing build".into()),
     };
     let dir = dir.display();
     format!(

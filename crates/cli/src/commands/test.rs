@@ -1,6 +1,6 @@
 //! `althing test`.
 
-use super::build::{blocking, build, here, out, tools};
+use super::build::{blocking, build, driver::script, here, out, tools};
 use crate::{
     context::Context,
     exit::{Outcome, Stop},
@@ -8,7 +8,7 @@ use crate::{
     package::Package,
     scenario::{self, Report, Scenario, actors},
 };
-use althing_packaging::{Patience, Project};
+use althing_packaging::{Built, Patience, Project};
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::path::{Path, PathBuf};
@@ -19,7 +19,8 @@ use std::path::{Path, PathBuf};
 Runs the unit tests of the project's language, builds the package, and runs each scenario, a file
 tests/*.toml, against a node in a temporary directory. Of a step that goes wrong it shows what was
 expected, what came, and what the program logged. The exit code is 1 when a test fails. Scenarios of
-actors are tests/*.yaml: see althing actor test --help. An extension has only unit tests.
+actors are tests/*.yaml: see althing actor test --help. An extension, a task and a driver have only
+unit tests.
 
 A scenario:
   signers = [\"ada\"]                     # names of keys; {ada} in any text is the public key
@@ -58,21 +59,21 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let unit = unit(&project).await?;
     let mut reports = Vec::new();
     if unit.is_none() && !args.unit {
-        let built = build(&project).await?;
-        if !built.is_extension && !built.is_task {
-            let package = Package::unsigned(&built.component, None, None)?;
-            for scenario in &scenarios {
-                eprintln!("playing {}", here(&scenario.path));
-                reports.push(scenario::run(context, scenario, &package, &out(&project)).await?);
+        let built = match project.is_script() {
+            true => script(&project, out(&project)).await.map(|_| None)?,
+            false => Some(build(&project).await?),
+        };
+        match program(built) {
+            Ok(component) => {
+                let package = Package::unsigned(&component, None, None)?;
+                for scenario in &scenarios {
+                    eprintln!("playing {}", here(&scenario.path));
+                    reports.push(scenario::run(context, scenario, &package, &out(&project)).await?);
+                }
+                reports.extend(play(package, of_actors).await?);
             }
-            reports.extend(play(package, of_actors).await?);
-        } else if scenarios.len() + of_actors.len() > 0 {
-            let (kind, mock) =
-                if built.is_task { ("a task", "MockJob") } else { ("an extension", "MockHost") };
-            return Err(Error::invalid(format!(
-                "tests: has scenarios, which {kind} cannot play; write unit tests with {mock}"
-            ))
-            .into());
+            Err(refusal) if scenarios.len() + of_actors.len() > 0 => return Err(refusal.into()),
+            Err(_) => {}
         }
     }
     let passed = unit.is_none() && reports.iter().all(|report| report.passed);
@@ -83,6 +84,19 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     });
     context.out.show(&document, || shown(&project, unit.as_deref(), &reports))?;
     verdict(passed)
+}
+
+/// The component that plays scenarios, or why `built` plays none. A plugin in Python has no `built`.
+fn program(built: Option<Built>) -> Result<PathBuf> {
+    let (kind, mock) = match built {
+        Some(built) if built.is_task => ("a task", "MockJob"),
+        Some(built) if built.is_extension => ("an extension", "MockHost"),
+        Some(built) if !built.is_driver => return Ok(built.component),
+        _ => ("a plugin", "FakeBoard"),
+    };
+    Err(Error::invalid(format!(
+        "tests: has scenarios, which {kind} cannot play; write unit tests with {mock}"
+    )))
 }
 
 /// How a command ends that tests.

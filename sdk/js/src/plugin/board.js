@@ -10,7 +10,7 @@ function offered(name, functions) {
 
 export const spi = offered("spi", ["transfer"]);
 export const uart = offered("uart", ["read", "write", "setBaud"]);
-export const gpio = offered("gpio", ["read", "write", "edges", "pwm"]);
+export const gpio = offered("gpio", ["read", "write", "edges", "dht22", "pwm"]);
 export const leds = offered("leds", ["set", "all"]);
 export const system = offered("system", ["cpuTemperature", "load", "memory", "uptime"]);
 export const buzzer = offered("buzzer", ["beep"]);

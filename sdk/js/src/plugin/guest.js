@@ -15,6 +15,7 @@ import { enter } from "../host.js";
 import * as lines from "../log.js";
 import { Fault } from "./fault.js";
 import { Reading } from "./reading.js";
+import { restore, save } from "./state.js";
 
 /** An interface of the host whose errors, which come as payloads, are faults. */
 function asked(functions) {
@@ -40,10 +41,10 @@ function given(reading) {
   return { name, value, unit, quality: { tag: quality, val: reason }, timeUs };
 }
 
-/** Runs a poll. What it throws ends the driver, and is logged in a form that people can read. */
-function polled(poll) {
+/** Runs a call of the host. An error ends the driver, and is logged in a form that people can read. */
+function logged(call) {
   try {
-    return Array.from(poll(), given);
+    return call();
   } catch (error) {
     lines.error(`${error}\n${error?.stack ?? ""}`.trim());
     throw error;
@@ -51,9 +52,15 @@ function polled(poll) {
 }
 
 /** What the component exports. Called once, when it is built. */
-export function exported(poll) {
+export function exported(app) {
   giveConsole();
   const wrapped = Object.entries(interfaces).map(([name, functions]) => [name, asked(functions)]);
   enter({ ...Object.fromEntries(wrapped), log: log.log });
-  return { driver: { poll: () => polled(poll) } };
+  return {
+    driver: { poll: () => logged(() => Array.from(app.poll(), given)) },
+    memory: {
+      save: () => logged(() => save(app.state)),
+      restore: (saved) => logged(() => restore(app.state, saved)),
+    },
+  };
 }

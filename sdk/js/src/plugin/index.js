@@ -17,7 +17,8 @@
  *     }
  *
  * What holds: variables last from poll to poll. What is thrown ends the driver: its stack goes to the
- * plugin's log, and the driver starts anew.
+ * plugin's log, and the driver starts anew. `export const state = { ... }`, an object of JSON values, also
+ * outlasts a reload and a restart of the node.
  *
  * What there is not: no files, no network, no timers, no promises. `Date.now()` is the machine's clock.
  *

@@ -58,6 +58,8 @@ export class FakeBoard {
   pins = new Map();
   /** The changes that each line will show. */
   edges = new Map();
+  /** What `gpio.dht22` gives, by pin. The kernel has no driver for other pins. */
+  dht22s = new Map();
   /** Frequency and duty of the lines that are switched. */
   pwm = new Map();
   leds = Array(LED_COUNT).fill({ red: 0, green: 0, blue: 0 });
@@ -95,6 +97,7 @@ export class FakeBoard {
         write: (pin, high) => void this.pins.set(pin, high),
         edges: (pin, lowUs, windowUs) =>
           given(this.edges.get(pin), absent(`line ${pin}`)).filter(({ atUs }) => atUs <= windowUs),
+        dht22: (pin) => given(this.dht22s.get(pin), null),
         pwm: (pin, frequencyHz, duty) => void this.pwm.set(pin, { frequencyHz, duty }),
       },
       leds: {

@@ -39,6 +39,13 @@ class Edge(NamedTuple):
     """Microseconds after the host let go of the line."""
 
 
+class Climate(NamedTuple):
+    """One measurement of a DHT22."""
+
+    celsius: float
+    humidity_percent: float
+
+
 class Colour(NamedTuple):
     """What an LED shows. Each part is 0 to 255."""
 
@@ -66,6 +73,7 @@ class Board(Protocol):
     def gpio_read(self, pin: int) -> bool: ...
     def gpio_write(self, pin: int, high: bool) -> None: ...
     def gpio_edges(self, pin: int, low_us: int, window_us: int) -> list[Edge]: ...
+    def gpio_dht22(self, pin: int) -> Climate | None: ...
     def gpio_pwm(self, pin: int, frequency_hz: int, duty: float) -> None: ...
 
     def leds_set(self, index: int, colour: Colour) -> None: ...

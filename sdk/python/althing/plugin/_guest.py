@@ -15,7 +15,7 @@ from wit_world.exports import interpreter as wit
 from wit_world.imports import buzzer, fan, gpio, i2c, leds, log, sensors, spi, system, types, uart
 
 from althing.plugin import _board, _faults
-from althing.plugin._board import Board, Colour, Delay, Edge, Read, Step, Write, enter
+from althing.plugin._board import Board, Climate, Colour, Delay, Edge, Read, Step, Write, enter
 from althing.plugin._program import Program, traceback_of
 from althing.plugin._readings import Measured, Quality, Reading
 from althing.plugin.interpreter import Interpreter, Missing, import_all
@@ -121,6 +121,10 @@ class Guest(Board):
     def gpio_edges(self, pin: int, low_us: int, window_us: int) -> list[Edge]:
         edges = _asked(gpio.edges, pin, low_us, window_us)
         return [Edge(edge.high, edge.at_us) for edge in edges]
+
+    def gpio_dht22(self, pin: int) -> Climate | None:
+        climate = _asked(gpio.dht22, pin)
+        return None if climate is None else Climate(climate.celsius, climate.humidity_percent)
 
     def gpio_pwm(self, pin: int, frequency_hz: int, duty: float) -> None:
         _asked(gpio.pwm, pin, frequency_hz, duty)

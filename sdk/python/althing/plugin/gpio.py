@@ -1,8 +1,8 @@
 """The board's lines, by their numbers."""
 
-from althing.plugin._board import Edge, board, number, whole
+from althing.plugin._board import Climate, Edge, board, number, whole
 
-__all__ = ["Edge", "edges", "pwm", "read", "write"]
+__all__ = ["Climate", "Edge", "dht22", "edges", "pwm", "read", "write"]
 
 _PIN_MAX = 255
 _U32_MAX = (1 << 32) - 1
@@ -25,6 +25,14 @@ def edges(pin: int, low_us: int, window_us: int) -> list[Edge]:
     """
     low_us = whole(low_us, "low_us", _U32_MAX)
     return board().gpio_edges(_pin(pin), low_us, whole(window_us, "window_us", _U32_MAX))
+
+
+def dht22(pin: int) -> Climate | None:
+    """Asks the kernel's driver for the DHT22 at ``pin``.
+
+    If no such driver has the pin, the answer is None, and :func:`edges` can time the pulses.
+    """
+    return board().gpio_dht22(_pin(pin))
 
 
 def pwm(pin: int, frequency_hz: int, duty: float) -> None:

@@ -8,7 +8,48 @@ import importlib
 from collections.abc import Sequence
 from typing import ClassVar
 
-__all__ = ["Interpreter", "Missing", "import_all"]
+__all__ = ["MODULES", "Interpreter", "Missing", "import_all"]
+
+#: The modules of the interpreter that Althing ships. Each takes memory in every plugin.
+MODULES = (
+    "__future__",
+    "abc",
+    "array",
+    "base64",
+    "binascii",
+    "bisect",
+    "calendar",
+    "collections",
+    "colorsys",
+    "contextlib",
+    "copy",
+    "dataclasses",
+    "datetime",
+    "decimal",
+    "enum",
+    "fractions",
+    "functools",
+    "heapq",
+    "html",
+    "io",
+    "itertools",
+    "json",
+    "math",
+    "operator",
+    "random",
+    "re",
+    "statistics",
+    "string",
+    "struct",
+    "sys",
+    "textwrap",
+    "time",
+    "traceback",
+    "types",
+    "typing",
+    "warnings",
+    "zlib",
+)
 
 
 class Interpreter:

@@ -13,7 +13,7 @@ What is no part of the board fails as it does on a machine.
 from collections.abc import Mapping, Sequence
 from typing import Protocol, Self, TypeVar
 
-from althing.plugin._board import Board, Colour, Edge, Memory, Read, Step, Write, enter
+from althing.plugin._board import Board, Climate, Colour, Edge, Memory, Read, Step, Write, enter
 from althing.plugin._faults import Absent, Fault, NoAnswer
 from althing.plugin._readings import Measured
 
@@ -79,6 +79,8 @@ class FakeBoard(Board):
         """Lines that are high or low."""
         self.edges: dict[int, Sequence[Edge] | Fault] = {}
         """What `gpio.edges` records."""
+        self.dht22s: dict[int, Climate | Fault] = {}
+        """What `gpio.dht22` gives, by pin. The kernel has no driver for other pins."""
         self.pwm: dict[int, tuple[int, float]] = {}
         """Frequency and duty of the lines that are switched."""
         self.leds: dict[int, Colour] = {}
@@ -138,6 +140,9 @@ class FakeBoard(Board):
     def gpio_edges(self, pin: int, low_us: int, window_us: int) -> list[Edge]:
         edges = _given(self.edges.get(pin, Absent(f"the board has no line {pin}")))
         return [edge for edge in edges if edge.at_us < window_us]
+
+    def gpio_dht22(self, pin: int) -> Climate | None:
+        return _given(self.dht22s[pin]) if pin in self.dht22s else None
 
     def gpio_pwm(self, pin: int, frequency_hz: int, duty: float) -> None:
         self.pwm[pin] = (frequency_hz, duty)

@@ -98,6 +98,15 @@ pub mod gpio {
         pub at_us: u32,
     }
 
+    /// One measurement of a DHT22.
+    #[derive(Clone, Copy, Debug, PartialEq)]
+    pub struct Climate {
+        /// The temperature.
+        pub celsius: f64,
+        /// The relative humidity.
+        pub humidity_percent: f64,
+    }
+
     /// Whether the line is high.
     ///
     /// # Errors
@@ -121,6 +130,15 @@ pub mod gpio {
     /// When there is no such line, or a device holds it.
     pub fn edges(pin: u8, low_us: u32, window_us: u32) -> Result<Vec<Edge>> {
         host::gpio::edges(pin, low_us, window_us)
+    }
+
+    /// Asks the kernel's driver for the DHT22 at `pin`. If no such driver has the pin, the answer is
+    /// none, and [`edges`] can time the pulses.
+    ///
+    /// # Errors
+    /// When the sensor gives no measurement.
+    pub fn dht22(pin: u8) -> Result<Option<Climate>> {
+        host::gpio::dht22(pin)
     }
 
     /// Switches the line `frequency_hz` times a second, high for `duty` of the time: 0 to 1.

@@ -2,7 +2,12 @@
 
 use crate::{
     log::Level,
-    plugin::{Colour, Driver, Fault, Measured, Reading, gpio::Edge, i2c::Step, system::MemoryUse},
+    plugin::{
+        Colour, Driver, Fault, Measured, Reading,
+        gpio::{Climate, Edge},
+        i2c::Step,
+        system::MemoryUse,
+    },
 };
 use std::{cell::RefCell, collections::BTreeMap};
 
@@ -75,6 +80,8 @@ pub struct FakeBoard {
     pub pins: BTreeMap<u8, bool>,
     /// The changes that each line will show.
     pub edges: BTreeMap<u8, Vec<Edge>>,
+    /// What `gpio::dht22` gives, by pin. The kernel has no driver for other pins.
+    pub dht22s: BTreeMap<u8, Result<Climate, Fault>>,
     /// Frequency and duty of the lines that are switched.
     pub pwm: BTreeMap<u8, (u32, f64)>,
     /// What the row of LEDs shows.
@@ -126,7 +133,7 @@ pub(crate) fn log(level: Level, text: &str) -> bool {
 
 /// What a guest gets from its host, by the same names.
 pub(crate) mod host {
-    use super::{CURRENT, Edge, FakeBoard, Fault, Measured, MemoryUse, Step};
+    use super::{CURRENT, Climate, Edge, FakeBoard, Fault, Measured, MemoryUse, Step};
 
     type Result<T> = std::result::Result<T, Fault>;
 
@@ -196,7 +203,7 @@ pub(crate) mod host {
     }
 
     pub(crate) mod gpio {
-        use super::{Edge, Result, line, with};
+        use super::{Climate, Edge, Result, line, with};
 
         pub(crate) fn read(pin: u8) -> Result<bool> {
             with(|board| line(board.pins.get(&pin).copied(), pin))
@@ -212,6 +219,10 @@ pub(crate) mod host {
                 let edges = line(board.edges.get(&pin), pin)?.iter();
                 Ok(edges.filter(|edge| edge.at_us <= window_us).copied().collect())
             })
+        }
+
+        pub(crate) fn dht22(pin: u8) -> Result<Option<Climate>> {
+            with(|board| board.dht22s.get(&pin).cloned().transpose())
         }
 
         pub(crate) fn pwm(pin: u8, frequency_hz: u32, duty: f64) -> Result<()> {

@@ -1,0 +1,95 @@
+//! What `althing build` tells the author of a driver: where the file goes, and which permissions it needs.
+
+use super::{blocking, here, tools};
+use crate::{context::Context, output::printable, values::file_error};
+use althing_client::shell_word;
+use althing_packaging::Project;
+use althing_protocol::{Error, Result, text_of};
+use std::{
+    fs,
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
+use toml::Table;
+
+/// The file of a project in which its author notes the driver's section.
+const PERMISSIONS: &str = "permission.toml";
+
+/// Builds a plugin in Python into the directory `out`, and gives its file.
+pub(in crate::commands) async fn script(project: &Project, out: PathBuf) -> Result<PathBuf> {
+    let project = project.clone();
+    blocking(move || project.build_script(&tools()?, &out)).await
+}
+
+/// The section that the project asks of a node's `permission.toml`, if the project has such a file.
+pub(super) fn permission(project: &Project) -> Result<Option<String>> {
+    let path = project.dir().join(PERMISSIONS);
+    let bytes = match fs::read(&path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        read => read.map_err(|error| file_error(&path, &error))?,
+    };
+    let file = path.display().to_string();
+    let section = section(project.name(), &text_of(&file, bytes)?);
+    section.map(Some).map_err(|reason| Error::invalid(format!("{file}: {reason}")))
+}
+
+/// `text` without its lines of comments. An owner copies the text, so it must grant nothing to other plugins.
+fn section(name: &str, text: &str) -> Result<String, String> {
+    let file: Table = toml::from_str(text).map_err(|error| error.to_string())?;
+    let plugins = file.get("plugins").and_then(toml::Value::as_table);
+    let is_own = |all: &Table| all.len() == 1 && all.get(name).is_some_and(toml::Value::is_table);
+    if file.len() > 1 || !plugins.is_some_and(is_own) {
+        return Err(format!(
+            "must have only the section [plugins.{name}], because althing.toml calls the driver {name}"
+        ));
+    }
+    // A table that is printed anew would have the addresses in decimal.
+    let lines = text.lines().map(|line| line.trim().replace('\t', " "));
+    let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
+    Ok(lines.collect::<Vec<_>>().join("\n"))
+}
+
+/// For people: how the built `file` of the driver `name` comes to run on the node of this machine.
+pub(super) fn advice(context: &Context, name: &str, file: &Path, section: Option<&str>) -> String {
+    // A build needs no home directory.
+    let data = context.data().unwrap_or_else(|_| "DATA".into());
+    let below = |part: &str| printable(&data.join(part).to_string_lossy()).into_owned();
+    let (file, folder) = (shell_word(&here(file)), shell_word(&below("plugins/")));
+    let permissions = below("config/permission.toml");
+    let grant = match section {
+        Some(section) => {
+            let lines = section.lines().map(|line| format!("\n  {}", printable(line)));
+            format!("{name} needs this section in {permissions}:{}", lines.collect::<String>())
+        }
+        None => format!(
+            "{name} needs a section [plugins.{name}] in {permissions}. After a denial, `althing plugins` \
+             shows the line to add."
+        ),
+    };
+    format!(
+        "\n\nA running node loads the file from its folder of plugins. Either command puts it there:\n  \
+         althing plugins install {file}\n  cp {file} {folder}\n\n{grant}"
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn the_section_stays_as_its_author_wrote_it() {
+        let text = "\r\n# Why.\r\n[plugins.a-b]\r\n\tallow_i2c = [0x38]\t# the sensor\r\n";
+        assert_eq!(section("a-b", text).unwrap(), "[plugins.a-b]\nallow_i2c = [0x38] # the sensor");
+    }
+
+    #[test]
+    fn a_file_with_other_sections_is_refused() {
+        for text in
+            ["", "[plugins.b]", "[plugins.a]\n[plugins.b]", "x = 1\n[plugins.a]", "plugins.a = 1"]
+        {
+            assert!(section("a", text).unwrap_err().contains("[plugins.a]"), "{text}");
+        }
+        assert!(section("a", "[plugins.a]\nallow_i2c = [0x]").unwrap_err().contains("line 2"));
+    }
+}

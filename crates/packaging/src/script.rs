@@ -1,0 +1,31 @@
+//! Plugins in Python. The interpreter on the node runs their source, so a build only checks the source.
+
+use crate::{Project, Tools, command::run, manifest::file_error, python, write_if_changed};
+use althing_protocol::{Result, text_of};
+use std::{
+    env, fs,
+    path::{Path, PathBuf},
+};
+
+/// The source in a project. Tracebacks on a node call every plugin's file by this name.
+pub(crate) const FILE: &str = "plugin.py";
+
+/// Checks the source of `project`, and writes it to `NAME.py` in the directory `out`.
+pub(crate) fn build(project: &Project, tools: &Tools, out: &Path) -> Result<PathBuf> {
+    let source = project.dir().join(FILE);
+    let bytes = fs::read(&source).map_err(|e| file_error(&source, &e))?;
+    let text = text_of(&source.display().to_string(), bytes)?;
+
+    // The check runs apart from the project, where a module of the author could hide one of Python.
+    let apart = tempfile::tempdir().map_err(|e| file_error(&env::temp_dir(), &e))?;
+    write_if_changed(&apart.path().join(FILE), text.as_bytes())?;
+    let mut check = python::native(project, tools)?;
+    check.args(["-m", "althing.plugin.check", FILE]).current_dir(apart.path());
+    run(&mut check, "mend what Python shows above")?;
+
+    fs::create_dir_all(out).map_err(|e| file_error(out, &e))?;
+    let out = out.canonicalize().map_err(|e| file_error(out, &e))?;
+    let script = out.join(format!("{}.py", project.name()));
+    write_if_changed(&script, text.as_bytes())?;
+    Ok(script)
+}

@@ -1,0 +1,66 @@
+//! Checks the templates of drivers as authors get them. So the checks also show that the settings of a new
+//! project find the types of the SDK.
+
+use super::in_rust;
+use crate::{
+    Result, browser,
+    checkout::{debug_althing, root},
+    command::run,
+    node,
+};
+use std::{
+    fs,
+    path::Path,
+    process::{Command, Stdio},
+};
+
+/// Makes a project in each language below `scratch`, and checks it. `checkers` is the folder of mypy and ruff.
+pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
+    let (althing, projects) = (debug_althing()?, scratch.join("drivers"));
+    if projects.exists() {
+        fs::remove_dir_all(&projects).map_err(|e| format!("{}: {e}", projects.display()))?;
+    }
+    for language in ["python", "js", "rust"] {
+        let mut new = Command::new(&althing);
+        new.args(["new", "driver", "sample", "--lang", language, "--dir"]);
+        run(new.arg(projects.join(language)).stdout(Stdio::null()))?;
+    }
+
+    let python = projects.join("python");
+    let mut mypy = Command::new(checkers.join("mypy"));
+    run(mypy.arg("--cache-dir").arg(scratch.join("mypy-template")).current_dir(&python))?;
+    let mut ruff = Command::new(checkers.join("ruff"));
+    run(ruff.args(["check", "--no-cache", "--no-respect-gitignore"]).current_dir(&python))?;
+
+    javascript(&projects.join("js"))?;
+
+    let rust = projects.join("rust");
+    let style = root().join("rustfmt.toml");
+    run(in_rust().current_dir(&rust).args(["fmt", "--check", "--", "--config-path"]).arg(style))?;
+    run(in_rust().current_dir(&rust).args(["clippy", "--all-targets", "--", "-D", "warnings"]))
+}
+
+/// Checks the project, its tests and the SDK's declarations with the tools of the page.
+fn javascript(project: &Path) -> Result<()> {
+    let modules = root().join("dashboard/node_modules");
+    if !modules.join(".bin/tsc").exists() {
+        node::provide()?;
+        browser::install()?;
+    }
+    let tool = |name: &str| {
+        let mut tool = Command::new(modules.join(".bin").join(name));
+        tool.env("PATH", node::path()).current_dir(project);
+        tool
+    };
+    run(tool("tsc").args(["--project", "jsconfig.json"]))?;
+
+    // The tests need the types of Node.js, which a driver must not use.
+    let settings = project.join("tests.json");
+    let text = r#"{"extends": "./jsconfig.json", "include": ["tests"]}"#;
+    fs::write(&settings, text).map_err(|e| format!("{}: {e}", settings.display()))?;
+    let mut tests = tool("tsc");
+    tests.args(["--project", "tests.json", "--allowJs", "--noEmit", "--types", "node"]);
+    run(tests.arg("--typeRoots").arg(modules.join("@types")))?;
+
+    run(tool("biome").args(["lint", "--error-on-warnings", "app.js", "tests"]))
+}

@@ -1,9 +1,9 @@
-//! `GET` and `PUT` requests, for files and streams that gRPC does not carry.
+//! `GET`, `POST` and `PUT` requests, for files and streams that gRPC does not carry.
 
 use crate::{Endpoint, client::no_answer, secure::Speaks};
 use althing_protocol::{Error, Kind, Result};
 use futures::{FutureExt as _, Stream, TryStreamExt as _, stream};
-use http_body_util::{BodyExt, Empty, StreamBody};
+use http_body_util::{BodyExt, Empty, Full, StreamBody};
 use hyper::{
     Method, Request, StatusCode,
     body::{Body as HttpBody, Bytes, Frame, Incoming},
@@ -100,6 +100,15 @@ impl Endpoint {
         }
         let answer = send(self.dial(Speaks::Http1).await?, request, Empty::new());
         timeout(wait, answer).await.map_err(|_| no_answer(wait))?
+    }
+
+    /// Sends `bytes` to `path`. The caller limits the time.
+    ///
+    /// # Errors
+    /// The refusal of the node; `unavailable` when there is no node.
+    pub async fn post(&self, path: &str, bytes: Bytes) -> Result<Body> {
+        let request = self.request(Method::POST, path);
+        send(self.dial(Speaks::Http1).await?, request, Full::new(bytes)).await
     }
 
     /// Sends `pieces` to `path` as they come. If `pieces` fails, the request breaks off: the node sees no clean end.

@@ -12,25 +12,29 @@ fn prefixes() -> [&'static str; 2] {
 
 /// The grants that let all nodes of a realm record readings.
 pub fn grants() -> Vec<v1::Grant> {
-    let grant = |prefix: &str| v1::Grant {
+    prefixes().map(grant_at).to_vec()
+}
+
+/// The commands that give `node` what it lacks to record readings. There are none if it lacks nothing.
+pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
+    prefixes().iter().filter_map(|prefix| missing_grant_at(realm, node, prefix)).collect()
+}
+
+/// The grant that lets all nodes of a realm keep records below `prefix`.
+pub fn grant_at(prefix: &str) -> v1::Grant {
+    v1::Grant {
         subject: format!("role:{NODE_ROLE}"),
         program: SYS.into(),
         method: METHODS.join("|"),
         prefix: prefix.into(),
         ..v1::Grant::default()
-    };
-    prefixes().map(grant).to_vec()
+    }
 }
 
-/// The commands that give `node` what it lacks to record readings. There are none if it lacks nothing.
-pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Vec<String> {
-    let lacks = |prefix: &&str| {
-        METHODS
-            .iter()
-            .any(|method| realm.allow(node, &Need::new(SYS, *method).at(*prefix)).is_err())
-    };
-    let command = |prefix: &str| {
+/// The command that gives [`grant_at`], if `node` lacks that grant.
+pub fn missing_grant_at(realm: &Realm, node: &PublicKey, prefix: &str) -> Option<String> {
+    let lacks = |method: &&str| realm.allow(node, &Need::new(SYS, *method).at(prefix)).is_err();
+    METHODS.iter().any(lacks).then(|| {
         format!("althing grant role:{NODE_ROLE} '{SYS}/{}' --prefix {prefix}", METHODS.join("|"))
-    };
-    prefixes().iter().filter(|prefix| lacks(prefix)).map(|prefix| command(prefix)).collect()
+    })
 }

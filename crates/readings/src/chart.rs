@@ -112,7 +112,7 @@ impl Pen {
 }
 
 /// One row for two. Their counts are the weights, so that a mean of means is the mean of all.
-fn both(a: &Row, b: &Row) -> Row {
+pub(crate) fn both(a: &Row, b: &Row) -> Row {
     let count = a.count.saturating_add(b.count);
     let share = b.count as f64 / count as f64;
     Row {

@@ -3,17 +3,21 @@
 //! The key `/readings-history/NODE/.machine` holds the public key of the node that has the name. Whoever
 //! wants another one's name gets a number behind it. When a member is gone for good, its name is free: the
 //! machine that replaces it goes on with its series.
+//!
+//! A spoke is no member. The key `.spoke` beside the claim marks its name, and its grant holds the name.
 
-use crate::series::{HISTORY, NAME_BYTES_MAX};
+use crate::series::{HISTORY, NAME_BYTES_MAX, READINGS};
 use crate::store::{self, Write};
 use crate::submit::submit;
 use althing_operations::Freshness;
-use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey};
+use althing_protocol::{Error, Kind, Need, PublicKey, Result, SYS, SecretKey, v1};
 use althing_realm::Realm;
 use althing_state::{Order, View};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
+/// Series that come from an MQTT broker begin with this name, so no machine gets it.
+pub const MQTT_IN: &str = "mqtt-in";
 const CLAIM: &str = "/.machine";
 /// Others may take a name at the same moment.
 const TRIES_MAX: usize = 8;
@@ -30,14 +34,16 @@ pub async fn node_name(realm: &Arc<Realm>, node: &PublicKey, wish: &str) -> Resu
 }
 
 /// The same, but from now on the name belongs to the node that signs with `secret`.
-pub(crate) async fn claim(realm: &Arc<Realm>, secret: &SecretKey, wish: &str) -> Result<String> {
+///
+/// # Errors
+/// When the realm does not take the claim.
+pub async fn claim(realm: &Arc<Realm>, secret: &SecretKey, wish: &str) -> Result<String> {
     let node = secret.public();
     for _ in 0..TRIES_MAX {
         let Choice { name, claimed } = choose(realm, &node, wish, Freshness::Linearizable).await?;
         let Some(after) = claimed else { return Ok(name) };
-        let key = format!("{HISTORY}{name}{CLAIM}");
-        let claim = Write { key, value: Some(node.to_string().into_bytes()), after: Some(after) };
-        match submit(realm, secret, vec![claim]).await {
+        let writes = vec![write(&name, &node, after), Write::delete(spoke_key(&name))];
+        match submit(realm, secret, writes).await {
             Ok(()) => return Ok(name),
             Err(error) if error.kind == Kind::Conflict => {}
             Err(error) => return Err(error),
@@ -62,22 +68,66 @@ async fn choose(
     if let Some((name, _)) = claims.iter().find(|(_, claim)| claim.machine == own) {
         return Ok(Choice { name: name.clone(), claimed: None });
     }
-    let members = realm.members_now().await?.members;
-    let members: BTreeSet<String> = members.into_iter().map(|member| member.key).collect();
-    let is_taken =
-        |name: &str| claims.get(name).is_some_and(|claim| members.contains(&claim.machine));
-    let name = free(wish, is_taken);
+    let members = realm.members()?;
+    let name = free(wish, |name| {
+        claims.get(name).is_some_and(|claim| claim.holder(realm, &members, name).is_some())
+    });
     let claimed = Some(claims.get(&name).map_or(0, |claim| claim.modify));
     Ok(Choice { name, claimed })
 }
 
-struct Claim {
-    machine: String,
-    modify: u64,
+/// Gives `name` to `machine`, unless the claim has changed since the entry `after`.
+pub(crate) fn write(name: &str, machine: &PublicKey, after: u64) -> Write {
+    let value = Some(machine.to_string().into_bytes());
+    Write { key: format!("{HISTORY}{name}{CLAIM}"), value, after: Some(after) }
+}
+
+/// The key that marks `name` as the name of a spoke.
+pub(crate) fn spoke_key(name: &str) -> String {
+    format!("{HISTORY}{name}/.spoke")
+}
+
+/// The grant that admits a spoke under `name`.
+pub fn spoke_need(name: &str) -> Need {
+    Need::new(SYS, "put").at(format!("{READINGS}{name}"))
+}
+
+pub(crate) struct Claim {
+    /// The public key, in hexadecimal.
+    pub(crate) machine: String,
+    pub(crate) modify: u64,
+    /// The value of [`spoke_key`], if the machine is a spoke.
+    pub(crate) note: Option<Vec<u8>>,
+}
+
+impl Claim {
+    pub(crate) fn read(view: &View, name: &str) -> Result<Option<Self>> {
+        let Some(stored) = store::get(view, &format!("{HISTORY}{name}{CLAIM}"))? else {
+            return Ok(None);
+        };
+        let machine = String::from_utf8_lossy(&stored.value).into_owned();
+        let note = store::get(view, &spoke_key(name))?.map(|note| note.value);
+        Ok(Some(Self { machine, modify: stored.modify, note }))
+    }
+
+    /// The machine that has `name`, unless the machine is gone for good.
+    pub(crate) fn holder(
+        &self,
+        realm: &Realm,
+        members: &[v1::Member],
+        name: &str,
+    ) -> Option<PublicKey> {
+        let key: PublicKey = self.machine.parse().ok()?;
+        let holds = match self.note {
+            Some(_) => realm.allow(&key, &spoke_need(name)).is_ok(),
+            None => members.iter().any(|member| member.key == key.0),
+        };
+        holds.then_some(key)
+    }
 }
 
 /// The names that are taken. It looks at one key of each node.
-fn claims(view: &View) -> Result<BTreeMap<String, Claim>> {
+pub(crate) fn claims(view: &View) -> Result<BTreeMap<String, Claim>> {
     let (mut claims, mut start) = (BTreeMap::new(), HISTORY.to_owned());
     while let Some(key) = store::end(view, HISTORY, &start, Order::Ascending)? {
         let key = String::from_utf8_lossy(&key).into_owned();
@@ -86,10 +136,7 @@ fn claims(view: &View) -> Result<BTreeMap<String, Claim>> {
             start = format!("{key}\0");
             continue;
         };
-        if let Some(stored) = store::get(view, &format!("{HISTORY}{name}{CLAIM}"))? {
-            let machine = String::from_utf8_lossy(&stored.value).into_owned();
-            claims.insert(name.to_owned(), Claim { machine, modify: stored.modify });
-        }
+        claims.extend(Claim::read(view, name)?.map(|claim| (name.to_owned(), claim)));
         // The sign after a slash: the first key of another name.
         start = format!("{HISTORY}{name}0");
     }
@@ -107,10 +154,11 @@ fn free(wish: &str, is_taken: impl Fn(&str) -> bool) -> String {
     let plain = plain(wish);
     let numbered = (2_u32..).map(|number| format!("{plain}-{number}"));
     let mut names = std::iter::once(plain.clone()).chain(numbered);
-    names.find(|name| !is_taken(name)).unwrap_or(plain)
+    names.find(|name| name != MQTT_IN && !is_taken(name)).unwrap_or(plain)
 }
 
-fn plain(wish: &str) -> String {
+/// A name like `wish` that can be part of a key.
+pub fn plain(wish: &str) -> String {
     let sign = |c: char| match c.to_ascii_lowercase() {
         c if c.is_ascii_alphanumeric() || c == '_' => c,
         _ => '-',
@@ -140,6 +188,7 @@ mod tests {
             ("  ", "machine"),
             ("../..", "machine"),
             ("attic_1", "attic_1"),
+            ("MQTT in", "mqtt-in-2"),
         ] {
             assert_eq!(free(wish, taken), name);
         }

@@ -53,7 +53,7 @@ impl<R: Read> Draft<R> {
         Ok(())
     }
 
-    fn edit<T: Item>(
+    pub(crate) fn edit<T: Item>(
         &mut self,
         key: &str,
         change: impl FnOnce(Vec<Run<T>>) -> Vec<Run<T>>,
@@ -82,7 +82,11 @@ impl<R: Read> Draft<R> {
 }
 
 /// `rows` in the place of those that were there for this hour.
-fn replace_hour<T: Item>(older: Vec<Run<T>>, begin_us: u64, rows: Vec<Run<T>>) -> Vec<Run<T>> {
+pub(crate) fn replace_hour<T: Item>(
+    older: Vec<Run<T>>,
+    begin_us: u64,
+    rows: Vec<Run<T>>,
+) -> Vec<Run<T>> {
     let items = |runs: Vec<Run<T>>| {
         runs.into_iter()
             .flat_map(|run| run.items.into_iter().map(move |item| (run.head.clone(), item)))

@@ -2,7 +2,7 @@
 
 use crate::list::{self, Readings};
 use crate::newest::{Newest, Reading};
-use crate::series::{READINGS, Series};
+use crate::series::Series;
 use crate::store;
 use althing_operations::Freshness;
 use althing_protocol::Result;
@@ -63,25 +63,30 @@ impl Feed {
 
     /// The series that entries up to `index` changed; none if these are too many to look at.
     async fn changed(&self, index: u64) -> Option<BTreeSet<Series>> {
-        let count = index.saturating_sub(self.told);
-        if count == 0 {
-            return Some(BTreeSet::new());
-        }
-        if self.told == 0 || count > ENTRIES_MAX {
-            return None;
-        }
-        let entries = self.realm.entries(self.told + 1, count, ENTRIES_BYTES_MAX).await.ok()?;
-        if entries.last().is_none_or(|last| last.index < index) {
-            return None;
-        }
-        let mut series = BTreeSet::new();
-        for entry in &entries {
-            let keys = changed_keys(entry).ok()?;
-            let readings = keys.iter().filter(|key| key.key.starts_with(READINGS.as_bytes()));
-            series.extend(readings.filter_map(|key| Series::of_newest(&key.key)));
-        }
-        Some(series)
+        let keys = changed_between(&self.realm, self.told, index).await?;
+        Some(keys.iter().filter_map(|key| Series::of_newest(key)).collect())
     }
+}
+
+/// The keys that the entries after `told` changed, up to `index`. None if the log has lost these entries, or
+/// if the state is quicker to read.
+pub(crate) async fn changed_between(realm: &Realm, told: u64, index: u64) -> Option<Vec<Vec<u8>>> {
+    let count = index.saturating_sub(told);
+    if count == 0 {
+        return Some(Vec::new());
+    }
+    if told == 0 || count > ENTRIES_MAX {
+        return None;
+    }
+    let entries = realm.entries(told + 1, count, ENTRIES_BYTES_MAX).await.ok()?;
+    if entries.last().is_none_or(|last| last.index < index) {
+        return None;
+    }
+    let mut keys = Vec::new();
+    for entry in &entries {
+        keys.extend(changed_keys(entry).ok()?.into_iter().map(|changed| changed.key));
+    }
+    Some(keys)
 }
 
 /// A reading, and the entry that wrote it.

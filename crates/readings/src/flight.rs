@@ -8,7 +8,7 @@ use crate::submit::submit;
 use crate::waiting::Load;
 use althing_operations::Freshness;
 use althing_protocol::{Result, SecretKey};
-use althing_realm::Realm;
+use althing_realm::{Realm, View};
 use std::ops::ControlFlow;
 use std::sync::Arc;
 use tokio::task::JoinHandle;
@@ -44,7 +44,7 @@ impl Flight {
                 Some(node) => (node, Vec::new()),
                 None => {
                     let node = claim::claim(&realm, &secret, &wish).await?;
-                    let known = known(&realm, &node).await?;
+                    let known = known(&realm.view(Freshness::Linearizable).await?, &node)?;
                     (node, known)
                 }
             };
@@ -60,10 +60,9 @@ impl Flight {
 }
 
 /// The newest readings of `node`, by `PLUGIN/NAME`.
-async fn known(realm: &Realm, node: &str) -> Result<Vec<(String, Newest)>> {
-    let view = realm.view(Freshness::Linearizable).await?;
+pub(crate) fn known(view: &View, node: &str) -> Result<Vec<(String, Newest)>> {
     let mut known = Vec::new();
-    store::each(&view, &format!("{READINGS}{node}/"), None, |key, stored| {
+    store::each(view, &format!("{READINGS}{node}/"), None, |key, stored| {
         if let (Some(series), Some(newest)) =
             (Series::of_newest(&key), Newest::parse(&stored.value))
         {

@@ -129,7 +129,7 @@ impl Keep {
 }
 
 /// The series that have a history of `node`. It looks at one key of each.
-fn series_of(view: &View, node: &str) -> Result<Vec<Series>> {
+pub(crate) fn series_of(view: &View, node: &str) -> Result<Vec<Series>> {
     let prefix = format!("{HISTORY}{node}/");
     let (mut found, mut start) = (Vec::new(), prefix.clone());
     while let Some(key) = store::end(view, &prefix, &start, Order::Ascending)? {

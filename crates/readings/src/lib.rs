@@ -13,6 +13,8 @@
 //! The node that measures writes, closes hours and deletes what is too old. Every node answers queries. A
 //! chart takes the coarsest values that still fill it, so its cost does not grow with the history.
 //!
+//! [`transfer`] takes the keys of one node from its own realm to a hub's.
+//!
 //! `run` has the bytes of the history, `draft` the rule by which its keys change. Both know no realm.
 
 mod access;
@@ -25,9 +27,11 @@ mod draft;
 mod feed;
 mod flight;
 mod history;
+mod import;
 mod intake;
 mod keep;
 mod list;
+mod lookup;
 mod measurement;
 mod newest;
 mod recorder;
@@ -38,16 +42,19 @@ mod silence;
 mod store;
 mod submit;
 mod summary;
+pub mod transfer;
 mod unit;
 mod varint;
 mod waiting;
 
-pub use access::{grants, missing_grants};
-pub use claim::node_name;
+pub use access::{grant_at, grants, missing_grant_at, missing_grants};
+pub use claim::{MQTT_IN, node_name};
 pub use feed::Feed;
 pub use history::HistoryOutput;
+pub use import::Imported;
 pub use keep::{Keep, Kept};
-pub use list::{Readings, need};
+pub use list::{Readings, current, need};
+pub use lookup::{each_series, reading};
 pub use measurement::{Measurement, Quality};
 pub use newest::{QualityShown, Reading};
 pub use recorder::Recorder;
@@ -62,6 +69,7 @@ use std::sync::Arc;
 pub fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let mut all = list::operations(realm);
     all.extend(history::operations(realm));
+    all.push(import::operation(realm));
     all.extend(keep::operations(realm));
     all
 }

@@ -3,7 +3,7 @@
 use crate::newest::{Newest, Reading};
 use crate::series::{READINGS, Series, is_name, shown};
 use crate::store;
-use althing_operations::{GrantNeeded, Need, Operation};
+use althing_operations::{Freshness, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::Realm;
 use althing_state::View;
@@ -70,6 +70,26 @@ impl ListInput {
             shown(prefix)
         )))
     }
+}
+
+/// The readings that have a value and are not stale, as this node knows them.
+///
+/// # Errors
+/// `unavailable` when the realm has stopped.
+pub async fn current(realm: &Realm) -> Result<Vec<Reading>> {
+    let view = realm.view(Freshness::Local).await?;
+    store::blocking(move || {
+        let (now_us, mut readings) = (store::now_us(), Vec::new());
+        each(&view, "", |series, newest, _| {
+            let reading = Reading::new(series, newest, now_us);
+            if reading.value.is_some() && !reading.stale && readings.len() < READINGS_MAX {
+                readings.push(reading);
+            }
+            Ok(())
+        })?;
+        Ok(readings)
+    })
+    .await
 }
 
 /// The readings below `prefix`, which is made of whole names.

@@ -5,13 +5,13 @@ use crate::series::{HOUR_US, MINUTE_US, NAME_BYTES_MAX, is_name, shown};
 use althing_protocol::{Error, Result};
 
 /// A unit, in bytes.
-const UNIT_BYTES_MAX: usize = 16;
+pub(crate) const UNIT_BYTES_MAX: usize = 16;
 /// Between two measurements: so often that an hour of them fits into one key, and at least once a month.
-const INTERVAL_US: std::ops::RangeInclusive<u64> = 100_000..=31 * 24 * HOUR_US;
+pub(crate) const INTERVAL_US: std::ops::RangeInclusive<u64> = 100_000..=31 * 24 * HOUR_US;
 /// A measurement that is older comes too late.
 const AGE_US_MAX: u64 = HOUR_US;
 /// Two clocks of one machine never differ by more.
-const AHEAD_US_MAX: u64 = 10_000_000;
+pub(crate) const AHEAD_US_MAX: u64 = 10_000_000;
 
 /// A value that a plugin measured, or the reason for which it has none.
 #[derive(Clone, Debug, PartialEq)]

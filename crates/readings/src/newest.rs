@@ -65,6 +65,18 @@ impl Newest {
         serde_json::to_vec(self).unwrap_or_default()
     }
 
+    /// The measurement that gave this reading.
+    pub(crate) fn measurement(self, plugin: &str, name: &str) -> Measurement {
+        let Self { value, unit, quality, reason, time_us, interval_us, simulated } = self;
+        let quality = match quality {
+            QualityShown::Good => Quality::Good,
+            QualityShown::Uncertain => Quality::Uncertain(reason.unwrap_or_default()),
+            QualityShown::Bad => Quality::Bad(reason.unwrap_or_default()),
+        };
+        let (plugin, name) = (plugin.into(), name.into());
+        Measurement { plugin, name, value, unit, quality, time_us, interval_us, simulated }
+    }
+
     /// The time from which on the reading is stale, if no other comes.
     pub(crate) fn stale_us(&self) -> u64 {
         self.time_us.saturating_add(self.interval_us.saturating_mul(MISSED_INTERVALS))

@@ -27,7 +27,7 @@ const BEHIND_US_MAX: u64 = 60_000_000;
 /// clock starts in 1970, and a realm that it founds has no better time.
 const CLOCK_US_MIN: u64 = 1_767_225_600_000_000;
 /// Cycles that one hour adds, in bytes, before they are moved earlier.
-const OPEN_BYTES_MAX: usize = 4 << 20;
+pub(crate) const OPEN_BYTES_MAX: usize = 4 << 20;
 
 /// Writes what one node measures into the realm, and moves it to the history each hour.
 pub struct Recorder {
@@ -61,6 +61,13 @@ impl Recorder {
         Self { realm, secret, wish: node, state: Mutex::default() }
     }
 
+    /// A recorder for series that begin with `name`, which belongs to no machine. The caller makes sure that only one
+    /// node at a time records under the name.
+    pub fn under(realm: Arc<Realm>, secret: SecretKey, name: String) -> Self {
+        let state = Mutex::new(State { node: Some(name.clone()), ..State::default() });
+        Self { realm, secret, wish: name, state }
+    }
+
     /// The name with which the series of this node begin, once something is recorded.
     pub async fn node(&self) -> Option<String> {
         self.state.lock().await.node.clone()
@@ -76,14 +83,27 @@ impl Recorder {
         self.record_at(cycle, store::now_us()).await
     }
 
-    async fn record_at(&self, cycle: Vec<Measurement>, now_us: u64) -> Result<()> {
+    /// As [`record`](Self::record), but the measurements only wait in memory for the next call of that.
+    ///
+    /// # Errors
+    /// As there.
+    pub async fn add(&self, cycle: Vec<Measurement>) -> Result<()> {
+        self.add_at(cycle, store::now_us()).await?
+    }
+
+    /// The inner error names a measurement that is refused.
+    async fn add_at(&self, cycle: Vec<Measurement>, now_us: u64) -> Result<Result<()>> {
         let view = self.realm.view(Freshness::Local).await?;
         check_clock(now_us, view.applied().timestamp_us)?;
         let mut state = self.state.lock().await;
-        let refused = state.take(cycle, now_us, |series| {
+        Ok(state.take(cycle, now_us, |series| {
             store::get(&view, &series.newest_key()).is_ok_and(|found| found.is_some())
-        });
-        drop(view);
+        }))
+    }
+
+    async fn record_at(&self, cycle: Vec<Measurement>, now_us: u64) -> Result<()> {
+        let refused = self.add_at(cycle, now_us).await?;
+        let mut state = self.state.lock().await;
         self.write(&mut state, now_us).await?;
         state.report(now_us);
         self.close(&mut state, now_us).await;
@@ -207,6 +227,6 @@ fn check_clock(now_us: u64, log_us: u64) -> Result<()> {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 #[cfg(test)]
 mod wear;

@@ -68,7 +68,7 @@ impl FromStr for Series {
 }
 
 /// Whether `name` can be a part of a series.
-pub(crate) fn is_name(name: &str) -> bool {
+pub fn is_name(name: &str) -> bool {
     let fits = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'_';
     (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(fits)
 }

@@ -30,7 +30,8 @@ pub async fn silences(realm: &Realm) -> Result<Vec<Silence>> {
     let view = realm.view(Freshness::Local).await?;
     crate::store::blocking(move || {
         let mut silences: BTreeMap<(String, String), Silence> = BTreeMap::new();
-        let readings = list::all(&view, "")?.readings;
+        let mut readings = list::all(&view, "")?.readings;
+        readings.retain(|reading| !reading.is_imported());
         let of_one = |a: &Reading, b: &Reading| (&a.node, &a.plugin) == (&b.node, &b.plugin);
         for plugin in readings.chunk_by(of_one) {
             if plugin.iter().all(|reading| reading.value.is_none() && !reading.stale) {

@@ -37,7 +37,7 @@ async fn submit_entry(
     realm.submit_as(secret, transactions).await?.iter().try_for_each(check)
 }
 
-fn check(outcome: &v1::Outcome) -> Result<()> {
+pub(crate) fn check(outcome: &v1::Outcome) -> Result<()> {
     let output = match &outcome.result {
         Some(v1::outcome::Result::Failure(failure)) => return Err(failure.into()),
         Some(v1::outcome::Result::Output(output)) => output.as_slice(),

@@ -15,12 +15,12 @@ use tempfile::TempDir;
 
 const SECOND_US: u64 = 1_000_000;
 
-pub(super) struct World {
+pub(crate) struct World {
     dir: TempDir,
-    pub(super) realm: Arc<Realm>,
+    pub(crate) realm: Arc<Realm>,
 }
 
-pub(super) fn key(n: u8) -> SecretKey {
+pub(crate) fn key(n: u8) -> SecretKey {
     SecretKey::from_seed(&[n; 32])
 }
 
@@ -29,7 +29,7 @@ fn options(dir: &TempDir) -> Options {
 }
 
 impl World {
-    pub(super) async fn new(grants: Vec<v1::Grant>) -> Self {
+    pub(crate) async fn new(grants: Vec<v1::Grant>) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let (founder, node) = (key(1).public(), key(200).public());
         let founding = Founding { name: "test".into(), founder, node, grants };
@@ -46,11 +46,11 @@ impl World {
         Self { dir, realm }
     }
 
-    pub(super) fn recorder(&self, name: &str) -> Recorder {
+    pub(crate) fn recorder(&self, name: &str) -> Recorder {
         Recorder::open(Arc::clone(&self.realm), key(200), name.into())
     }
 
-    pub(super) async fn call(&self, operation: &str, input: Value) -> Result<Value> {
+    pub(crate) async fn call(&self, operation: &str, input: Value) -> Result<Value> {
         let registry = Registry::new(operations(&self.realm)).unwrap();
         let caller = Caller { key: key(1).public(), name: "founder".into() };
         let authority = Arc::new(Founder(Arc::clone(&self.realm)));
@@ -59,7 +59,7 @@ impl World {
     }
 
     /// The keys below `prefix`.
-    async fn keys(&self, prefix: &str) -> Vec<String> {
+    pub(crate) async fn keys(&self, prefix: &str) -> Vec<String> {
         let view = self.realm.view(Freshness::Local).await.unwrap();
         let mut keys = Vec::new();
         store::each(&view, prefix, None, |key, _| {
@@ -87,7 +87,7 @@ impl Authority for Founder {
     }
 }
 
-pub(super) fn measured(name: &str, value: f64, time_us: u64) -> Measurement {
+pub(crate) fn measured(name: &str, value: f64, time_us: u64) -> Measurement {
     Measurement {
         plugin: "bme680".into(),
         name: name.into(),
@@ -102,7 +102,7 @@ pub(super) fn measured(name: &str, value: f64, time_us: u64) -> Measurement {
 
 impl Recorder {
     /// Waits until closed hours are moved.
-    pub(super) async fn settle(&self) {
+    pub(crate) async fn settle(&self) {
         if let Some(closing) = self.state.lock().await.closing.take() {
             closing.await.unwrap().unwrap();
         }
@@ -230,6 +230,19 @@ async fn without_a_grant_readings_wait_and_the_command_is_named() {
     assert_eq!(missing_grants(&world.realm, &key(200).public()), Vec::<String>::new());
     recorder.record_at(Vec::new(), now_us + 3 * SECOND_US).await.unwrap();
     assert_eq!(world.keys("/readings-history/kitchen/.open/").await.len(), 3);
+    world.realm.shutdown().await.unwrap();
+}
+
+#[tokio::test]
+async fn added_cycles_are_written_with_the_next_recorded_one() {
+    let world = World::new(crate::grants()).await;
+    let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
+    for n in 0..2 {
+        recorder.add(vec![measured("temperature", 20.0, now_us + n)]).await.unwrap();
+    }
+    assert_eq!(world.keys("/readings").await, Vec::<String>::new());
+    recorder.record(Vec::new()).await.unwrap();
+    assert_eq!(world.keys("/readings-history/kitchen/.open/").await.len(), 2);
     world.realm.shutdown().await.unwrap();
 }
 

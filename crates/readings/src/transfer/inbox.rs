@@ -1,0 +1,194 @@
+//! Merges the parcels of one spoke into the hub's realm.
+
+use super::parcel::{self, AHEAD_US_MAX, Parcel};
+use crate::claim::{self, Claim};
+use crate::draft::Draft;
+use crate::recorder::OPEN_BYTES_MAX;
+use crate::sensors::Sensors;
+use crate::series::{HISTORY, HOUR_US, READINGS};
+use crate::store::{self, Write};
+use crate::submit::submit;
+use crate::{close, cycle, flight, keep};
+use althing_operations::Freshness;
+use althing_protocol::{Error, PublicKey, Result, SecretKey, v1};
+use althing_realm::{Realm, View};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// Series with a history, of one spoke. Series that the spoke measures no more count too.
+pub(super) const HISTORIES_MAX: usize = 4_096;
+
+/// Writes the readings of one spoke, and keeps its history as a recorder does.
+///
+/// Beside the readings, an inbox keeps a *note* for its caller. The note never gets ahead of the readings,
+/// also not in a snapshot.
+pub struct Inbox {
+    realm: Arc<Realm>,
+    secret: SecretKey,
+    node: String,
+    /// Cycles before this number are moved.
+    closed: u64,
+    /// Cycles that were written since, in bytes.
+    open_bytes: usize,
+}
+
+impl Inbox {
+    /// For the spoke called `node`. The hub's node signs with `secret`.
+    pub fn new(realm: Arc<Realm>, secret: SecretKey, node: String) -> Self {
+        Self { realm, secret, node, closed: 0, open_bytes: 0 }
+    }
+
+    /// Checks that no other machine has the name `node`, and gives the note of `spoke`. Reads the disk.
+    ///
+    /// # Errors
+    /// `conflict` names the other machine and the remedy.
+    pub fn note(
+        realm: &Realm,
+        view: &View,
+        node: &str,
+        spoke: &PublicKey,
+    ) -> Result<Option<Vec<u8>>> {
+        let members = realm.members()?;
+        if members.iter().any(|member| member.key == spoke.0) {
+            return Err(Error::conflict(format!(
+                "spoke {node}: is a member of the hub's realm, which has its readings already; set \
+                 cluster.role = \"voter\" there"
+            )));
+        }
+        let claim = Claim::read(view, node)?;
+        if let Some(own) = claim.as_ref().filter(|claim| claim.machine == spoke.to_string()) {
+            return Ok(own.note.clone());
+        }
+        let holder =
+            claim.and_then(|claim| Some((claim.holder(realm, &members, node)?, claim.note)));
+        let remedy = "give this machine another cluster.node_id";
+        if node == claim::MQTT_IN {
+            return Err(Error::conflict(format!("name {node}: is for topics of MQTT; {remedy}")));
+        }
+        if let Some((other, Some(_))) = holder {
+            return Err(Error::conflict(format!(
+                "name {node}: belongs to the spoke with key {other}; {remedy}. If this machine replaces that \
+                 spoke, find its grant with `althing grants` on the hub, and end it with `althing revoke`"
+            )));
+        }
+        // A member without a board has no claim yet.
+        if holder.is_some() || members.iter().any(|member| is_called(member, node)) {
+            return Err(Error::conflict(format!(
+                "name {node}: belongs to a member of the hub's realm; {remedy}"
+            )));
+        }
+        Ok(None)
+    }
+
+    /// Gives the name to `spoke`, with its first note.
+    ///
+    /// # Errors
+    /// `conflict` when another machine has the name; else the realm's errors.
+    pub async fn open(&self, spoke: PublicKey, note: Vec<u8>) -> Result<()> {
+        let view = self.realm.view(Freshness::Linearizable).await?;
+        let (realm, node) = (Arc::clone(&self.realm), self.node.clone());
+        let writes = store::blocking(move || {
+            Self::note(&realm, &view, &node, &spoke)?;
+            let after = Claim::read(&view, &node)?.map_or(0, |claim| claim.modify);
+            Ok(vec![claim::write(&node, &spoke, after), Write::put(claim::spoke_key(&node), note)])
+        });
+        submit(&self.realm, &self.secret, writes.await?).await
+    }
+
+    /// Merges `parcel`, then keeps `note`. Keys that have their value already are not written.
+    ///
+    /// # Errors
+    /// `exhausted` when the spoke has too many series; else the realm's errors. The old note stays then.
+    pub async fn take(&mut self, parcel: Parcel, note: Vec<u8>) -> Result<()> {
+        let view = self.realm.view(Freshness::Linearizable).await?;
+        self.open_bytes += parcel.cycles.values().map(Vec::len).sum::<usize>();
+        let node = self.node.clone();
+        let mut writes =
+            store::blocking(move || plan(&view, &node, parcel, store::now_us())).await?;
+        writes.push(Write::put(claim::spoke_key(&self.node), note));
+        // The transactions of one entry fail one by one, and the note must not get ahead.
+        let is_atomic = store::transactions(writes.clone()).len() == 1;
+        let last = writes.split_off(if is_atomic { 0 } else { writes.len() - 1 });
+        submit(&self.realm, &self.secret, writes).await?;
+        submit(&self.realm, &self.secret, last).await?;
+        match self.open_bytes > OPEN_BYTES_MAX {
+            true => self.close(store::now_us() + AHEAD_US_MAX + 1, store::now_us()).await,
+            false => Ok(()),
+        }
+    }
+
+    /// Moves the cycles of hours that are over at `now_us`, and deletes history that is too old. Does that once
+    /// an hour, however often it is called.
+    ///
+    /// # Errors
+    /// The realm's errors.
+    pub async fn tidy(&mut self, now_us: u64) -> Result<()> {
+        let until = now_us / HOUR_US * HOUR_US;
+        if until > self.closed { self.close(until, now_us).await } else { Ok(()) }
+    }
+
+    async fn close(&mut self, until: u64, now_us: u64) -> Result<()> {
+        let (realm, secret) = (Arc::clone(&self.realm), self.secret.clone());
+        close::run(realm, secret, self.node.clone(), until, now_us).await?;
+        (self.closed, self.open_bytes) = (until.min(now_us), 0);
+        Ok(())
+    }
+}
+
+fn is_called(member: &v1::Member, node: &str) -> bool {
+    let labels = member.labels();
+    let label = labels.get("name").or_else(|| labels.get("host"));
+    label.is_some_and(|label| claim::plain(label) == node)
+}
+
+/// The writes that merge `parcel`.
+fn plan(view: &View, node: &str, parcel: Parcel, now_us: u64) -> Result<Vec<Write>> {
+    let Parcel { newest, cycles, hours, measured } = parcel;
+    let known = flight::known(view, node)?;
+    if measured.iter().any(|name| known.iter().all(|(other, _)| other != name)) {
+        check_histories(view, node, measured)?;
+    }
+    let mut draft = Draft::new(view.clone());
+    for (name, points) in hours {
+        draft.add(&format!("{node}/{name}").parse()?, points)?;
+    }
+    let mut writes = draft.writes();
+    let cycles = cycles.into_iter();
+    writes.extend(cycles.map(|(number, value)| Write::put(cycle::key(node, number), value)));
+    let mut sensors = Sensors::default();
+    sensors.remember(known);
+    for (name, reading) in newest {
+        let (plugin, within) = parcel::split(&name);
+        sensors.check_room(plugin, within)?;
+        if sensors.is_newest(&name, &reading, now_us + AHEAD_US_MAX) {
+            sensors.hear(&name, &reading);
+            writes.push(Write::put(format!("{READINGS}{node}/{name}"), reading.to_json()));
+        }
+    }
+    changing(view, writes)
+}
+
+/// The writes that change their key. Each depends on the value in `view`: another node may be a hub too.
+fn changing(view: &View, writes: Vec<Write>) -> Result<Vec<Write>> {
+    let mut changing = Vec::new();
+    for write in writes {
+        let stored = store::get(view, &write.key)?;
+        let after = Some(stored.as_ref().map_or(0, |stored| stored.modify));
+        if stored.map(|stored| stored.value) != write.value {
+            changing.push(Write { after, ..write });
+        }
+    }
+    Ok(changing)
+}
+
+fn check_histories(view: &View, node: &str, mut names: BTreeSet<String>) -> Result<()> {
+    let kept = keep::series_of(view, node)?.into_iter();
+    names.extend(kept.map(|series| format!("{}/{}", series.plugin, series.name)));
+    if names.len() <= HISTORIES_MAX {
+        return Ok(());
+    }
+    Err(Error::exhausted(format!(
+        "spoke {node}: would have the history of more than {HISTORIES_MAX} series; delete the keys of old \
+         series below {HISTORY}{node}"
+    )))
+}

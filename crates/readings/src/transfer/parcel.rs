@@ -1,0 +1,193 @@
+//! Keys of one node on their way to a hub, and the rules that a hub takes them by.
+//!
+//! ```text
+//! parcel  version (1 byte, now 1) ‖ item ‖ item ‖ ...
+//! item    kind (1 byte) ‖ name (length, text) ‖ the value of the key (length, bytes)
+//! ```
+//!
+//! No item names a node, so a sender cannot write under another name. A parcel is not compressed: each point
+//! takes two bytes at least, so the limit on bytes bounds the memory too.
+
+use crate::cycle;
+use crate::draft::VALUE_BYTES_MAX;
+use crate::measurement::{Measurement, Quality};
+use crate::newest::Newest;
+use crate::run::{self, Point, Run};
+use crate::series::{HOUR_US, MINUTE_US, shown};
+use crate::varint::{Damaged, Input, put_bytes};
+use althing_protocol::{Error, Result};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// One parcel, in bytes. A day of 30 series takes two or three.
+pub const PARCEL_BYTES_MAX: usize = 1 << 20;
+/// Items of one parcel. An item changes three keys at most.
+pub(super) const ITEMS_MAX: usize = 4_096;
+/// The clocks of two machines may differ by half of this.
+pub(super) const AHEAD_US_MAX: u64 = 2 * MINUTE_US;
+/// A point of a cycle is not older than the cycle by more.
+const BEFORE_CYCLE_US_MAX: u64 = 2 * HOUR_US;
+pub(super) const VERSION: u8 = 1;
+
+/// The kind of key that an item stands for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// The newest reading of the series `PLUGIN/NAME`.
+    Newest = 1,
+    /// The cycle whose number is the name.
+    Cycle = 2,
+    /// The points of one hour of the series `PLUGIN/NAME`.
+    Hour = 3,
+}
+
+/// Appends an item.
+pub(super) fn put(out: &mut Vec<u8>, kind: Kind, name: &str, value: &[u8]) {
+    out.push(kind as u8);
+    put_bytes(out, name.as_bytes());
+    put_bytes(out, value);
+}
+
+/// Readings and history of one node that keep to the rules. Names are `PLUGIN/NAME`.
+#[derive(Debug, Default)]
+pub struct Parcel {
+    pub(super) newest: BTreeMap<String, Newest>,
+    pub(super) cycles: BTreeMap<u64, Vec<u8>>,
+    pub(super) hours: Vec<(String, Vec<Run<Point>>)>,
+    /// The series that have points in cycles or hours.
+    pub(super) measured: BTreeSet<String>,
+}
+
+impl Parcel {
+    /// Reads the bytes that an [`Outbox`](super::Outbox) packed.
+    ///
+    /// # Errors
+    /// `invalid` names the first item that breaks a rule, or lies in the future at `now_us`.
+    pub fn decode(bytes: &[u8], now_us: u64) -> Result<Self> {
+        let damaged = |Damaged| {
+            Error::invalid("readings: are damaged, or of a newer version; upgrade the hub")
+        };
+        let mut input = Input(bytes);
+        if bytes.len() > PARCEL_BYTES_MAX || input.byte() != Ok(VERSION) {
+            return Err(damaged(Damaged));
+        }
+        let mut parcel = Self::default();
+        for _ in 0..ITEMS_MAX {
+            if !input.is_empty() {
+                let (kind, name, value) = item(&mut input).map_err(damaged)?;
+                parcel.add(kind, name, value, now_us.saturating_add(AHEAD_US_MAX))?;
+            }
+        }
+        match input.is_empty() {
+            true => Ok(parcel),
+            false => {
+                Err(Error::invalid(format!("readings: more than {ITEMS_MAX} keys; send fewer")))
+            }
+        }
+    }
+
+    /// Adds one item, none of whose times may be later than `latest_us`.
+    pub(super) fn add(
+        &mut self,
+        kind: Kind,
+        name: &str,
+        value: &[u8],
+        latest_us: u64,
+    ) -> Result<()> {
+        let damaged = |Damaged| Error::invalid(format!("readings of {}: are damaged", shown(name)));
+        if value.len() > VALUE_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "readings of {}: one key has more than {VALUE_BYTES_MAX} bytes",
+                shown(name)
+            )));
+        }
+        match kind {
+            Kind::Newest => {
+                let (plugin, within) = split(name);
+                let newest = Newest::parse(value).ok_or(Damaged).map_err(damaged)?;
+                let measured = newest.measurement(plugin, within);
+                check(&measured, latest_us)?;
+                self.newest.insert(name.to_owned(), Newest::from(&measured));
+            }
+            Kind::Cycle => {
+                let number: u64 = name.parse().map_err(|_| damaged(Damaged))?;
+                let earliest_us = number.saturating_sub(BEFORE_CYCLE_US_MAX);
+                let mut checked = check_time(name, number, latest_us);
+                let read = cycle::decode(value, None, |name, run| {
+                    if checked.is_ok() {
+                        checked = self.note(name, &run, earliest_us..u64::MAX, latest_us);
+                    }
+                });
+                read.map_err(damaged).and(checked)?;
+                self.cycles.insert(number, value.to_vec());
+            }
+            Kind::Hour => {
+                let runs = run::decode::<Point>(value).map_err(damaged)?;
+                let first = runs.first().and_then(|run| run.items.first());
+                let begin_us = first.map_or(0, |point| point.time_us / HOUR_US * HOUR_US);
+                let hour = begin_us..begin_us.saturating_add(HOUR_US);
+                runs.iter().try_for_each(|run| self.note(name, run, hour.clone(), latest_us))?;
+                if !runs.is_empty() {
+                    self.hours.push((name.to_owned(), runs));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks the points of `run`. Points outside `times` would spread one item over any number of keys.
+    fn note(
+        &mut self,
+        name: &str,
+        Run { head, items }: &Run<Point>,
+        times: std::ops::Range<u64>,
+        latest_us: u64,
+    ) -> Result<()> {
+        // The times of a run rise, and its values are finite.
+        let (Some(first), Some(last)) = (items.first(), items.last()) else { return Ok(()) };
+        let (plugin, within) = split(name);
+        let measured = Measurement {
+            plugin: plugin.into(),
+            name: within.into(),
+            value: Some(last.value),
+            unit: head.unit.clone(),
+            quality: Quality::Good,
+            time_us: last.time_us,
+            interval_us: head.interval_us,
+            simulated: head.simulated,
+        };
+        check(&measured, latest_us)?;
+        if !times.contains(&first.time_us) || !times.contains(&last.time_us) {
+            return Err(Error::invalid(format!(
+                "readings of {name}: lie outside the time of their key"
+            )));
+        }
+        self.measured.insert(name.to_owned());
+        Ok(())
+    }
+}
+
+fn item<'a>(input: &mut Input<'a>) -> Result<(Kind, &'a str, &'a [u8]), Damaged> {
+    let byte = input.byte()?;
+    let kind = [Kind::Newest, Kind::Cycle, Kind::Hour].into_iter().find(|kind| *kind as u8 == byte);
+    Ok((kind.ok_or(Damaged)?, input.text()?, input.bytes()?))
+}
+
+/// Plugin and name. Without a slash the name is empty, which no check passes.
+pub(super) fn split(name: &str) -> (&str, &str) {
+    name.split_once('/').unwrap_or((name, ""))
+}
+
+/// The rules of a recorder, but for the age.
+fn check(measured: &Measurement, latest_us: u64) -> Result<()> {
+    measured.check(measured.time_us)?;
+    check_time(&format!("{}/{}", measured.plugin, measured.name), measured.time_us, latest_us)
+}
+
+fn check_time(name: &str, time_us: u64, latest_us: u64) -> Result<()> {
+    if time_us <= latest_us {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "readings of {}: come from the future; let both machines take their time from the network",
+        shown(name)
+    )))
+}

@@ -1,0 +1,138 @@
+//! Commands for the buzzer, the fan and the LEDs of one machine.
+
+mod book;
+mod obey;
+mod operations;
+
+pub(crate) use book::{Book, Taken};
+pub(crate) use obey::{carry_out, serve, sweep};
+pub(crate) use operations::operations;
+pub use operations::{CommandShown, Commands, Sent, Target};
+
+use althing_protocol::{Error, PublicKey, Result, v1};
+use althing_realm::Realm;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{fmt, sync::Arc};
+
+/// Commands and their records lie below this path.
+const ROOT: &str = "/commands";
+/// The longest time that a command may wait: an hour.
+pub(crate) const WITHIN_MS_MAX: u64 = 3_600_000;
+/// People hear these frequencies.
+const FREQUENCY_HZ: std::ops::RangeInclusive<u32> = 20..=20_000;
+/// The same limit as for plugins.
+const DURATION_MS: std::ops::RangeInclusive<u32> = 1..=10_000;
+/// The reason of a failure is a sentence.
+const REASON_CHARS_MAX: usize = 200;
+
+/// Carries a command out on the board of this machine. It may block.
+pub type Obey = Arc<dyn Fn(&Command) -> Result<()> + Send + Sync>;
+
+/// A thing for a board to do.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase", deny_unknown_fields)]
+pub enum Command {
+    /// Sounds the buzzer.
+    Beep {
+        /// The pitch.
+        frequency_hz: u32,
+        /// The length.
+        duration_ms: u32,
+    },
+    /// Sets the fan.
+    Fan {
+        /// From 0 to 1. None gives the fan back to the plugins.
+        speed: Option<f64>,
+    },
+    /// Sets one LED.
+    Led {
+        /// Its place in the row, from 0.
+        index: u8,
+        /// Red, green and blue. None gives the LED back to the plugins.
+        colour: Option<[u8; 3]>,
+    },
+}
+
+impl Command {
+    /// The last part of its key: `buzzer`, `fan` or `led/INDEX`.
+    fn device(&self) -> String {
+        match self {
+            Self::Beep { .. } => "buzzer".into(),
+            Self::Fan { .. } => "fan".into(),
+            Self::Led { index, .. } => format!("led/{index}"),
+        }
+    }
+
+    fn check(&self) -> Result<()> {
+        let within = |name: &str, value: u32, range: std::ops::RangeInclusive<u32>| {
+            let refused = || format!("{name} {value}: wants {} to {}", range.start(), range.end());
+            range.contains(&value).then_some(()).ok_or_else(|| Error::invalid(refused()))
+        };
+        match *self {
+            Self::Beep { frequency_hz, duration_ms } => {
+                within("frequency_hz", frequency_hz, FREQUENCY_HZ)?;
+                within("duration_ms", duration_ms, DURATION_MS)
+            }
+            Self::Fan { speed: Some(speed) } if !(0.0..=1.0).contains(&speed) => {
+                Err(Error::invalid(format!("speed {speed}: wants 0 to 1")))
+            }
+            Self::Fan { .. } | Self::Led { .. } => Ok(()),
+        }
+    }
+}
+
+impl fmt::Display for Command {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Beep { frequency_hz, duration_ms } => {
+                write!(f, "beep at {frequency_hz} Hz for {duration_ms} ms")
+            }
+            Self::Fan { speed: Some(speed) } => write!(f, "fan at {:.0} %", speed * 100.0),
+            Self::Fan { speed: None } => f.write_str("fan back to the plugins"),
+            Self::Led { index, colour: Some([r, g, b]) } => {
+                write!(f, "LED {index} to #{r:02x}{g:02x}{b:02x}")
+            }
+            Self::Led { index, colour: None } => write!(f, "LED {index} back to the plugins"),
+        }
+    }
+}
+
+/// How far a command has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum CommandState {
+    Waiting,
+    Taken,
+    Done,
+    Failed,
+    Late,
+    Replaced,
+    Unknown,
+}
+
+/// The result of a command, from the machine that got it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Report {
+    pub(crate) id: u64,
+    pub(crate) state: CommandState,
+    pub(crate) reason: Option<String>,
+}
+
+impl Report {
+    /// Whether a machine may report this state.
+    pub(crate) fn is_result(&self) -> bool {
+        matches!(self.state, CommandState::Done | CommandState::Failed | CommandState::Late)
+    }
+}
+
+/// The grant that lets all nodes of a realm take commands and record their results.
+pub fn grants() -> Vec<v1::Grant> {
+    vec![althing_readings::grant_at(ROOT)]
+}
+
+/// The command that gives that grant, if `node` lacks it.
+pub fn missing_grants(realm: &Realm, node: &PublicKey) -> Option<String> {
+    althing_readings::missing_grant_at(realm, node, ROOT)
+}

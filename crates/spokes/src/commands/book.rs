@@ -1,0 +1,222 @@
+//! The keys of commands.
+//!
+//! ```text
+//! /commands/NODE/DEVICE         the command that waits for this device. Its id is the entry that wrote it
+//! /commands/.history/NODE/ID    the record of a command that waits no more
+//! ```
+//!
+//! One transaction deletes the command and writes its record, before any board hears of it. So a command is
+//! carried out once at most. Values that do not read as commands or records are somebody's data, and stay.
+
+use super::{Command, CommandState, REASON_CHARS_MAX, ROOT, Report, WITHIN_MS_MAX};
+use crate::time_of_entry;
+use althing_operations::{Freshness, text::on_one_line};
+use althing_protocol::{Error, Result, SecretKey, decode, sys, v1};
+use althing_readings::transfer::is_name;
+use althing_realm::{Realm, View, blocking, kv};
+use serde::{Deserialize, Serialize};
+use std::ops::ControlFlow;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Keys that one look reads.
+const LOOKED_KEYS_MAX: usize = 4_096;
+
+/// The value of a command's key, as JSON.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Asked {
+    pub(super) command: Command,
+    /// From the time of the entry, by the log's clock.
+    pub(super) within_ms: u64,
+}
+
+impl Asked {
+    pub(super) fn check(&self) -> Result<()> {
+        self.command.check()?;
+        let refused = || format!("within_ms {}: wants 1 to {WITHIN_MS_MAX}", self.within_ms);
+        let fits = (1..=WITHIN_MS_MAX).contains(&self.within_ms);
+        fits.then_some(()).ok_or_else(|| Error::invalid(refused()))
+    }
+
+    /// The end of the time for a command that was sent at `sent_us`. Without that time, the command is late.
+    pub(super) fn until_us(&self, sent_us: Option<u64>) -> u64 {
+        sent_us.map_or(0, |sent_us| sent_us.saturating_add(self.within_ms.saturating_mul(1_000)))
+    }
+}
+
+/// A command that no machine has taken yet.
+#[derive(Clone, Debug)]
+pub(crate) struct Waiting {
+    pub(super) node: String,
+    pub(super) id: u64,
+    pub(super) asked: Asked,
+}
+
+/// The value of a record's key, as JSON.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Record {
+    pub(super) node: String,
+    pub(super) id: u64,
+    pub(super) asked: Asked,
+    /// None if the log had lost the entry.
+    pub(super) sent_us: Option<u64>,
+    pub(super) state: CommandState,
+    pub(super) reason: Option<String>,
+}
+
+/// A command that this node must carry out, or hand to a spoke.
+#[derive(Clone, Debug)]
+pub(crate) struct Taken {
+    pub(crate) id: u64,
+    pub(crate) command: Command,
+    pub(crate) until: Instant,
+}
+
+pub(super) fn key(node: &str, device: &str) -> String {
+    format!("{ROOT}/{node}/{device}")
+}
+
+pub(super) fn record_key(node: &str, id: u64) -> String {
+    format!("{ROOT}/.history/{node}/{id:020}")
+}
+
+/// The commands that wait for `node`, or for any machine, in the order in which they were sent.
+pub(super) fn waiting(view: &View, node: Option<&str>) -> Result<Vec<Waiting>> {
+    let prefix = format!("{ROOT}/{}", node.map(|node| format!("{node}/")).unwrap_or_default());
+    // A dot comes before all digits and letters, so this start leaves the records out.
+    let mut found = read(view, &prefix, Some(&format!("{prefix}0")), |at, stored| {
+        let asked: Asked = serde_json::from_slice(&stored.value).ok()?;
+        let (node, device) = at.strip_prefix(ROOT)?.strip_prefix('/')?.split_once('/')?;
+        // The grant was for the key, so the value must not name another device.
+        let is_command = is_name(node) && device == asked.command.device() && asked.check().is_ok();
+        is_command.then(|| Waiting { node: node.to_owned(), id: stored.modify, asked })
+    })?;
+    found.sort_by_key(|waiting| waiting.id);
+    Ok(found)
+}
+
+/// The records of `node`, or of all machines, by machine and id.
+pub(super) fn records(view: &View, node: Option<&str>) -> Result<Vec<Record>> {
+    let node = node.map(|node| format!("{node}/")).unwrap_or_default();
+    read(view, &format!("{ROOT}/.history/{node}"), None, |at, stored| {
+        let record: Record = serde_json::from_slice(&stored.value).ok()?;
+        (at == record_key(&record.node, record.id)).then_some(record)
+    })
+}
+
+fn read<T>(
+    view: &View,
+    prefix: &str,
+    start: Option<&str>,
+    parse: impl Fn(&str, kv::Stored) -> Option<T>,
+) -> Result<Vec<T>> {
+    let (mut found, mut looked) = (Vec::new(), 0);
+    kv::each(view, prefix, start, |key, stored| {
+        found.extend(std::str::from_utf8(&key).ok().and_then(|key| parse(key, stored)));
+        looked += 1;
+        Ok(if looked < LOOKED_KEYS_MAX {
+            ControlFlow::Continue(())
+        } else {
+            ControlFlow::Break(())
+        })
+    })?;
+    Ok(found)
+}
+
+/// Changes the keys of commands in the name of this node.
+#[derive(Clone)]
+pub(crate) struct Book {
+    pub(crate) realm: Arc<Realm>,
+    pub(crate) secret: SecretKey,
+}
+
+impl Book {
+    pub(crate) async fn waiting(&self, node: &str) -> Result<Vec<Waiting>> {
+        let (view, node) = (self.realm.view(Freshness::Local).await?, node.to_owned());
+        blocking(move || waiting(&view, Some(&node))).await
+    }
+
+    /// Takes a command. None if it is replaced, or if another node was quicker.
+    pub(crate) async fn take(&self, waiting: Waiting) -> Result<Option<Taken>> {
+        let (begun, sent_us) = (Instant::now(), time_of_entry(&self.realm, waiting.id).await);
+        let Some(index) = self.close(&waiting, sent_us, CommandState::Taken, None).await? else {
+            return Ok(None);
+        };
+        // The entry just written tells the log's time. This machine's clock may not be set yet.
+        let now_us = self.realm.view(Freshness::AtLeast(index)).await?.applied().timestamp_us;
+        let left = Duration::from_micros(waiting.asked.until_us(sent_us).saturating_sub(now_us));
+        Ok(Some(Taken { id: waiting.id, command: waiting.asked.command, until: begun + left }))
+    }
+
+    /// Puts a record in the place of a command. Gives the entry, unless the command waits no more.
+    pub(super) async fn close(
+        &self,
+        waiting: &Waiting,
+        sent_us: Option<u64>,
+        state: CommandState,
+        reason: Option<String>,
+    ) -> Result<Option<u64>> {
+        let Waiting { node, id, asked } = waiting.clone();
+        let key = key(&node, &asked.command.device());
+        let record = put(&Record { node, id, asked, sent_us, state, reason });
+        self.change(Some((&key, id)), vec![delete(&key), record]).await
+    }
+
+    /// Records the result of a command that was taken for `node`. A second report changes nothing.
+    pub(crate) async fn finish(&self, node: &str, report: &Report) -> Result<()> {
+        let (view, key) =
+            (self.realm.view(Freshness::Linearizable).await?, record_key(node, report.id));
+        let at = key.clone();
+        let Some(stored) = blocking(move || kv::get(&view, &at)).await? else { return Ok(()) };
+        let record = serde_json::from_slice::<Record>(&stored.value).ok();
+        let is_open =
+            |it: &Record| it.state == CommandState::Taken && record_key(&it.node, it.id) == key;
+        let Some(record) = record.filter(is_open) else { return Ok(()) };
+        let reason = report.reason.as_ref().map(|reason| on_one_line(reason, REASON_CHARS_MAX));
+        let record = put(&Record { state: report.state, reason, ..record });
+        self.change(Some((&key, stored.modify)), vec![record]).await.map(drop)
+    }
+
+    /// Does `ops`, unless the key of `unchanged` has changed since its entry. Gives the new entry if it did them.
+    pub(super) async fn change(
+        &self,
+        unchanged: Option<(&str, u64)>,
+        ops: Vec<v1::Op>,
+    ) -> Result<Option<u64>> {
+        let condition = unchanged.map(|(key, modify)| v1::Condition {
+            key: key.into(),
+            comparison: v1::condition::Comparison::Equal.into(),
+            target: Some(v1::condition::Target::Modify(modify)),
+        });
+        let txn = v1::Txn {
+            conditions: condition.into_iter().collect(),
+            success: ops,
+            failure: Vec::new(),
+        };
+        let outcome = self
+            .realm
+            .submit_as(&self.secret, vec![sys::txn(&txn)])
+            .await?
+            .pop()
+            .unwrap_or_default();
+        match &outcome.result {
+            Some(v1::outcome::Result::Failure(failure)) => Err(failure.into()),
+            Some(v1::outcome::Result::Output(output)) => {
+                Ok(decode::<v1::TxnResult>("output", output)?.succeeded.then_some(outcome.index))
+            }
+            None => Ok(None),
+        }
+    }
+}
+
+fn put(record: &Record) -> v1::Op {
+    let key = record_key(&record.node, record.id).into_bytes();
+    let value = serde_json::to_vec(record).unwrap_or_default();
+    v1::Op { op: Some(v1::op::Op::Put(v1::Put { key, value })) }
+}
+
+pub(super) fn delete(key: &str) -> v1::Op {
+    v1::Op { op: Some(v1::op::Op::Delete(v1::Delete { key: key.into() })) }
+}

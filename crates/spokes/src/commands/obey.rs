@@ -1,0 +1,137 @@
+//! Carries commands out, and tidies up after the commands that no machine takes.
+
+use super::book::{self, Book, Record, Taken};
+use super::{CommandState, Obey, REASON_CHARS_MAX, Report};
+use crate::time_of_entry;
+use althing_operations::{Freshness, text::on_one_line};
+use althing_protocol::{Error, Result, limits};
+use althing_readings::transfer::claim;
+use althing_realm::blocking;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+/// A busy log makes a member look for its commands no more often.
+const LOOK_EVERY: Duration = Duration::from_millis(50);
+/// After a failure of the realm.
+const RETRY: Duration = Duration::from_secs(1);
+/// How often the leader tidies up.
+const SWEEP_EVERY: Duration = Duration::from_secs(5);
+/// Records of one machine.
+pub(super) const RECORDS_MAX: usize = 32;
+/// A record is deleted a day after its command was sent.
+pub(super) const RECORD_AGE_US_MAX: u64 = 86_400_000_000;
+
+/// Carries out one command, unless it is late.
+pub(crate) async fn carry_out(obey: Option<&Obey>, Taken { id, command, until }: Taken) -> Report {
+    let (obey, says) = (obey.map(Arc::clone), command.to_string());
+    // The time is read on the thread that acts: the wait for a thread counts too.
+    let done = blocking(move || {
+        if Instant::now() >= until {
+            return Ok(false);
+        }
+        let obey =
+            obey.ok_or_else(|| Error::conflict("the machine has no board; set board.kind there"))?;
+        command.check().and_then(|()| obey(&command)).map(|()| true)
+    });
+    let (state, reason) = match done.await {
+        Ok(true) => (CommandState::Done, None),
+        Ok(false) => {
+            (CommandState::Late, Some("it came too late, so the machine dropped it".into()))
+        }
+        Err(error) => (CommandState::Failed, Some(on_one_line(&error.message, REASON_CHARS_MAX))),
+    };
+    match &reason {
+        None => tracing::info!(id, command = says, "a command is done"),
+        Some(reason) => tracing::warn!(id, command = says, reason, "a command is not done"),
+    }
+    Report { id, state, reason }
+}
+
+/// Carries out the commands that this node's own realm has for the machine called like `wish`.
+pub(crate) async fn serve(book: Book, wish: String, obey: Obey) {
+    let (mut unrecorded, mut was_told) = (None, None);
+    loop {
+        let Err(error) = follow(&book, &wish, &obey, &mut unrecorded).await;
+        if was_told.as_ref() != Some(&error.message) {
+            tracing::warn!(reason = error.message, "commands for this machine wait");
+        }
+        was_told = Some(error.message);
+        sleep(RETRY).await;
+    }
+}
+
+async fn follow(
+    book: &Book,
+    wish: &str,
+    obey: &Obey,
+    unrecorded: &mut Option<Report>,
+) -> Result<Infallible> {
+    // The claim tells all nodes that this machine has a board, also if no plugin measures.
+    let node = claim(&book.realm, &book.secret, wish).await?;
+    let mut applied = book.realm.applied();
+    loop {
+        if let Some(report) = unrecorded {
+            book.finish(&node, report).await?;
+            *unrecorded = None;
+        }
+        applied.mark_unchanged();
+        if let Some(waiting) = book.waiting(&node).await?.into_iter().next()
+            && let Some(taken) = book.take(waiting).await?
+        {
+            *unrecorded = Some(carry_out(Some(obey), taken).await);
+            continue;
+        }
+        sleep(LOOK_EVERY).await;
+        applied.changed().await.map_err(|_| Error::unavailable("realm: has stopped"))?;
+    }
+}
+
+/// While this node leads, drops late commands and deletes old records.
+pub(crate) async fn sweep(book: Book) {
+    loop {
+        sleep(SWEEP_EVERY).await;
+        if book.realm.leads()
+            && let Err(error) = async { book.sweep(book.realm.grants()?.1).await }.await
+        {
+            tracing::debug!(%error, "old commands stay for now");
+        }
+    }
+}
+
+impl Book {
+    pub(crate) async fn sweep(&self, now_us: u64) -> Result<()> {
+        let view = self.realm.view(Freshness::Local).await?;
+        let read = blocking(move || Ok((book::waiting(&view, None)?, book::records(&view, None)?)));
+        let (waiting, records) = read.await?;
+        for waiting in waiting {
+            let sent_us = time_of_entry(&self.realm, waiting.id).await;
+            if waiting.asked.until_us(sent_us) < now_us {
+                let reason = "the machine did not fetch it in time, so it is dropped".to_owned();
+                tracing::warn!(
+                    id = waiting.id,
+                    node = waiting.node,
+                    reason,
+                    "a command is not done"
+                );
+                // A record without a time would be deleted before its sender could read it.
+                self.close(&waiting, sent_us.or(Some(now_us)), CommandState::Late, Some(reason))
+                    .await?;
+            }
+        }
+        let is_old = |it: &Record| {
+            it.sent_us.is_some_and(|us| now_us.saturating_sub(us) > RECORD_AGE_US_MAX)
+        };
+        let old = records.chunk_by(|a, b| a.node == b.node).flat_map(|of_one| {
+            let newest_first = of_one.iter().rev().enumerate();
+            newest_first.filter(|(place, record)| *place >= RECORDS_MAX || is_old(record))
+        });
+        let old: Vec<_> =
+            old.map(|(_, it)| book::delete(&book::record_key(&it.node, it.id))).collect();
+        for some in old.chunks(limits::TXN_OPS_MAX) {
+            self.change(None, some.to_vec()).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,286 @@
+//! Sends commands, and tells their results.
+
+use super::book::{self, Asked, Record, Waiting};
+use super::obey::{RECORD_AGE_US_MAX, RECORDS_MAX};
+use super::{Command, CommandState, ROOT, missing_grants};
+use crate::time_of_entry;
+use althing_operations::{Context, GrantNeeded, Need, Operation, text::on_one_line, with};
+use althing_protocol::{Error, PublicKey, Result, SYS, sys, v1};
+use althing_readings::transfer::{self, is_name};
+use althing_realm::{Realm, blocking, now_us};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+
+const WITHIN_MS_DEFAULT: u64 = 30_000;
+/// If a machine has taken a command and reports nothing this long after its time, the result is unknown.
+const REPORT_US_MAX: u64 = 30_000_000;
+/// Commands of one list.
+const LISTED_MAX: usize = 100;
+
+/// A sound for the buzzer.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct BeepInput {
+    /// The machine: a member with a board, or a spoke.
+    node: String,
+    /// The pitch, 20 to 20,000. Default: 880.
+    frequency_hz: Option<u32>,
+    /// The length, 1 to 10,000. Default: 200.
+    duration_ms: Option<u32>,
+    /// If the command comes later, the machine drops it. An hour at most. Default: 30,000.
+    within_ms: Option<u64>,
+}
+
+/// A speed for the fan.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct FanInput {
+    /// The machine: a member with a board, or a spoke.
+    node: String,
+    /// From 0, off, to 1. Null gives the fan back to the plugins.
+    speed: Option<f64>,
+    /// If the command comes later, the machine drops it. An hour at most. Default: 30,000.
+    within_ms: Option<u64>,
+}
+
+/// A colour for one LED.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct LedInput {
+    /// The machine: a member with a board, or a spoke.
+    node: String,
+    /// The place of the LED in its row, from 0.
+    index: u8,
+    /// Like `#ff8000`. Null gives the LED back to the plugins.
+    colour: Option<String>,
+    /// If the command comes later, the machine drops it. An hour at most. Default: 30,000.
+    within_ms: Option<u64>,
+}
+
+/// One command.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ShowInput {
+    /// The machine.
+    node: String,
+    /// `buzzer`, `fan` or `led/INDEX`.
+    device: String,
+    /// The id that the sender got.
+    id: u64,
+}
+
+/// Which commands.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ListInput {
+    /// Only the commands for this machine. Default: all.
+    node: Option<String>,
+}
+
+/// A command that waits for its machine.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Sent {
+    /// The index of its entry. `query:command.show.v1` tells the result.
+    pub id: u64,
+}
+
+/// A command, and how far it has come.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct CommandShown {
+    /// The index of its entry.
+    pub id: u64,
+    /// The machine.
+    pub node: String,
+    /// `buzzer`, `fan` or `led/INDEX`.
+    pub device: String,
+    /// The command in words. Empty if it is replaced.
+    pub says: String,
+    /// `waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results.
+    pub state: CommandState,
+    /// Why it is not done.
+    pub reason: Option<String>,
+    /// When it was sent, by the log's clock, in microseconds since the Unix epoch.
+    pub sent_us: Option<u64>,
+}
+
+/// A machine that takes commands.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Target {
+    /// The name with which its series begin.
+    pub name: String,
+    /// Whether it is a spoke, and no member.
+    pub is_spoke: bool,
+}
+
+/// Machines and their last commands.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Commands {
+    /// The members that have or had a board, and the spokes, by name.
+    pub machines: Vec<Target>,
+    /// The last commands, the newest first.
+    pub commands: Vec<CommandShown>,
+}
+
+struct Reader {
+    realm: Arc<Realm>,
+    /// The key of this node.
+    key: PublicKey,
+}
+
+pub(crate) fn operations(realm: &Arc<Realm>, key: PublicKey) -> Vec<Operation> {
+    let reader = Arc::new(Reader { realm: Arc::clone(realm), key });
+    let put = || GrantNeeded::new(SYS, "put");
+    let sent =
+        |outcomes: &[v1::Outcome]| Ok(Sent { id: outcomes.first().map_or(0, |it| it.index) });
+    vec![
+        Operation::action(
+            "action:command.beep.v1",
+            "Sounds the buzzer of a machine.",
+            put(),
+            beep,
+            sent,
+        )
+        .example(json!({"node": "kitchen", "frequency_hz": 880, "duration_ms": 200})),
+        Operation::action("action:command.fan.v1", "Sets the fan of a machine.", put(), fan, sent)
+            .example(json!({"node": "kitchen", "speed": 0.5})),
+        Operation::action("action:command.led.v1", "Sets one LED of a machine.", put(), led, sent)
+            .example(json!({"node": "kitchen", "index": 0, "colour": "#ff8000"})),
+        Operation::query(
+            "query:command.show.v1",
+            "Tells the result of a command, to each caller that may send such a command.",
+            put(),
+            |input: &ShowInput| {
+                Ok(Need::new(SYS, "put").at(book::key(name(&input.node)?, &input.device)))
+            },
+            with(&reader, Reader::show),
+        )
+        .example(json!({"node": "kitchen", "device": "buzzer", "id": 17})),
+        Operation::query(
+            "query:command.list.v1",
+            "Lists the machines that take commands, and the last commands.",
+            GrantNeeded::new(SYS, "list"),
+            |input: &ListInput| match &input.node {
+                Some(node) => Ok(Need::new(SYS, "list").at(format!("{ROOT}/{}", name(node)?))),
+                None => Ok(Need::new(SYS, "list").at(ROOT)),
+            },
+            with(&reader, Reader::list),
+        )
+        .example(json!({})),
+    ]
+}
+
+fn beep(input: BeepInput) -> Result<Vec<v1::Instruction>> {
+    let (frequency_hz, duration_ms) =
+        (input.frequency_hz.unwrap_or(880), input.duration_ms.unwrap_or(200));
+    plan(&input.node, Command::Beep { frequency_hz, duration_ms }, input.within_ms)
+}
+
+fn fan(input: FanInput) -> Result<Vec<v1::Instruction>> {
+    plan(&input.node, Command::Fan { speed: input.speed }, input.within_ms)
+}
+
+fn led(input: LedInput) -> Result<Vec<v1::Instruction>> {
+    let colour = input.colour.as_deref().map(colour).transpose()?;
+    plan(&input.node, Command::Led { index: input.index, colour }, input.within_ms)
+}
+
+fn plan(node: &str, command: Command, within_ms: Option<u64>) -> Result<Vec<v1::Instruction>> {
+    let asked = Asked { command, within_ms: within_ms.unwrap_or(WITHIN_MS_DEFAULT) };
+    asked.check()?;
+    Ok(vec![sys::put(book::key(name(node)?, &asked.command.device()), json!(asked).to_string())])
+}
+
+/// No machine's name begins with a hyphen, and such a key would lie before all that `book::waiting` reads.
+fn name(node: &str) -> Result<&str> {
+    if is_name(node) && !node.starts_with('-') {
+        return Ok(node);
+    }
+    Err(Error::invalid(format!(
+        "node {:?}: is no name of a machine; `althing command list` names the machines",
+        on_one_line(node, 64)
+    )))
+}
+
+fn colour(text: &str) -> Result<[u8; 3]> {
+    let digits = text.strip_prefix('#').unwrap_or(text);
+    let is_hex = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
+    match u32::from_str_radix(digits, 16).map(u32::to_be_bytes) {
+        Ok([_, red, green, blue]) if is_hex => Ok([red, green, blue]),
+        _ => Err(Error::invalid(format!(
+            "colour {:?}: write it like #ff8000",
+            on_one_line(text, 64)
+        ))),
+    }
+}
+
+impl Reader {
+    async fn show(self: Arc<Self>, context: Context, input: ShowInput) -> Result<CommandShown> {
+        let ShowInput { node, device, id } = input;
+        let mut all = self.commands(&context, Some(node.clone())).await?;
+        let age_us = time_of_entry(&self.realm, id).await.map(|us| now_us().saturating_sub(us));
+        let is_old = all.len() >= RECORDS_MAX || age_us.is_none_or(|us| us > RECORD_AGE_US_MAX);
+        // A command without a record was replaced, unless its record may have been deleted.
+        let may_be_deleted = is_old && all.iter().all(|shown| shown.id > id);
+        all.retain(|shown| shown.device == device && shown.id >= id);
+        match all.pop() {
+            Some(shown) if shown.id == id => Ok(shown),
+            Some(newer) if !may_be_deleted => Ok(CommandShown {
+                id,
+                says: String::new(),
+                state: CommandState::Replaced,
+                reason: Some(format!(
+                    "command {} for the same device has taken its place",
+                    newer.id
+                )),
+                sent_us: None,
+                ..newer
+            }),
+            _ => Err(Error::not_found(format!(
+                "command {id} for {node}: is not known, or deleted by now; see `althing command list`"
+            ))),
+        }
+    }
+
+    async fn list(self: Arc<Self>, context: Context, input: ListInput) -> Result<Commands> {
+        let (realm, view) = (Arc::clone(&self.realm), self.realm.view(context.read).await?);
+        let holders = blocking(move || transfer::holders(&realm, &view)).await?.into_iter();
+        let holders =
+            holders.filter(|holder| input.node.as_ref().is_none_or(|node| *node == holder.name));
+        let machines =
+            holders.map(|it| Target { is_spoke: it.note.is_some(), name: it.name }).collect();
+        let mut commands = self.commands(&context, input.node).await?;
+        commands.truncate(LISTED_MAX);
+        Ok(Commands { machines, commands })
+    }
+
+    /// The newest first.
+    async fn commands(&self, context: &Context, node: Option<String>) -> Result<Vec<CommandShown>> {
+        let (view, (_, now_us)) = (self.realm.view(context.read).await?, self.realm.grants()?);
+        let read = blocking(move || {
+            Ok((book::waiting(&view, node.as_deref())?, book::records(&view, node.as_deref())?))
+        });
+        let (waiting, mut records) = read.await?;
+        let reason = missing_grants(&self.realm, &self.key)
+            .map(|command| format!("the realm lacks the grant for commands; run once: {command}"));
+        for Waiting { node, id, asked } in waiting.into_iter().rev().take(LISTED_MAX) {
+            let (sent_us, reason) = (time_of_entry(&self.realm, id).await, reason.clone());
+            records.push(Record { node, id, asked, sent_us, state: CommandState::Waiting, reason });
+        }
+        records.sort_by_key(|record| std::cmp::Reverse(record.id));
+        Ok(records.into_iter().map(|record| shown(record, now_us)).collect())
+    }
+}
+
+fn shown(record: Record, now_us: u64) -> CommandShown {
+    let Record { node, id, asked, sent_us, mut state, mut reason } = record;
+    let is_overdue =
+        sent_us.is_some() && now_us.saturating_sub(asked.until_us(sent_us)) > REPORT_US_MAX;
+    if state == CommandState::Taken && is_overdue {
+        state = CommandState::Unknown;
+        reason = Some("the machine took it and has not reported; it is not sent again".into());
+    }
+    let (device, says) = (asked.command.device(), asked.command.to_string());
+    CommandShown { id, node, device, says, state, reason, sent_us }
+}

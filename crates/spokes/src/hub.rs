@@ -1,0 +1,319 @@
+//! The hub: takes pushes, and answers with the cursor and the commands.
+//!
+//! A push needs no token. So the hub checks the small head first: signature, realm, time, size, name, grant and
+//! order. Only then it reads the parcel, and it reads one parcel of a spoke at a time.
+
+mod body;
+mod refusals;
+
+use crate::commands::{Book, Report, Taken};
+use crate::letter::{self, Answer, Greeting, Mark, ORDERS_MAX, Opened, Order, Push};
+use crate::{Refused, grant_command, locked};
+use althing_operations::Freshness;
+use althing_protocol::{Error, Kind, PublicKey, Result};
+use althing_readings::transfer::{self, Inbox, PARCEL_BYTES_MAX, Parcel, is_name, spoke_need};
+use althing_realm::{blocking, now_us};
+use body::Body;
+use futures::{Stream, StreamExt};
+use refusals::Refusals;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+/// Names of spokes that one run of a hub serves.
+pub(crate) const SPOKES_MAX: usize = 256;
+/// Pushes whose head is being read or checked.
+pub(crate) const HEADS_MAX: usize = 128;
+/// A head must arrive within this time.
+const HEAD_WAIT: Duration = Duration::from_secs(5);
+/// The clocks of spoke and hub may differ by this much.
+const SKEW_US_MAX: u64 = 60_000_000;
+/// How often the hub looks whether an hour is over.
+const TIDY_EVERY: Duration = Duration::from_secs(60);
+
+/// Takes the pushes of spokes.
+pub struct Hub {
+    book: Book,
+    heads: Semaphore,
+    seats: Mutex<BTreeMap<String, Seat>>,
+    refusals: Mutex<Refusals>,
+}
+
+/// The memory of one spoke.
+struct Seat {
+    /// The author and the time of the last push.
+    last: Option<(PublicKey, u64)>,
+    heard_us: Option<u64>,
+    desk: Arc<tokio::sync::Mutex<Desk>>,
+}
+
+struct Desk {
+    inbox: Inbox,
+    /// The run of the spoke that was given `handed`.
+    run: u64,
+    /// Commands without a report. If an answer is lost, the next answer to the same run has them again.
+    handed: Vec<Taken>,
+}
+
+/// The record of a spoke in the hub's realm, as JSON.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Note {
+    mark: Option<Mark>,
+    /// Of the last push that wrote. So a hub that starts again takes no parcel twice.
+    sent_us: u64,
+    pub(crate) heard_us: u64,
+}
+
+impl Note {
+    /// With a damaged note, the spoke sends everything again.
+    pub(crate) fn read(bytes: &[u8]) -> Self {
+        serde_json::from_slice(bytes).unwrap_or_default()
+    }
+
+    fn of(push: &Push, mark: Option<Mark>) -> Vec<u8> {
+        let note = Self { mark, sent_us: push.sent_us, heard_us: now_us() };
+        serde_json::to_vec(&note).unwrap_or_default()
+    }
+}
+
+impl Hub {
+    pub(crate) fn new(book: Book) -> Self {
+        let heads = Semaphore::new(HEADS_MAX);
+        Self { book, heads, seats: Mutex::default(), refusals: Mutex::default() }
+    }
+
+    /// The answer to `GET /push`.
+    pub fn greeting(&self) -> Greeting {
+        let Book { realm, secret } = &self.book;
+        Greeting { realm: realm.id().to_string(), node: secret.public().to_string() }
+    }
+
+    /// Takes the body of `POST /push`, and gives the signed answer. A parcel must arrive within `patience`.
+    ///
+    /// # Errors
+    /// The reason and the remedy, for the owner of the spoke.
+    pub async fn receive<B: AsRef<[u8]>>(
+        &self,
+        body: impl Stream<Item = Result<B>> + Unpin,
+        patience: Duration,
+    ) -> Result<Vec<u8>> {
+        let mut body = Body::new(body.fuse());
+        let permit = self.heads.try_acquire().map_err(|_| {
+            Error::unavailable(format!("hub: reads {HEADS_MAX} pushes already"))
+                .retry_after_ms(1_000)
+        })?;
+        let sealed = body.head(HEAD_WAIT).await?;
+        let Opened { realm, author, content: push } = letter::open::<Push>(&sealed)?;
+        if realm != self.book.realm.id() {
+            return Err(Error::unavailable(
+                "push: is signed for another realm; ask GET /push again",
+            ));
+        }
+        check(&push, now_us())?;
+        self.admit(&author, &push.name).await?;
+        let desk = self.seat(&author, &push)?;
+        drop(permit);
+        let mut desk = desk.lock().await;
+        let mark = self.store(&mut desk.inbox, &author, &push, body, patience).await?;
+        let orders = self.orders(&mut desk, &push).await?;
+        let answer = Answer { push: letter::hash(&sealed), mark, orders };
+        letter::seal(&self.book.secret, realm, &answer)
+    }
+
+    /// The name comes before the grant: a refusal must not recommend a grant for another machine's readings.
+    async fn admit(&self, spoke: &PublicKey, name: &str) -> Result<()> {
+        let Book { realm, secret } = &self.book;
+        if realm.observes() {
+            return Err(Error::conflict(
+                "hub: is an observer, and cannot write; set cluster.hub_url to a member with role = \"hub\"",
+            ));
+        }
+        let command = grant_command(spoke, name);
+        let admitted = self.note(spoke, name, Freshness::Local).await.and_then(|_| {
+            realm.allow(spoke, &spoke_need(name)).map_err(|error| match error.kind {
+                Kind::Denied => Error::denied(format!(
+                    "spoke {name}: the hub does not admit its key yet; run on the hub: {command}"
+                )),
+                _ => error,
+            })
+        });
+        locked(&self.refusals).note(spoke, name, &admitted, now_us());
+        admitted?;
+        match &althing_readings::missing_grants(realm, &secret.public())[..] {
+            [] => Ok(()),
+            missing => Err(Error::conflict(format!(
+                "hub: its realm lacks the grants for readings; run on the hub: {}",
+                missing.join(" && ")
+            ))),
+        }
+    }
+
+    async fn note(&self, spoke: &PublicKey, name: &str, read: Freshness) -> Result<Option<Note>> {
+        let (realm, spoke, name) = (Arc::clone(&self.book.realm), *spoke, name.to_owned());
+        let view = realm.view(read).await?;
+        let note = blocking(move || Inbox::note(&realm, &view, &name, &spoke)).await?;
+        Ok(note.map(|note| Note::read(&note)))
+    }
+
+    /// Uses up the time of `push`, so that each push passes once.
+    fn seat(&self, spoke: &PublicKey, push: &Push) -> Result<Arc<tokio::sync::Mutex<Desk>>> {
+        let mut seats = locked(&self.seats);
+        if seats.len() >= SPOKES_MAX && !seats.contains_key(&push.name) {
+            return Err(Error::exhausted(format!(
+                "hub: serves {SPOKES_MAX} spokes already; if some are gone, start the hub again"
+            )));
+        }
+        let seat = seats.entry(push.name.clone()).or_insert_with(|| {
+            let desk = Desk { inbox: self.inbox(&push.name), run: 0, handed: Vec::new() };
+            Seat { last: None, heard_us: None, desk: Arc::new(desk.into()) }
+        });
+        if seat.last.is_some_and(|(key, last_us)| key == *spoke && push.sent_us <= last_us) {
+            return Err(replayed());
+        }
+        (seat.last, seat.heard_us) = (Some((*spoke, push.sent_us)), Some(now_us()));
+        Ok(Arc::clone(&seat.desk))
+    }
+
+    fn inbox(&self, name: &str) -> Inbox {
+        Inbox::new(Arc::clone(&self.book.realm), self.book.secret.clone(), name.to_owned())
+    }
+
+    /// Reads and merges the parcel, if the push has one. Gives the mark that the hub has afterwards.
+    async fn store<B: AsRef<[u8]>>(
+        &self,
+        inbox: &mut Inbox,
+        spoke: &PublicKey,
+        push: &Push,
+        body: Body<impl Stream<Item = Result<B>> + Unpin>,
+        patience: Duration,
+    ) -> Result<Option<Mark>> {
+        let bytes = body.rest(push.delivery.as_ref().map_or(0, |it| it.bytes), patience).await?;
+        if push.delivery.as_ref().is_some_and(|delivery| delivery.hash != letter::hash(&bytes)) {
+            return Err(Error::denied(
+                "push: its readings were changed after the spoke signed them",
+            ));
+        }
+        let Some(note) = self.note(spoke, &push.name, Freshness::Linearizable).await? else {
+            inbox.open(*spoke, Note::of(push, None)).await?;
+            tracing::info!(spoke = push.name, "a new spoke is admitted");
+            return Ok(None);
+        };
+        if push.sent_us <= note.sent_us {
+            return Err(replayed());
+        }
+        let Some(delivery) = push.delivery.as_ref().filter(|it| it.from == note.mark) else {
+            return Ok(note.mark);
+        };
+        let parcel = blocking(move || Parcel::decode(&bytes, now_us())).await?;
+        inbox.take(parcel, Note::of(push, Some(delivery.to.clone()))).await?;
+        Ok(Some(delivery.to.clone()))
+    }
+
+    /// Records the reports of `push`, then takes the commands that wait for its spoke.
+    async fn orders(&self, desk: &mut Desk, push: &Push) -> Result<Vec<Order>> {
+        // A spoke that started again does not know which commands it has carried out.
+        if std::mem::replace(&mut desk.run, push.run) != push.run {
+            desk.handed.clear();
+        }
+        for report in &push.reports {
+            desk.handed.retain(|taken| taken.id != report.id);
+            self.book.finish(&push.name, report).await?;
+        }
+        for waiting in self.book.waiting(&push.name).await? {
+            if desk.handed.len() < ORDERS_MAX {
+                // In an older realm the hub lacks the grant for commands, and readings must arrive anyway.
+                match self.book.take(waiting).await {
+                    Ok(taken) => desk.handed.extend(taken),
+                    Err(error) => tracing::debug!(%error, "a command for a spoke waits"),
+                }
+            }
+        }
+        let order = |taken: &Taken| {
+            let left = taken.until.saturating_duration_since(Instant::now());
+            Order {
+                id: taken.id,
+                command: taken.command.clone(),
+                within_ms: left.as_millis() as u64,
+            }
+        };
+        Ok(desk.handed.iter().map(order).collect())
+    }
+
+    /// Closes the hours of all spokes, and deletes their old history; also while a spoke is away.
+    pub(crate) async fn keep_histories(self: Arc<Self>) {
+        // For spokes that have not pushed in this run. They take no seat.
+        let mut absent = BTreeMap::new();
+        loop {
+            if let Err(error) = self.tidy(&mut absent, now_us()).await {
+                tracing::warn!(%error, "the history of spokes stays as it is for a minute");
+            }
+            tokio::time::sleep(TIDY_EVERY).await;
+        }
+    }
+
+    pub(crate) async fn tidy(
+        &self,
+        absent: &mut BTreeMap<String, Inbox>,
+        now_us: u64,
+    ) -> Result<()> {
+        let view = self.book.realm.view(Freshness::Local).await?;
+        let mut all = Ok(());
+        for name in blocking(move || transfer::spoke_names(&view)).await? {
+            let desk = locked(&self.seats).get(&name).map(|seat| Arc::clone(&seat.desk));
+            let tidied = match desk {
+                Some(desk) => desk.lock().await.inbox.tidy(now_us).await,
+                None => {
+                    absent
+                        .entry(name)
+                        .or_insert_with_key(|name| self.inbox(name))
+                        .tidy(now_us)
+                        .await
+                }
+            };
+            all = all.and(tidied);
+        }
+        all
+    }
+
+    pub(crate) fn refused(&self) -> Vec<Refused> {
+        locked(&self.refusals).recent(now_us())
+    }
+
+    pub(crate) fn heard_us(&self, name: &str) -> Option<u64> {
+        locked(&self.seats).get(name)?.heard_us
+    }
+}
+
+/// Checks everything that can be told without the realm.
+fn check(push: &Push, now_us: u64) -> Result<()> {
+    let is_long = |mark: &Mark| mark.realm.len() > 64;
+    let has_long_mark = push.delivery.as_ref().is_some_and(|delivery| is_long(&delivery.to));
+    let has_results = push.reports.iter().all(Report::is_result);
+    if !is_name(&push.name) || push.reports.len() > ORDERS_MAX || has_long_mark || !has_results {
+        return Err(letter::no_letter());
+    }
+    if push.sent_us.abs_diff(now_us) > SKEW_US_MAX {
+        let is =
+            if push.sent_us > now_us { "comes from the future" } else { "is old, or replayed" };
+        return Err(Error::invalid(format!(
+            "push: {is}; its time differs from the hub's clock by more than {} s; let both machines take \
+             their time from the network",
+            SKEW_US_MAX / 1_000_000
+        )));
+    }
+    match push.delivery.as_ref().filter(|delivery| delivery.bytes > PARCEL_BYTES_MAX) {
+        Some(delivery) => Err(Error::invalid(format!(
+            "push: has {} bytes of readings, the limit is {PARCEL_BYTES_MAX}; send them in parts",
+            delivery.bytes
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// It passes by itself: a spoke whose clock was set back catches up within the skew.
+fn replayed() -> Error {
+    Error::unavailable("push: is replayed; the hub has had this push or a later one")
+}

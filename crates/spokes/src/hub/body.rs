@@ -1,0 +1,58 @@
+//! Reads the body of a push no further than the hub has agreed to.
+
+use crate::letter;
+use althing_protocol::{Error, Result};
+use futures::{Stream, TryStreamExt};
+use std::time::Duration;
+use tokio::time::timeout;
+
+pub(super) struct Body<S> {
+    pieces: S,
+    /// Read and not taken yet. It exceeds the wanted bytes by one piece at most.
+    buffer: Vec<u8>,
+}
+
+impl<B: AsRef<[u8]>, S: Stream<Item = Result<B>> + Unpin> Body<S> {
+    pub(super) fn new(pieces: S) -> Self {
+        Self { pieces, buffer: Vec::new() }
+    }
+
+    /// The sealed head.
+    pub(super) async fn head(&mut self, patience: Duration) -> Result<Vec<u8>> {
+        let read = async {
+            self.fill(2).await?;
+            let bytes = letter::sealed_bytes(&self.buffer)?;
+            self.fill(bytes).await?;
+            let rest = self.buffer.split_off(bytes.min(self.buffer.len()));
+            Ok(std::mem::replace(&mut self.buffer, rest))
+        };
+        timeout(patience, read).await.map_err(|_| slow(patience))?
+    }
+
+    /// The rest, which must have exactly `bytes`.
+    pub(super) async fn rest(mut self, bytes: usize, patience: Duration) -> Result<Vec<u8>> {
+        timeout(patience, self.fill(bytes + 1)).await.map_err(|_| slow(patience))??;
+        if self.buffer.len() == bytes {
+            return Ok(self.buffer);
+        }
+        Err(Error::invalid(format!(
+            "push: its head names {bytes} bytes of readings, and others came"
+        )))
+    }
+
+    /// Reads until the buffer has `bytes`, or the body ends.
+    async fn fill(&mut self, bytes: usize) -> Result<()> {
+        while self.buffer.len() < bytes {
+            let Some(piece) = self.pieces.try_next().await? else { break };
+            self.buffer.extend_from_slice(piece.as_ref());
+        }
+        Ok(())
+    }
+}
+
+fn slow(patience: Duration) -> Error {
+    Error::unavailable(format!(
+        "push: did not arrive within {} ms; on a slow line, raise http.body_timeout_ms of the hub",
+        patience.as_millis()
+    ))
+}

@@ -1,0 +1,192 @@
+//! The spoke: pushes its readings, and carries out the commands in the answers.
+
+mod hub;
+
+pub use hub::{HubAddress, HubOptions};
+
+use crate::commands::{self, Book, Obey, Report, Taken};
+use crate::letter::{self, Answer, Delivery, HEAD_BYTES_MAX, Mark, ORDERS_MAX, Opened, PUSH, Push};
+use crate::{Link, LinkState, grant_command, locked, time_of_entry};
+use althing_operations::text::on_one_line;
+use althing_protocol::{Error, Kind, Result};
+use althing_readings::transfer::{Outbox, Packed, plain};
+use althing_realm::now_us;
+use hub::Known;
+use std::convert::Infallible;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout_at};
+
+/// Without readings, a spoke asks for commands this often.
+const ASK_EVERY: Duration = Duration::from_secs(2);
+/// A busy log wakes the spoke no more often.
+const LOOK_EVERY: Duration = Duration::from_millis(100);
+/// The wait after a failure doubles from the first value to the second.
+const RETRY: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(8)];
+/// For the answer to a push without a parcel, and with one.
+const ANSWER_WAIT: [Duration; 2] = [Duration::from_secs(20), Duration::from_secs(300)];
+/// A refusal is not signed, so any machine on the way may have written it.
+const REASON_CHARS_MAX: usize = 600;
+
+pub(crate) struct Spoke {
+    book: Book,
+    options: HubOptions,
+    /// The name of the machine.
+    wish: String,
+    obey: Option<Obey>,
+    link: Arc<Mutex<Link>>,
+    run: u64,
+    sent_us: u64,
+    /// Each push has these until one is answered. So the hub never hands a command out again once it is done.
+    reports: Vec<Report>,
+    retry: Duration,
+}
+
+impl Spoke {
+    pub(crate) fn new(book: Book, options: HubOptions, name: &str, obey: Option<Obey>) -> Self {
+        let link = Link {
+            url: options.address.to_string(),
+            name: plain(name),
+            state: LinkState::Starting,
+            since_us: now_us(),
+            reason: None,
+            command: None,
+        };
+        let (link, wish) = (Arc::new(Mutex::new(link)), name.to_owned());
+        let (run, reports) = (rand::random(), Vec::new());
+        Self { book, options, wish, obey, link, run, sent_us: 0, reports, retry: RETRY[0] }
+    }
+
+    pub(crate) fn link(&self) -> Arc<Mutex<Link>> {
+        Arc::clone(&self.link)
+    }
+
+    pub(crate) async fn run(mut self) {
+        loop {
+            let Err(error) = self.converse().await;
+            let is_away = matches!(error.kind, Kind::Unavailable | Kind::Internal);
+            self.tell(if is_away { LinkState::Away } else { LinkState::Refused }, Some(error));
+            sleep(self.retry).await;
+            self.retry = (self.retry * 2).min(RETRY[1]);
+            // A clock that was far ahead may have been set since.
+            self.sent_us = self.sent_us.min(now_us());
+        }
+    }
+
+    /// Delivers until something fails. The first push has no readings: they go only to a hub that has proved its key.
+    async fn converse(&mut self) -> Result<Infallible> {
+        let hub = self.options.greet().await?;
+        let mut mark = self.push(&hub, None, &[]).await?;
+        let mut outbox = self.outbox(mark.as_ref()).await?;
+        let (mut applied, mut due) = (self.book.realm.applied(), Instant::now() + ASK_EVERY);
+        loop {
+            applied.mark_unchanged();
+            let (delivery, bytes) = match outbox.next().await? {
+                Some(packed) => (Some(self.delivery(mark.clone(), &packed).await), packed.bytes),
+                None => {
+                    self.tell(LinkState::Delivered, None);
+                    self.retry = RETRY[0];
+                    if self.reports.is_empty() && Instant::now() < due {
+                        sleep(LOOK_EVERY).await;
+                        drop(timeout_at(due, applied.changed()).await);
+                        continue;
+                    }
+                    (None, Vec::new())
+                }
+            };
+            let expected = delivery.as_ref().map(|delivery| delivery.to.clone()).or(mark);
+            mark = self.push(&hub, delivery, &bytes).await?;
+            due = Instant::now() + ASK_EVERY;
+            if mark != expected {
+                // Two copies of one memory card would undo each other's mark without a pause.
+                sleep(ASK_EVERY).await;
+                outbox = self.outbox(mark.as_ref()).await?;
+            }
+            if mark != expected || locked(&self.link).state != LinkState::Delivered {
+                self.tell(LinkState::Delivering, None);
+            }
+        }
+    }
+
+    /// The readings that a hub with `mark` lacks.
+    async fn outbox(&self, mark: Option<&Mark>) -> Result<Outbox> {
+        let Book { realm, secret } = &self.book;
+        let node = althing_readings::node_name(realm, &secret.public(), &self.wish).await?;
+        let applied = *realm.applied().borrow();
+        let mut after = 0;
+        if let Some(mark) =
+            mark.filter(|it| it.realm == realm.id().to_string() && it.index <= applied)
+        {
+            let times = time_of_entry(realm, mark.index).await.zip(mark.time_us);
+            if times.is_none_or(|(own_us, marked_us)| own_us == marked_us) {
+                after = mark.index;
+            }
+        }
+        Ok(Outbox::new(Arc::clone(realm), node, after))
+    }
+
+    async fn delivery(&self, from: Option<Mark>, Packed { bytes, until }: &Packed) -> Delivery {
+        let realm = &self.book.realm;
+        let time_us = time_of_entry(realm, *until).await;
+        let to = Mark { realm: realm.id().to_string(), index: *until, time_us };
+        Delivery { from, to, bytes: bytes.len(), hash: letter::hash(bytes) }
+    }
+
+    /// Sends one push, and carries out the commands of the answer. Gives the hub's mark.
+    async fn push(
+        &mut self,
+        hub: &Known,
+        delivery: Option<Delivery>,
+        parcel: &[u8],
+    ) -> Result<Option<Mark>> {
+        self.sent_us = now_us().max(self.sent_us + 1);
+        let wait = ANSWER_WAIT[usize::from(delivery.is_some())];
+        let (name, reports) = (plain(&self.wish), self.reports.clone());
+        let push = Push { name, sent_us: self.sent_us, run: self.run, reports, delivery };
+        let sealed = letter::seal(&self.book.secret, hub.realm, &push)?;
+        let (endpoint, sent) = (self.options.address.endpoint(), Instant::now());
+        let asked = async {
+            let body = endpoint.post(PUSH, [&sealed, parcel].concat().into()).await?;
+            body.all(2 + HEAD_BYTES_MAX).await
+        };
+        let answer = timeout_at(sent + wait, asked).await.map_err(|_| hub::silent(wait))??;
+        let Opened { realm, author, content: answer } = letter::open::<Answer>(&answer)?;
+        if author != hub.key || realm != hub.realm || answer.push != letter::hash(&sealed) {
+            return Err(Error::denied(
+                "answer: is not the hub's answer to this push; look which machine answers at cluster.hub_url",
+            ));
+        }
+        self.reports.clear();
+        for order in answer.orders.into_iter().take(ORDERS_MAX) {
+            let until = sent + Duration::from_millis(order.within_ms.min(commands::WITHIN_MS_MAX));
+            let taken = Taken { id: order.id, command: order.command, until };
+            self.reports.push(commands::carry_out(self.obey.as_ref(), taken).await);
+        }
+        Ok(answer.mark)
+    }
+
+    /// Notes the state for the owner, and logs each change once.
+    fn tell(&self, state: LinkState, error: Option<Error>) {
+        let reason = error.map(|error| on_one_line(&error.message, REASON_CHARS_MAX));
+        let mut link = locked(&self.link);
+        if (link.state, &link.reason) == (state, &reason) {
+            return;
+        }
+        match (&reason, state) {
+            (Some(reason), _) => {
+                tracing::warn!(hub = link.url, "readings wait for the hub: {reason}")
+            }
+            (None, LinkState::Delivered) => {
+                tracing::info!(hub = link.url, "the hub has all readings")
+            }
+            (None, _) => tracing::info!(hub = link.url, "the hub gets the readings that it lacks"),
+        }
+        // People copy this command, so it never comes from the network.
+        let command = grant_command(&self.book.secret.public(), &link.name);
+        link.command = reason.as_ref().is_some_and(|it| it.ends_with(&command)).then_some(command);
+        if link.state != state {
+            link.since_us = now_us();
+        }
+        (link.state, link.reason) = (state, reason);
+    }
+}

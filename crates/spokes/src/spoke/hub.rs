@@ -1,0 +1,179 @@
+//! Which hub a spoke obeys: the address of its configuration, and one key.
+//!
+//! The key is the configured one. Without that, it is the key that answered first at this address.
+
+use crate::letter::{Greeting, PUSH};
+use althing_client::{Endpoint, Token, write_secret};
+use althing_protocol::{Error, PublicKey, RealmId, Result, check_address, text_of};
+use althing_realm::blocking;
+use std::path::PathBuf;
+use std::time::Duration;
+use std::{fmt, fs, io, str::FromStr};
+
+/// For the answer to `GET /push`.
+const GREETING_WAIT: Duration = Duration::from_secs(10);
+/// That answer, in bytes.
+const GREETING_BYTES_MAX: usize = 4 << 10;
+
+/// Host and port of a hub.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HubAddress(String);
+
+impl FromStr for HubAddress {
+    type Err = Error;
+
+    fn from_str(text: &str) -> Result<Self> {
+        let refused = |why: &str| {
+            Error::invalid(format!("{text:?}: {why}; write it like http://192.168.1.9:3000{PUSH}"))
+        };
+        let lower = text.trim().to_ascii_lowercase();
+        if lower.starts_with("https://") {
+            return Err(refused("a spoke signs its pushes, and sends them without TLS"));
+        }
+        let bare = lower.strip_prefix("http://").unwrap_or(&lower).trim_end_matches('/');
+        let bare = bare.strip_suffix(PUSH).unwrap_or(bare);
+        check_address(bare).map_err(|_| refused("is no address of a hub with its port"))?;
+        Ok(Self(bare.to_owned()))
+    }
+}
+
+impl fmt::Display for HubAddress {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "http://{}{PUSH}", self.0)
+    }
+}
+
+impl HubAddress {
+    pub(super) fn endpoint(&self) -> Endpoint {
+        Endpoint::new(&self.0, Token::new(""))
+    }
+}
+
+/// The hub of a spoke.
+#[derive(Clone, Debug)]
+pub struct HubOptions {
+    /// Where it is.
+    pub address: HubAddress,
+    /// The key of its node, if the owner names it.
+    pub key: Option<PublicKey>,
+    /// The file in which the spoke keeps address and key after the first contact.
+    pub pin_file: PathBuf,
+}
+
+/// The key that must sign the answers, and the realm that pushes are signed for.
+pub(super) struct Known {
+    pub(super) key: PublicKey,
+    pub(super) realm: RealmId,
+}
+
+impl HubOptions {
+    /// Asks the machine at the address for its key and its realm.
+    pub(super) async fn greet(&self) -> Result<Known> {
+        let endpoint = self.address.endpoint();
+        let asked = async { endpoint.get(PUSH).await?.all(GREETING_BYTES_MAX).await };
+        let body = tokio::time::timeout(GREETING_WAIT, asked)
+            .await
+            .map_err(|_| silent(GREETING_WAIT))??;
+        let known = serde_json::from_slice(&body).ok().and_then(|Greeting { realm, node }| {
+            Some(Known { key: node.parse().ok()?, realm: realm.parse().ok()? })
+        });
+        let known = known.ok_or_else(|| {
+            Error::invalid(format!(
+                "{}: answers, but not as a hub; correct cluster.hub_url",
+                self.address
+            ))
+        })?;
+        let (options, key) = (self.clone(), known.key);
+        blocking(move || options.trust(key)).await?;
+        Ok(known)
+    }
+
+    fn trust(&self, shown: PublicKey) -> Result<()> {
+        let pinned = self.pinned();
+        let expected = match self.key {
+            Some(key) => Some(key),
+            None => pinned.clone()?,
+        };
+        if let Some(expected) = expected.filter(|expected| *expected != shown) {
+            return Err(Error::denied(format!(
+                "hub: another machine answers in place of the hub with key {expected}. If you have replaced the \
+                 hub, and `althing spokes` there shows the key {shown}, set cluster.hub_key of this spoke to \
+                 that key and start the spoke again"
+            )));
+        }
+        if pinned != Ok(Some(shown)) {
+            // If the file stays, the next line says so.
+            drop(fs::remove_file(&self.pin_file));
+            write_secret(&self.pin_file, &format!("{} {shown}\n", self.address))?;
+            tracing::info!(hub = %self.address, key = %shown, "this spoke obeys only this hub from now on");
+        }
+        Ok(())
+    }
+
+    /// The key of the first contact. An owner who writes another address may mean another hub.
+    fn pinned(&self) -> Result<Option<PublicKey>> {
+        let what = format!("file {}", self.pin_file.display());
+        let damaged = |why: &dyn fmt::Display| {
+            Error::invalid(format!("{what}: {why}; set cluster.hub_key, or delete the file"))
+        };
+        let text = match fs::read(&self.pin_file) {
+            Ok(bytes) => text_of(&what, bytes)?,
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            Err(error) => return Err(damaged(&error)),
+        };
+        let pair = text.trim().split_once(char::is_whitespace);
+        let pair = pair.and_then(|(url, key)| Some((url.parse().ok()?, key.trim().parse().ok()?)));
+        let (address, key): (HubAddress, _) =
+            pair.ok_or_else(|| damaged(&"names no hub and key"))?;
+        Ok((address == self.address).then_some(key))
+    }
+}
+
+pub(super) fn silent(wait: Duration) -> Error {
+    Error::unavailable(format!("hub: did not answer within {} s", wait.as_secs()))
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn addresses_as_people_write_them() {
+        for text in ["http://hub.lan:3000/push", " HTTP://Hub.lan:3000/push/ ", "hub.lan:3000"] {
+            assert_eq!(text.parse::<HubAddress>().unwrap().to_string(), "http://hub.lan:3000/push");
+        }
+        assert!("http://[fd00::9]:3000/push".parse::<HubAddress>().is_ok());
+        for bad in [
+            "",
+            "http://hub.lan/push",
+            "https://hub.lan:3000",
+            "hub:3000/psuh",
+            "a\r\nb:1",
+            "ftp://a:1",
+        ] {
+            assert!(bad.parse::<HubAddress>().is_err(), "{bad}");
+        }
+    }
+
+    #[test]
+    fn the_first_key_counts_until_the_owner_names_another_key_or_address() {
+        let dir = tempfile::tempdir().unwrap();
+        let (first, second) = (PublicKey([1; 32]), PublicKey([2; 32]));
+        let pin_file = dir.path().join("hub.pin");
+        let hub = HubOptions { address: "a:1".parse().unwrap(), key: None, pin_file };
+        hub.trust(first).unwrap();
+        assert!(hub.trust(second).unwrap_err().message.contains("cluster.hub_key"));
+        let named = HubOptions { key: Some(second), ..hub.clone() };
+        assert!(named.trust(first).is_err());
+        named.trust(second).unwrap();
+        assert!(hub.trust(first).is_err());
+        HubOptions { address: "b:1".parse().unwrap(), ..hub.clone() }.trust(first).unwrap();
+
+        fs::write(&hub.pin_file, format!("\u{feff}HTTP://A:1/push  {first}\r\n")).unwrap();
+        assert_eq!(hub.pinned(), Ok(Some(first)));
+        fs::write(&hub.pin_file, "").unwrap();
+        assert!(hub.trust(first).unwrap_err().message.contains("delete the file"));
+        named.trust(second).unwrap();
+    }
+}

@@ -1,0 +1,221 @@
+//! Real realms for hub and spoke, and a real HTTP server between them that can lose or repeat answers.
+
+#![allow(clippy::unwrap_used)]
+
+mod commands;
+mod delivery;
+mod pushes;
+
+use super::*;
+use crate::letter::{Mark, Push};
+use althing_operations::{Authority, Caller, Context, Registry};
+use althing_protocol::{Error, sys, v1};
+use althing_readings::{Measurement, Quality};
+use althing_realm::{Founding, now_us};
+use axum::{Json, Router, body::Bytes, extract::State, http::StatusCode, routing::get};
+use futures::{future::BoxFuture, stream};
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+use tempfile::TempDir;
+
+const PATIENCE: Duration = Duration::from_secs(120);
+const FOUNDER: u8 = 1;
+const HUB: u8 = 2;
+const SPOKE: u8 = 3;
+
+fn key(n: u8) -> SecretKey {
+    SecretKey::from_seed(&[n; 32])
+}
+
+async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
+    let begun = Instant::now();
+    while !holds().await {
+        assert!(begun.elapsed() < PATIENCE, "{what}: did not come to pass");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+}
+
+struct Machine {
+    dir: TempDir,
+    realm: Arc<Realm>,
+    secret: SecretKey,
+    /// The commands that its board has got.
+    obeyed: Arc<Mutex<Vec<Command>>>,
+}
+
+impl Machine {
+    async fn new(n: u8) -> Self {
+        Self::with_grants(n, [althing_readings::grants(), grants()].concat()).await
+    }
+
+    async fn with_grants(n: u8, grants: Vec<v1::Grant>) -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        let options = althing_realm::Options::new(dir.path().join("realm"));
+        let options =
+            althing_realm::Options { disk_low_water_bytes: 0, log_bytes_keep: 12 << 20, ..options };
+        let (founder, node) = (key(FOUNDER).public(), key(n).public());
+        Realm::create(&options, Founding { name: "test".into(), founder, node, grants }).unwrap();
+        Self {
+            dir,
+            realm: Realm::open(options).await.unwrap(),
+            secret: key(n),
+            obeyed: Arc::default(),
+        }
+    }
+
+    /// Its board has LEDs up to 7.
+    fn start(&self, role: Role, name: &str) -> Arc<Spokes> {
+        let obeyed = Arc::clone(&self.obeyed);
+        let obey: Obey = Arc::new(move |command: &Command| {
+            if matches!(command, Command::Led { index: 8.., .. }) {
+                return Err(Error::invalid("the row has\n8 LEDs"));
+            }
+            locked(&obeyed).push(command.clone());
+            Ok(())
+        });
+        let (name, secret) = (name.into(), self.secret.clone());
+        Spokes::start(&self.realm, Options { role, name, secret, obey: Some(obey) })
+    }
+
+    fn start_spoke(&self, line: &Line) -> Arc<Spokes> {
+        let (address, pin_file) = (line.address.clone(), self.dir.path().join("hub.pin"));
+        self.start(Role::Spoke(HubOptions { address, key: None, pin_file }), "shed")
+    }
+
+    async fn submit(&self, instruction: v1::Instruction) {
+        self.realm.submit_as(&key(FOUNDER), vec![instruction]).await.unwrap();
+    }
+
+    async fn admit(&self, spoke: u8, name: &str) {
+        let (subject, prefix) =
+            (format!("key:{}", key(spoke).public()), format!("/readings/{name}").into());
+        let grant = v1::Grant {
+            subject,
+            program: SYS.into(),
+            method: "put".into(),
+            prefix,
+            ..Default::default()
+        };
+        self.submit(sys::grant(&grant)).await;
+    }
+
+    /// Entries that some key signed. The log also gets checkpoints, at times of its own.
+    async fn signed_entries(&self) -> usize {
+        let entries = self.realm.entries(1, u64::MAX, usize::MAX).await.unwrap();
+        let entries = entries.into_iter().filter_map(|entry| entry.entry);
+        let entries =
+            entries.map(|bytes| althing_protocol::decode::<v1::Entry>("entry", &bytes).unwrap());
+        entries.filter(|entry| matches!(entry.kind, Some(v1::entry::Kind::Signed(_)))).count()
+    }
+}
+
+struct Grants(Arc<Realm>, SecretKey);
+
+impl Authority for Grants {
+    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
+        self.0.allow(&caller.key, need)
+    }
+
+    fn submit<'a>(
+        &'a self,
+        _: &'a Caller,
+        instructions: Vec<v1::Instruction>,
+    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
+        Box::pin(self.0.submit_as(&self.1, instructions))
+    }
+}
+
+async fn dispatch(
+    n: u8,
+    realm: &Arc<Realm>,
+    mut all: Vec<Operation>,
+    operation: &str,
+    input: Value,
+) -> Result<Value> {
+    all.extend(althing_readings::operations(realm));
+    let caller = Caller { key: key(n).public(), name: "test".into() };
+    let authority = Arc::new(Grants(Arc::clone(realm), key(n)));
+    let context = Context { caller, read: Freshness::default(), authority };
+    Registry::new(all).unwrap().dispatch(context, operation, input).await
+}
+
+async fn call_as(n: u8, node: &Arc<Spokes>, operation: &str, input: Value) -> Result<Value> {
+    dispatch(n, &node.realm, operations(node), operation, input).await
+}
+
+async fn call(node: &Arc<Spokes>, operation: &str, input: Value) -> Value {
+    call_as(FOUNDER, node, operation, input).await.unwrap()
+}
+
+async fn until_state(spoke: &Spokes, state: LinkState) -> Link {
+    until(&format!("{state:?}"), async || spoke.link().unwrap().state == state).await;
+    spoke.link().unwrap()
+}
+
+async fn receive(hub: &Spokes, body: Vec<u8>) -> Result<Vec<u8>> {
+    hub.hub().unwrap().receive(stream::iter([Ok(body)]), PATIENCE).await
+}
+
+/// The machine at the hub's address.
+struct Line {
+    address: HubAddress,
+    end: Arc<Mutex<End>>,
+}
+
+#[derive(Default)]
+struct End {
+    hub: Option<Arc<Spokes>>,
+    /// Answers with commands that are still to be lost.
+    loses: usize,
+    /// The last answer with commands.
+    kept: Option<Vec<u8>>,
+    /// Whether `kept` takes the place of each answer.
+    repeats: bool,
+}
+
+type Reply<T> = Result<T, (StatusCode, Json<Value>)>;
+
+fn refusal(error: Error) -> (StatusCode, Json<Value>) {
+    let error = json!({"kind": error.kind.name(), "message": error.message});
+    (StatusCode::BAD_REQUEST, Json(json!({ "error": error })))
+}
+
+impl Line {
+    async fn to(hub: &Arc<Spokes>) -> Self {
+        let end = Arc::new(Mutex::new(End { hub: Some(Arc::clone(hub)), ..End::default() }));
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap().to_string().parse().unwrap();
+        let router = Router::new().route(PUSH, get(Self::greet).post(Self::push));
+        tokio::spawn(axum::serve(listener, router.with_state(Arc::clone(&end))).into_future());
+        Self { address, end }
+    }
+
+    fn plug(&self, hub: Option<&Arc<Spokes>>) {
+        locked(&self.end).hub = hub.cloned();
+    }
+
+    fn hub(end: &Mutex<End>) -> Reply<Arc<Spokes>> {
+        locked(end).hub.clone().ok_or_else(|| refusal(Error::unavailable("away")))
+    }
+
+    async fn greet(State(end): State<Arc<Mutex<End>>>) -> Reply<Json<Greeting>> {
+        Ok(Json(Self::hub(&end)?.hub().unwrap().greeting()))
+    }
+
+    async fn push(State(end): State<Arc<Mutex<End>>>, body: Bytes) -> Reply<Vec<u8>> {
+        let hub = Self::hub(&end)?;
+        let answer = receive(&hub, body.into()).await.map_err(refusal)?;
+        let mut end = locked(&end);
+        if end.repeats {
+            return Ok(end.kept.clone().unwrap());
+        }
+        if !letter::open::<letter::Answer>(&answer).unwrap().content.orders.is_empty() {
+            end.kept = Some(answer.clone());
+            if end.loses > 0 {
+                end.loses -= 1;
+                return Err(refusal(Error::unavailable("lost")));
+            }
+        }
+        Ok(answer)
+    }
+}

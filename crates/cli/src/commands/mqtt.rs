@@ -1,0 +1,187 @@
+//! `althing mqtt`: the broker of the realm, and the topics that become series.
+
+use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{fields, table, time},
+    values::{self, Source},
+};
+use althing_neighbours::mqtt::{CERTIFICATES_BYTES_MAX, Input, NODE, State, Status};
+use althing_node::outputs::house::House;
+use althing_protocol::Result;
+use serde_json::json;
+use std::time::{Duration, Instant};
+
+const SHOW: &str = "query:mqtt.show.v1";
+/// `set` waits this long for the first answer of the broker.
+const CONNECT_WAIT: Duration = Duration::from_secs(15);
+const LOOK: Duration = Duration::from_millis(200);
+
+/// Send all readings to an MQTT broker and Home Assistant, and record topics as series
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Without a command, shows the broker, the state of the connection, and the inputs.
+
+Examples:
+  althing mqtt set mqtt://nas
+  althing credentials store broker --for mqtts://nas
+  althing mqtt set mqtts://nas --user althing --credential broker --ca ca.crt
+  althing mqtt add freezer/temperature zigbee2mqtt/freezer --field temperature --unit °C")]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    Set(Set),
+    /// End the connection and forget the broker; the inputs stay
+    Off,
+    Add(Add),
+    /// Remove an input; the history of its series stays
+    #[command(visible_alias = "rm")]
+    Remove {
+        /// The input, as `althing mqtt` shows it
+        #[arg(value_name = "DEVICE/NAME")]
+        name: String,
+    },
+}
+
+/// Name the broker; replaces all earlier settings
+#[derive(Debug, clap::Args)]
+struct Set {
+    /// mqtt://HOST[:PORT], or mqtts://HOST[:PORT] for TLS. Each member must reach it
+    address: String,
+    /// The name of the user at the broker
+    #[arg(long)]
+    user: Option<String>,
+    /// The credential with the user's password; see `althing credentials`
+    #[arg(long, value_name = "NAME")]
+    credential: Option<String>,
+    /// Trust only the issuers in this PEM file [default: the issuers that each machine trusts]
+    #[arg(long, value_name = "FILE")]
+    ca: Option<String>,
+    /// Publish below this topic [default: althing/ and the beginning of the realm's id]
+    #[arg(long)]
+    topic: Option<String>,
+    /// The topic below which Home Assistant looks for sensors [default: homeassistant]
+    #[arg(long, value_name = "TOPIC")]
+    discovery: Option<String>,
+    /// If the connected node dies, another takes over within this time: 3s to 1h [default: 90s]
+    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+    lease: Option<Duration>,
+}
+
+/// Record the messages of a topic as the series mqtt-in/DEVICE/NAME
+#[derive(Debug, clap::Args)]
+struct Add {
+    /// The name of the input; an input of this name is replaced
+    #[arg(value_name = "DEVICE/NAME")]
+    name: String,
+    /// One topic, without wildcards
+    topic: String,
+    /// If the messages are JSON: the field with the value, such as AM2301.Temperature
+    #[arg(long)]
+    field: Option<String>,
+    /// The unit of the values
+    #[arg(long, default_value = "", hide_default_value = true)]
+    unit: String,
+    /// The time between two messages; after three such times the reading is stale [default: 1h]
+    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+    every: Option<Duration>,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let remote = context.remote().await?;
+    let (operation, input, done) = match args.command {
+        None => return show(context, &remote, remote.ask(SHOW, json!({})).await?).await,
+        Some(Command::Set(args)) => return set(context, &remote, args).await,
+        Some(Command::Off) => {
+            ("action:mqtt.off.v1", json!({}), "broker: none is set now".to_owned())
+        }
+        Some(Command::Add(Add { name, topic, field, unit, every })) => {
+            let done = format!(
+                "input {name}: added; `althing readings list {NODE}` shows its next message"
+            );
+            let interval_s = every.map(seconds);
+            let input = json!({"name": name, "topic": topic, "field": field, "unit": unit, "interval_s": interval_s});
+            ("action:mqtt.add.v1", input, done)
+        }
+        Some(Command::Remove { name }) => {
+            ("action:mqtt.remove.v1", json!({ "name": name }), format!("input {name}: removed"))
+        }
+    };
+    let index = remote.change(operation, input).await?;
+    context.out.show(&json!({ "index": index }), || done)
+}
+
+fn seconds(duration: Duration) -> u32 {
+    duration.as_secs().try_into().unwrap_or(u32::MAX)
+}
+
+async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
+    let Set { address, user, credential, ca, topic, discovery, lease } = args;
+    let ca = ca.map(|file| Source::File(file).read_text(2 * CERTIFICATES_BYTES_MAX)).transpose()?;
+    let input = json!({"address": address, "user": user, "credential": credential, "ca": ca,
+        "topic": topic, "discovery": discovery, "lease_s": lease.map(seconds)});
+    let index = remote.change("action:mqtt.set.v1", input).await?;
+    // The broker is set in any case, also for a caller who may not see its state.
+    match settled(remote).await {
+        Ok(status) => show(context, remote, status).await,
+        Err(_) => context.out.show(&json!({ "index": index }), || "broker: set".to_owned()),
+    }
+}
+
+async fn settled(remote: &Remote) -> Result<Answer<Status>> {
+    let begun = Instant::now();
+    loop {
+        let status: Answer<Status> = remote.ask(SHOW, json!({})).await?;
+        if status.state != State::Connecting || begun.elapsed() > CONNECT_WAIT {
+            return Ok(status);
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+}
+
+async fn show(context: &Context, remote: &Remote, status: Answer<Status>) -> Outcome {
+    let house: Option<House> = remote.ask_if_offered("query:house.show.v1").await?;
+    let holder = status.member.map(|id| {
+        let mut machines = house.into_iter().flat_map(|house| house.machines);
+        machines.find(|one| one.id == id).map_or_else(|| format!("member {id}"), |one| one.name)
+    });
+    context.out.show(&status, || in_words(&status, holder))
+}
+
+fn in_words(status: &Status, holder: Option<String>) -> String {
+    let state = match status.state {
+        State::Off => return "no broker; set one with `althing mqtt set mqtt://HOST`".to_owned(),
+        State::Connecting => "connecting",
+        State::Connected => "connected",
+        State::Failing => "failing",
+    };
+    let since = status.since_us.map(|us| format!(" since {}", time(us))).unwrap_or_default();
+    let (broker, trouble) = (status.broker.as_ref(), status.trouble.as_ref());
+    let lines = [
+        ("broker", broker.map(|broker| broker.address.clone())),
+        ("user", broker.and_then(|broker| broker.user.clone())),
+        ("credential", broker.and_then(|broker| broker.credential.clone())),
+        ("topic", broker.map(|broker| broker.topic.clone())),
+        ("discovery", broker.map(|broker| broker.discovery.clone())),
+        ("node", holder),
+        ("state", Some(format!("{state}{since}"))),
+        ("reason", trouble.map(|trouble| trouble.reason.clone())),
+        ("remedy", trouble.map(|trouble| trouble.remedy.clone())),
+        ("command", trouble.and_then(|trouble| trouble.command.clone())),
+    ];
+    let lines = Vec::from_iter(lines.into_iter().filter_map(|(name, text)| Some((name, text?))));
+    let inputs =
+        table(&["INPUT", "TOPIC", "FIELD", "UNIT", "EVERY"], status.inputs.iter().map(row), "");
+    format!("{}\n\n{inputs}", fields(&lines))
+}
+
+fn row((name, input): (&String, &Input)) -> Vec<String> {
+    let Input { topic, field, unit, interval_s } = input.clone();
+    let every = humantime::format_duration(Duration::from_secs(interval_s.into())).to_string();
+    vec![name.clone(), topic, field.unwrap_or_default(), unit, every]
+}

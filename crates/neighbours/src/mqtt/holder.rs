@@ -1,0 +1,154 @@
+//! The life of a member towards the broker: it waits for the lease, talks, and gives the lease up.
+
+use super::{
+    Trouble,
+    inbox::Inbox,
+    lease::{self, Lease},
+    session,
+    settings::Settings,
+    status::{self, REPORT, Report},
+};
+use crate::{neighbours::Site, stored};
+use althing_protocol::Result;
+use althing_realm::{Freshness, now_us};
+use std::{
+    convert::Infallible,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::{sync::watch, time::sleep};
+use tokio_util::sync::CancellationToken;
+
+/// Between two looks at the settings, and between two reports.
+const LOOK: Duration = Duration::from_millis(500);
+/// The pause after a failure doubles, from the first of these times to the second.
+const PAUSE_MIN: Duration = Duration::from_millis(500);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+pub(crate) async fn run(site: Arc<Site>, stopping: CancellationToken) {
+    while let Some((lease, settings)) = stopping.run_until_cancelled(wait_for_lease(&site)).await {
+        tokio::select! {
+            // A node that wakes from a long sleep must see its deadline before it says a word.
+            biased;
+            error = lease.keep() => {
+                tracing::warn!(%error, "this node leaves the broker");
+                continue;
+            }
+            () = stopping.cancelled() => {}
+            () = Box::pin(hold(&site, &lease, settings)) => {}
+        }
+        lease.release().await;
+    }
+}
+
+/// Writes only if a broker is set and the lease is free. `status` tells people why no node gets the lease.
+async fn wait_for_lease(site: &Site) -> (Lease<'_>, Settings) {
+    let mut applied = site.realm.applied();
+    loop {
+        applied.mark_unchanged();
+        let is_set = match try_lease(site).await {
+            Ok(Some(taken)) => return taken,
+            Ok(None) => false,
+            Err(_) => true,
+        };
+        sleep(LOOK).await;
+        if !is_set {
+            let _ = applied.changed().await;
+        }
+    }
+}
+
+async fn try_lease(site: &Site) -> Result<Option<(Lease<'_>, Settings)>> {
+    let Some(settings) = read(site).await? else { return Ok(None) };
+    let view = site.realm.view(Freshness::Local).await?;
+    if status::obstacle(site, &view).await.is_some() {
+        return Ok(None);
+    }
+    let found = althing_realm::blocking(move || lease::find(&view)).await?;
+    Ok(Some((Lease::take(site, found, settings.broker.lease_s).await?, settings)))
+}
+
+async fn read(site: &Site) -> Result<Option<Settings>> {
+    site.capsules.look(Freshness::Local, |_, view| Settings::read(view)).await
+}
+
+/// Returns when the settings ask for another lease, or for none.
+async fn hold(site: &Site, lease: &Lease<'_>, first: Settings) {
+    let (changes, settings) = watch::channel(first);
+    let (reports, reported) = watch::channel(None);
+    let inbox = Inbox::default();
+    tokio::select! {
+        () = follow(site, lease, &changes) => {}
+        never = talk(site, &settings, &inbox, &reports) => match never {},
+        never = inbox.record(site, &settings) => match never {},
+        never = write_reports(lease, reported) => match never {},
+    }
+}
+
+async fn follow(site: &Site, lease: &Lease<'_>, changes: &watch::Sender<Settings>) {
+    let mut applied = site.realm.applied();
+    while let Ok(Some(settings)) = read(site).await {
+        if lease.ttl != Duration::from_secs(settings.broker.lease_s.into()) {
+            return;
+        }
+        changes.send_replace(settings);
+        sleep(LOOK).await;
+        let _ = applied.changed().await;
+    }
+}
+
+/// Keeps a connection to the broker that the settings name.
+async fn talk(
+    site: &Site,
+    settings: &watch::Receiver<Settings>,
+    inbox: &Inbox,
+    reports: &watch::Sender<Option<Report>>,
+) -> Infallible {
+    loop {
+        let (mut later, revision) = (settings.clone(), settings.borrow().revision);
+        let tell = |is_connected: bool, trouble: Option<Trouble>| {
+            let report = Report {
+                member: site.realm.me(),
+                revision,
+                is_connected,
+                trouble,
+                since_us: now_us(),
+            };
+            reports.send_if_modified(|last| report.replace(last));
+        };
+        let changed = async { drop(later.wait_for(|now| now.revision != revision).await) };
+        let tries = async {
+            let mut pause = PAUSE_MIN;
+            loop {
+                let begun = Instant::now();
+                let Err(trouble) =
+                    session::run(site, settings, inbox, |rest| tell(true, rest)).await;
+                tell(false, Some(trouble));
+                // A broker that drops each connection at once must not get a storm of them.
+                pause = if begun.elapsed() > PAUSE_MAX { PAUSE_MIN } else { pause };
+                sleep(pause).await;
+                pause = PAUSE_MAX.min(pause * 2);
+            }
+        };
+        tokio::select! {
+            biased;
+            () = changed => {}
+            () = tries => {}
+        }
+    }
+}
+
+/// Writes each new report into the realm, where all nodes see it.
+async fn write_reports(
+    lease: &Lease<'_>,
+    mut reported: watch::Receiver<Option<Report>>,
+) -> Infallible {
+    loop {
+        let _ = reported.changed().await;
+        let value = stored::encode(&*reported.borrow_and_update());
+        if async { lease.put(REPORT, value?).await }.await.is_err() {
+            reported.mark_changed();
+        }
+        sleep(LOOK).await;
+    }
+}

@@ -1,0 +1,198 @@
+//! Sets the broker and the inputs, and shows their state.
+
+use super::{
+    Address, Broker, Input, Status, input,
+    settings::{BROKER, Settings},
+    status,
+};
+use crate::{
+    credentials,
+    neighbours::Site,
+    stored::{self, delete_need, quoted},
+};
+use althing_capsules::{Change, Concluded, write_need};
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_protocol::{Error, Result, SYS};
+use althing_realm::{Freshness, kv};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::json;
+use std::sync::Arc;
+
+/// The holder renews three times in this time: 2,880 entries a day.
+const LEASE_S: u32 = 90;
+/// Sensors on batteries are often silent for most of an hour.
+const INTERVAL_S: u32 = 3_600;
+
+pub(crate) fn all(site: &Arc<Site>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            "query:mqtt.show.v1",
+            "Shows the MQTT broker of the realm, the inputs, and the state of the connection.",
+            GrantNeeded::new(SYS, "list at /.althing/mqtt"),
+            |_: &ShowInput| Ok(Need::new(SYS, "list").at("/.althing/mqtt")),
+            with(site, show),
+        ),
+        Operation::local_action(
+            "action:mqtt.set.v1",
+            "Names the MQTT broker that gets all readings of the realm. Replaces all earlier settings.",
+            GrantNeeded::new(SYS, "put at /.althing/mqtt/broker"),
+            |input: &SetInput| Ok(write_need(BROKER, input.sign)),
+            with(site, set),
+        )
+        .example(json!({"address": "mqtt://127.0.0.1:1883"})),
+        Operation::local_action(
+            "action:mqtt.off.v1",
+            "Ends the connection to the MQTT broker, and forgets the broker. The inputs stay.",
+            GrantNeeded::new(SYS, "delete at /.althing/mqtt/broker"),
+            |input: &OffInput| Ok(delete_need(BROKER, input.sign)),
+            with(site, off),
+        ),
+        Operation::local_action(
+            "action:mqtt.add.v1",
+            "Makes the messages of a topic the series mqtt-in/DEVICE/NAME. Replaces an input of that name.",
+            GrantNeeded::new(SYS, "put at /.althing/mqtt/inputs/NAME"),
+            |input: &AddInput| Ok(write_need(&input::key(input::short(&input.name))?, input.sign)),
+            with(site, add),
+        )
+        .example(json!({"name": "freezer/temperature", "topic": "zigbee2mqtt/freezer", "field": "temperature"})),
+        Operation::local_action(
+            "action:mqtt.remove.v1",
+            "Removes an input. The history of its series stays.",
+            GrantNeeded::new(SYS, "delete at /.althing/mqtt/inputs/NAME"),
+            |input: &RemoveInput| Ok(delete_need(&input::key(input::short(&input.name))?, input.sign)),
+            with(site, remove),
+        )
+        .example(json!({"name": "freezer/temperature"})),
+    ]
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ShowInput {}
+
+/// A broker.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SetInput {
+    /// `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS.
+    address: String,
+    /// The name of the user at the broker.
+    user: Option<String>,
+    /// The credential with the user's password. It must be stored for `address`.
+    credential: Option<String>,
+    /// The certificates of the issuers to trust, in PEM. Default: those of each machine.
+    ca: Option<String>,
+    /// The base topic. Default: `althing/` and the first eight digits of the realm's id.
+    topic: Option<String>,
+    /// The topic below which Home Assistant looks for sensors. Default: `homeassistant`.
+    discovery: Option<String>,
+    /// If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90.
+    lease_s: Option<u32>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+/// The signer of the change.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct OffInput {
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+/// A topic, and the series that it becomes.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct AddInput {
+    /// `DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`.
+    name: String,
+    /// One topic, without wildcards.
+    topic: String,
+    /// If the messages are JSON: the field with the value. Dots lead into objects and arrays.
+    field: Option<String>,
+    /// The unit of the values.
+    #[serde(default)]
+    unit: String,
+    /// The time between two messages, in seconds. Default: 3600.
+    interval_s: Option<u32>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+/// An input.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RemoveInput {
+    /// `DEVICE/NAME`.
+    name: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn show(site: Arc<Site>, context: Context, _: ShowInput) -> Result<Status> {
+    status::read(&site, context.read).await
+}
+
+async fn set(site: Arc<Site>, context: Context, input: SetInput) -> Result<Concluded> {
+    let SetInput { address, user, credential, ca, topic, discovery, lease_s, sign } = input;
+    let address: Address = address.parse()?;
+    let broker = Broker {
+        address: address.to_string(),
+        user,
+        credential,
+        ca,
+        // Two realms at one broker must not share the topic of their last wills.
+        topic: topic.unwrap_or_else(|| format!("althing/{:.8}", site.realm.id().to_string())),
+        discovery: discovery.unwrap_or_else(|| "homeassistant".into()),
+        lease_s: lease_s.unwrap_or(LEASE_S),
+    };
+    broker.check()?;
+    if let Some(name) = &broker.credential {
+        credentials::password(&site.capsules, name, &address).await?;
+    }
+    let inputs = site.capsules.look(Freshness::Linearizable, |_, view| input::read(view)).await?;
+    inputs.iter().try_for_each(|(name, input)| check_is_no_loop(&broker, name, input))?;
+    let change = Change::default().put(BROKER, stored::encode(&broker)?);
+    site.capsules.conclude(&context, change, sign).await
+}
+
+fn check_is_no_loop(broker: &Broker, name: &str, input: &Input) -> Result<()> {
+    if !broker.is_own(&input.topic) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "input {name}: the realm itself publishes below {}, so values would circle; choose another topic",
+        quoted(&broker.topic)
+    )))
+}
+
+async fn off(site: Arc<Site>, context: Context, input: OffInput) -> Result<Concluded> {
+    site.capsules.conclude(&context, Change::default().delete(BROKER), input.sign).await
+}
+
+async fn add(site: Arc<Site>, context: Context, input: AddInput) -> Result<Concluded> {
+    let AddInput { name, topic, field, unit, interval_s, sign } = input;
+    let name = input::short(&name);
+    let input = Input { topic, field, unit, interval_s: interval_s.unwrap_or(INTERVAL_S) };
+    input.check(name)?;
+    let Settings { broker, inputs, .. } = Settings::now(&site).await?;
+    check_is_no_loop(&broker, name, &input)?;
+    input::check_room(&inputs, name)?;
+    let change = Change::default().put(&input::key(name)?, stored::encode(&input)?);
+    site.capsules.conclude(&context, change, sign).await
+}
+
+async fn remove(site: Arc<Site>, context: Context, input: RemoveInput) -> Result<Concluded> {
+    let (key, name) = (input::key(input::short(&input.name))?, input.name);
+    let change = site.capsules.look(Freshness::Linearizable, move |_, view| {
+        kv::get(view, &key)?.map(|_| Change::default().delete(&key)).ok_or_else(|| {
+            Error::not_found(format!("input {name}: does not exist; `althing mqtt` shows all"))
+        })
+    });
+    site.capsules.conclude(&context, change.await?, input.sign).await
+}

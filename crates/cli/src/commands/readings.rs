@@ -18,6 +18,7 @@ use std::{
 };
 
 pub(super) mod csv;
+mod import;
 
 /// How often `watch` asks.
 const WATCH_PAUSE: Duration = Duration::from_secs(1);
@@ -34,12 +35,14 @@ Examples:
   althing readings get kitchen/bme680/temperature
   althing readings watch
   althing readings export --csv kitchen/bme680/temperature --from 7d > kitchen.csv
+  althing readings import logger.csv --dry-run
   althing readings keep --raw 14 --minutes forever")]
 pub(crate) enum Command {
     List(List),
     Get(Get),
     Watch(Watch),
     Export(Export),
+    Import(import::Args),
     Keep(Keep),
 }
 
@@ -74,7 +77,7 @@ pub(crate) struct Export {
     /// Print CSV for a spreadsheet
     #[arg(long)]
     csv: bool,
-    /// The beginning: a time like 2026-09-21T14:00:00Z, or so long ago, like 7d
+    /// The beginning: a time in UTC like 2026-09-21T14:00:00Z or 2026-09-21, or so long ago, like 7d
     #[arg(long, value_name = "TIME", default_value = "1d", value_parser = moment)]
     from: u64,
     /// The end, likewise
@@ -117,7 +120,9 @@ fn days(text: &str) -> std::result::Result<Days, String> {
 fn moment(text: &str) -> std::result::Result<u64, String> {
     let time = match humantime::parse_duration(text) {
         Ok(ago) => SystemTime::now().checked_sub(ago),
-        Err(_) => humantime::parse_rfc3339_weak(text).ok(),
+        Err(_) => [text, &format!("{text}T00:00:00Z")]
+            .into_iter()
+            .find_map(|time| humantime::parse_rfc3339_weak(time).ok()),
     };
     let since = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
     let us = since.and_then(|since| u64::try_from(since.as_micros()).ok());
@@ -125,13 +130,14 @@ fn moment(text: &str) -> std::result::Result<u64, String> {
 }
 
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
-    let remote = context.remote().await?;
+    let remote = context.remote();
     match command {
-        Command::List(args) => list(context, &remote, args).await,
-        Command::Get(args) => get(context, &remote, args).await,
-        Command::Watch(args) => watch(context, &remote, args).await,
-        Command::Export(args) => export(context, &remote, args).await,
-        Command::Keep(args) => keep(context, &remote, args).await,
+        Command::List(args) => list(context, &remote.await?, args).await,
+        Command::Get(args) => get(context, &remote.await?, args).await,
+        Command::Watch(args) => watch(context, &remote.await?, args).await,
+        Command::Export(args) => export(context, &remote.await?, args).await,
+        Command::Import(args) => import::run(context, args).await,
+        Command::Keep(args) => keep(context, &remote.await?, args).await,
     }
 }
 
@@ -229,16 +235,20 @@ async fn export(context: &Context, remote: &Remote, args: Export) -> Outcome {
             from_us = to_us;
         }
         if is_empty {
-            check_series(remote, series).await?;
+            check_series(context, remote, series).await?;
         }
     }
     Ok(())
 }
 
 /// Tells a series without values in this time from one that there never was.
-async fn check_series(remote: &Remote, series: &str) -> Outcome {
+async fn check_series(context: &Context, remote: &Remote, series: &str) -> Outcome {
     let known = read(remote, None).await?;
-    if known.readings.iter().any(|reading| reading.series == series) {
+    if let Some(reading) = known.readings.iter().find(|reading| reading.series == series) {
+        let newest = output::time(reading.time_us);
+        context.out.note(&format!(
+            "{series} has no values between --from and --to; its newest is of {newest}"
+        ));
         return Ok(());
     }
     let text =

@@ -14,13 +14,15 @@ pub(super) fn line(time_us: u64, series: &str, values: [f64; 3], unit: &str) -> 
 
 /// A text as a cell. One that looks like a formula gets a sign before it, so that no spreadsheet runs it.
 pub(crate) fn cell(text: &str) -> String {
-    let is_formula =
-        text.trim_start().starts_with(['=', '+', '-', '@']) || text.starts_with(['\t', '\r']);
-    let guard = if is_formula { "'" } else { "" };
+    let guard = if looks_like_formula(text) { "'" } else { "" };
     match text.contains([',', ';', '"', '\n', '\r', '\t']) {
         true => format!("\"{guard}{}\"", text.replace('"', "\"\"")),
         false => format!("{guard}{text}"),
     }
+}
+
+pub(super) fn looks_like_formula(text: &str) -> bool {
+    text.trim_start().starts_with(['=', '+', '-', '@']) || text.starts_with(['\t', '\r'])
 }
 
 #[cfg(test)]

@@ -1,0 +1,68 @@
+//! Cuts series into requests of `action:readings.import.v1`, and sends them.
+
+use super::series::{Series, Value, hours};
+use crate::context::Context;
+use althing_node::outputs::readings::Imported;
+use althing_protocol::{Error, Result};
+use indicatif::ProgressBar;
+use serde_json::json;
+
+/// Values of a request, unless a single hour has more.
+const VALUES_USUAL: usize = 10_000;
+const HOURS_MAX: usize = 200;
+
+pub(super) async fn all(context: &Context, series: &[Series]) -> Result<Imported> {
+    let remote = context.remote().await?;
+    let bar = ProgressBar::new(series.iter().map(|series| series.values.len() as u64).sum());
+    let mut sum = Imported::default();
+    for series in series {
+        let (means, points) = series.values.split_at(series.means());
+        let requests = parts(means).into_iter().map(|part| (part, true));
+        let interval_us = series.interval_us();
+        for (part, are_means) in requests.chain(parts(points).into_iter().map(|part| (part, false)))
+        {
+            let ranges: Vec<_> = part.iter().map(|value| value.range).collect();
+            let input = json!({
+                "series": series.name, "unit": series.unit, "interval_us": interval_us,
+                "times_us": part.iter().map(|value| value.time_us).collect::<Vec<_>>(),
+                "values": part.iter().map(|value| value.mean).collect::<Vec<_>>(),
+                "ranges": are_means.then_some(ranges),
+            });
+            let imported = remote.ask::<Imported>("action:readings.import.v1", input).await;
+            let imported = imported.map_err(|error| cut_short(error, sum))?;
+            sum = Imported { added: sum.added + imported.added, known: sum.known + imported.known };
+            bar.inc(part.len() as u64);
+        }
+    }
+    bar.finish_and_clear();
+    Ok(sum)
+}
+
+fn cut_short(error: Error, Imported { added, .. }: Imported) -> Error {
+    if added == 0 {
+        return error;
+    }
+    let message = format!(
+        "{}; {added} values are imported, and the same command adds the rest",
+        error.message
+    );
+    Error { message, ..error }
+}
+
+/// Whole hours of `values`, as many as a request takes.
+fn parts(mut values: &[Value]) -> Vec<&[Value]> {
+    let mut parts = Vec::new();
+    while !values.is_empty() {
+        let mut count = 0;
+        for hour in hours(values).take(HOURS_MAX) {
+            if count > 0 && count + hour.len() > VALUES_USUAL {
+                break;
+            }
+            count += hour.len();
+        }
+        let (part, rest) = values.split_at(count);
+        parts.push(part);
+        values = rest;
+    }
+    parts
+}

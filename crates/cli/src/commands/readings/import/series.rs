@@ -1,0 +1,120 @@
+//! A series that was read from a file.
+
+use super::{columns, quoted};
+use crate::output;
+
+const MINUTE_US: u64 = 60_000_000;
+const HOUR_US: u64 = 60 * MINUTE_US;
+/// Limits of the realm. They are checked here too, so that no import ends half done.
+const HOUR_VALUES_MAX: usize = 36_000;
+const UNIT_BYTES_MAX: usize = 16;
+
+/// Values of one unit. If a series changes its unit, it is there once for each unit.
+#[derive(Debug, PartialEq)]
+pub(super) struct Series {
+    pub(super) column: String,
+    pub(super) name: String,
+    pub(super) unit: String,
+    /// In order of time.
+    pub(super) values: Vec<Value>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) struct Value {
+    pub(super) time_us: u64,
+    pub(super) mean: f64,
+    /// The least and the greatest value.
+    pub(super) range: [f64; 2],
+}
+
+impl Value {
+    fn is_mean(&self) -> bool {
+        self.range != [self.mean; 2]
+    }
+}
+
+impl Series {
+    /// Whether the user may mean this series by `name`.
+    pub(super) fn is_called(&self, name: &str) -> bool {
+        let last = self.name.rsplit('/').next();
+        [&self.column, &self.name].iter().any(|own| own.eq_ignore_ascii_case(name))
+            || last == Some(&columns::plain(name))
+    }
+
+    /// Sorts the values, and checks them against the limits of the realm.
+    pub(super) fn settle(&mut self, notes: &mut Vec<String>) -> Result<(), String> {
+        let column = quoted(&self.column);
+        if self.unit.len() > UNIT_BYTES_MAX || self.unit.contains(char::is_control) {
+            return Err(format!(
+                "{column} has the unit {}, but a unit has at most {UNIT_BYTES_MAX} bytes of plain text; give \
+                 --unit {}=UNIT",
+                quoted(&self.unit),
+                self.name
+            ));
+        }
+        self.values.sort_by_key(|value| value.time_us);
+        self.values.dedup();
+        let count = self.values.len();
+        self.values.dedup_by_key(|value| value.time_us);
+        if let twins @ 1.. = count - self.values.len() {
+            let twins = output::counted(twins as u64, "value");
+            notes.push(format!(
+                "{column} has different values for one time; the first counts, {twins} left out"
+            ));
+        }
+        if self.values[self.means()..].iter().any(Value::is_mean) {
+            notes.push(format!(
+                "{column} has means of less than a minute; their min and max are left out"
+            ));
+        }
+        match hours(&self.values).find(|hour| hour.len() > HOUR_VALUES_MAX) {
+            Some(hour) => Err(format!(
+                "{column} has more than {HOUR_VALUES_MAX} values in the hour of {}; keep ten a second at most",
+                output::time(hour[0].time_us)
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// The number of values at the beginning that are means of minutes or hours. An export has them for the
+    /// time whose measured values have expired.
+    pub(super) fn means(&self) -> usize {
+        let is_whole =
+            |hour: &&[Value]| hour.iter().all(|value| value.time_us.is_multiple_of(MINUTE_US));
+        let (mut seen, mut means) = (0, 0);
+        for hour in hours(&self.values).take_while(is_whole) {
+            seen += hour.len();
+            if hour.iter().any(Value::is_mean) {
+                means = seen;
+            }
+        }
+        means
+    }
+
+    /// The usual time between two values.
+    pub(super) fn interval_us(&self) -> u64 {
+        let mut steps: Vec<_> =
+            self.values.windows(2).map(|two| two[1].time_us - two[0].time_us).collect();
+        match steps.len() {
+            0 => HOUR_US,
+            count => *steps.select_nth_unstable(count / 2).1,
+        }
+    }
+
+    /// The first and the last time.
+    pub(super) fn span(&self) -> (u64, u64) {
+        let time = |value: Option<&Value>| value.map_or(0, |value| value.time_us);
+        (time(self.values.first()), time(self.values.last()))
+    }
+
+    /// The least and the greatest value.
+    pub(super) fn extremes(&self) -> (f64, f64) {
+        let ranges = self.values.iter().map(|value| value.range);
+        ranges.fold((f64::MAX, f64::MIN), |(min, max), [low, high]| (min.min(low), max.max(high)))
+    }
+}
+
+/// The values of each hour.
+pub(super) fn hours(values: &[Value]) -> impl Iterator<Item = &[Value]> {
+    values.chunk_by(|a, b| a.time_us / HOUR_US == b.time_us / HOUR_US)
+}

@@ -1,0 +1,143 @@
+//! The writes of an import.
+
+use super::{Imported, REASON, VALUES_MAX, Values};
+use crate::chart::both;
+use crate::cycle;
+use crate::draft::{Draft, replace_hour};
+use crate::measurement::{Measurement, Quality};
+use crate::newest::{Newest, Reading};
+use crate::run::{self, Item, Point, Row, Run};
+use crate::series::{HOUR_US, Level, Series};
+use crate::store::{self, Write};
+use althing_protocol::{Error, Result};
+use althing_state::View;
+use std::collections::BTreeSet;
+use std::ops::ControlFlow;
+
+/// An exported file has times in milliseconds, and the history has them in microseconds.
+const SAME_US: u64 = 1_000;
+
+pub(super) fn plan(view: &View, values: &Values) -> Result<(Vec<Write>, Imported)> {
+    let open = open_times(view, &values.series)?;
+    let (mut draft, mut added) = (Draft::new(view.clone()), 0);
+    for rows in values.rows.chunk_by(|a, b| a.time_us / HOUR_US == b.time_us / HOUR_US) {
+        let hour = Hour::read(view, &values.series, rows[0].time_us, &open)?;
+        added += match values.are_means {
+            true => hour.add_means(&mut draft, values, rows)?,
+            false => hour.add_points(&mut draft, values, rows)?,
+        };
+    }
+    let mut writes = Vec::new();
+    // The finest values first. If the import is cut short, the next one makes the means of them.
+    for write in draft.writes().into_iter().rev() {
+        if store::get(view, &write.key)?.map(|stored| stored.value) != write.value {
+            writes.push(write);
+        }
+    }
+    writes.extend(newest(view, values)?);
+    Ok((writes, Imported { added: added as u64, known: (values.rows.len() - added) as u64 }))
+}
+
+/// One hour of a series, as the history has it.
+struct Hour {
+    begin_us: u64,
+    measured: Vec<Run<Point>>,
+    /// The milliseconds that have a measured value.
+    taken: BTreeSet<u64>,
+    has_mean: bool,
+}
+
+impl Hour {
+    fn read(view: &View, series: &Series, time_us: u64, open: &BTreeSet<u64>) -> Result<Self> {
+        let begin_us = time_us / HOUR_US * HOUR_US;
+        let measured = runs::<Point>(view, &Level::Raw.key(series, begin_us))?;
+        let times = measured.iter().flat_map(|run| &run.items).map(|point| point.time_us);
+        let times = times.chain(open.range(begin_us..begin_us + HOUR_US).copied());
+        let taken = times.map(|time_us| time_us / SAME_US).collect();
+        let means = runs::<Row>(view, &Level::Hour.key(series, begin_us))?;
+        let has_mean = means.iter().flat_map(|run| &run.items).any(|row| row.time_us == begin_us);
+        Ok(Self { begin_us, measured, taken, has_mean })
+    }
+
+    /// The number of values that are new.
+    fn add_points(self, draft: &mut Draft<View>, values: &Values, rows: &[Row]) -> Result<usize> {
+        // The means of the hour would be made anew, without the measured values that have expired.
+        if self.has_mean && self.measured.is_empty() {
+            return Ok(0);
+        }
+        let new = rows.iter().filter(|row| !self.taken.contains(&(row.time_us / SAME_US)));
+        let items: Vec<_> =
+            new.map(|row| Point { time_us: row.time_us, value: row.mean }).collect();
+        let added = items.len();
+        if added > 0 && added + self.taken.len() > VALUES_MAX {
+            return Err(Error::exhausted(format!(
+                "import into {}: one hour would have more than {VALUES_MAX} values; import fewer",
+                values.series
+            )));
+        }
+        let mut points = self.measured;
+        points.push(Run { head: values.head.clone(), items });
+        draft.add(&values.series, points)?;
+        Ok(added)
+    }
+
+    /// The number of values that are new.
+    fn add_means(self, draft: &mut Draft<View>, values: &Values, rows: &[Row]) -> Result<usize> {
+        let whole = rows.iter().copied().reduce(|a, b| both(&a, &b));
+        let Some(whole) = whole.filter(|_| !self.has_mean && self.taken.is_empty()) else {
+            return Ok(0);
+        };
+        let whole = [Row { time_us: self.begin_us, ..whole }];
+        for (level, items) in [(Level::Minute, rows), (Level::Hour, &whole)] {
+            let run = Run { head: values.head.clone(), items: items.to_vec() };
+            let key = level.key(&values.series, self.begin_us);
+            draft.edit(&key, |older| replace_hour(older, self.begin_us, vec![run]))?;
+        }
+        Ok(rows.len())
+    }
+}
+
+/// Damaged values count as none, as they do for a draft.
+fn runs<T: Item>(view: &View, key: &str) -> Result<Vec<Run<T>>> {
+    let stored = store::get(view, key)?;
+    Ok(stored.and_then(|stored| run::decode(&stored.value).ok()).unwrap_or_default())
+}
+
+/// The times of the values that still lie in the keys of cycles.
+fn open_times(view: &View, series: &Series) -> Result<BTreeSet<u64>> {
+    let (name, mut times) = (format!("{}/{}", series.plugin, series.name), BTreeSet::new());
+    store::each(view, &cycle::prefix(&series.node), None, |_, stored| {
+        // The node that measures drops a damaged cycle.
+        let _ = cycle::decode(&stored.value, Some(&name), |_, run| {
+            times.extend(run.items.iter().map(|point| point.time_us));
+        });
+        Ok(ControlFlow::Continue(()))
+    })?;
+    Ok(times)
+}
+
+/// Lists and the page find a series by its newest reading. The reading of a sensor stays.
+fn newest(view: &View, Values { series, head, rows, .. }: &Values) -> Result<Option<Write>> {
+    let Some(last) = rows.last() else { return Ok(None) };
+    let key = series.newest_key();
+    let stored = store::get(view, &key)?;
+    let is_older_import = |value: &[u8]| {
+        let reading = Newest::parse(value).map(|newest| Reading::new(series.clone(), newest, 0));
+        reading.is_some_and(|old| old.is_imported() && old.time_us < last.time_us)
+    };
+    if stored.as_ref().is_some_and(|stored| !is_older_import(&stored.value)) {
+        return Ok(None);
+    }
+    let measured = Measurement {
+        plugin: series.plugin.clone(),
+        name: series.name.clone(),
+        value: Some(last.mean),
+        unit: head.unit.clone(),
+        quality: Quality::Uncertain(REASON.into()),
+        time_us: last.time_us,
+        interval_us: head.interval_us,
+        simulated: false,
+    };
+    let after = Some(stored.map_or(0, |stored| stored.modify));
+    Ok(Some(Write { key, value: Some(Newest::from(&measured).to_json()), after }))
+}

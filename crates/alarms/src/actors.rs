@@ -1,0 +1,239 @@
+//! Reads the actors of all alarms, and tells them things in the name of the node.
+
+use crate::access::missing_grants;
+use crate::data::{Message, State};
+use crate::shown::Hindrance;
+use althing_operations::{Authority, Caller, Context, Need, Operation};
+use althing_protocol::{Error, Kind, Result, SecretKey, actor, json::canonical_value, v1};
+use althing_realm::outputs::{
+    actors::{ActorPage, StateOutput},
+    programs::Program,
+};
+use althing_realm::{Freshness, Realm};
+use futures::future::BoxFuture;
+use prost::Message as _;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use std::{collections::BTreeMap, sync::Arc};
+use tokio::sync::Mutex;
+
+/// The id of the shipped program.
+pub(crate) const PROGRAM: &str = "alarm";
+/// The description in its manifest. Each machine builds another image, so no hash tells the program.
+pub(crate) const DESCRIPTION: &str = "Keeps the alarms that people set on readings";
+/// The command that deploys the program.
+pub const INSTALL: &str = "althing packages install alarm";
+/// The actor of the alarm NAME has this id, a slash, and NAME.
+pub(crate) const UNDER: &str = ".althing/alarms";
+/// Alarms of a realm, with the removed ones that still owe a notice.
+pub(crate) const ALARMS_MAX: usize = 256;
+
+const LIST: &str = "query:actor.list.v1";
+const STATE: &str = "query:actor.state.v1";
+const SHOW_PROGRAM: &str = "query:program.show.v1";
+
+/// All alarms at one entry of the log.
+#[derive(Default)]
+pub(crate) struct Roster {
+    index: u64,
+    /// Why the program cannot run alarms.
+    pub(crate) unfit: Option<Hindrance>,
+    pub(crate) alarms: BTreeMap<String, Kept>,
+}
+
+/// The actor of one alarm.
+#[derive(Clone)]
+pub(crate) struct Kept {
+    hash: String,
+    /// False if its removal has begun.
+    pub(crate) runs: bool,
+    /// None if the actor does not run, or another program made its state.
+    pub(crate) state: Option<Arc<State>>,
+}
+
+impl Roster {
+    pub(crate) fn state(&self, name: &str) -> Option<&Arc<State>> {
+        self.alarms.get(name)?.state.as_ref()
+    }
+
+    pub(crate) fn states(&self) -> impl Iterator<Item = (&String, &Arc<State>)> {
+        self.alarms.iter().filter_map(|(name, kept)| Some((name, kept.state.as_ref()?)))
+    }
+}
+
+pub(crate) struct Actors {
+    pub(crate) realm: Arc<Realm>,
+    secret: SecretKey,
+    /// The realm shows actors and programs only through its queries.
+    queries: Vec<Operation>,
+    last: Mutex<Option<Arc<Roster>>>,
+}
+
+impl Actors {
+    pub(crate) fn new(realm: Arc<Realm>, secret: SecretKey) -> Self {
+        let mut queries = realm.operations();
+        queries.retain(|it| [LIST, STATE, SHOW_PROGRAM].contains(&it.descriptor().name.as_str()));
+        Self { realm, secret, queries, last: Mutex::default() }
+    }
+
+    /// The time by the log's clock, which the timers follow.
+    pub(crate) fn now_ms(&self) -> Result<u64> {
+        Ok(self.realm.grants()?.1 / 1_000)
+    }
+
+    /// Why no alarm can work, if that is so.
+    pub(crate) fn hindrance(&self, roster: &Roster) -> Option<Hindrance> {
+        let lacks = missing_grants(&self.realm, &self.secret.public()).pop();
+        let reason = "the realm lacks the grant by which its nodes keep alarms";
+        lacks.map(|command| Hindrance::new(reason, command)).or_else(|| roster.unfit.clone())
+    }
+
+    /// All alarms. Only the states that have changed since the last call are read.
+    pub(crate) async fn roster(&self, read: Freshness) -> Result<Arc<Roster>> {
+        let index = self.realm.view(read).await?.applied().index;
+        let mut last = self.last.lock().await;
+        if let Some(roster) = last.as_ref().filter(|roster| roster.index >= index) {
+            return Ok(Arc::clone(roster));
+        }
+        let mut roster = Roster { index, unfit: self.unfit().await?, alarms: BTreeMap::new() };
+        // Two nodes may each set the last alarm that has room.
+        let input = json!({"program": PROGRAM, "under": UNDER, "limit": 2 * ALARMS_MAX});
+        for info in self.ask::<ActorPage>(LIST, input).await?.actors {
+            let Some(name) = info.actor.strip_prefix(&id("")) else { continue };
+            let (hash, runs) = (info.state_hash, info.status == "running");
+            let kept = match last.as_ref().and_then(|last| last.alarms.get(name)) {
+                _ if !runs => Kept { hash, runs, state: None },
+                Some(known) if known.runs && known.hash == hash => known.clone(),
+                _ => self.read(name).await?,
+            };
+            roster.alarms.insert(name.to_owned(), kept);
+        }
+        if roster.alarms.values().any(|kept| kept.runs && kept.state.is_none()) {
+            let reason = "the program alarm keeps states that this version of althing cannot read";
+            roster.unfit.get_or_insert(Hindrance::new(reason, format!("{INSTALL} --replace")));
+        }
+        Ok(Arc::clone(last.insert(Arc::new(roster))))
+    }
+
+    async fn read(&self, name: &str) -> Result<Kept> {
+        match self.ask::<StateOutput>(STATE, json!({"actor": id(name)})).await {
+            Ok(StateOutput { hash, state, .. }) => {
+                let state = state.and_then(|state| serde_json::from_value(state).ok());
+                Ok(Kept { hash, runs: true, state: state.map(Arc::new) })
+            }
+            // An entry after the list has removed the actor.
+            Err(error) if matches!(error.kind, Kind::NotFound | Kind::Conflict) => {
+                Ok(Kept { hash: String::new(), runs: false, state: None })
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn unfit(&self) -> Result<Option<Hindrance>> {
+        let program = match self.ask::<Program>(SHOW_PROGRAM, json!({"program": PROGRAM})).await {
+            Err(error) if error.kind == Kind::NotFound => {
+                return Ok(Some(Hindrance::new("the realm lacks the program alarm", INSTALL)));
+            }
+            program => program?,
+        };
+        let image = program.active.as_ref().or(program.staged.as_ref());
+        let is_ours =
+            image.is_some_and(|it| it.kind == "actor" && it.manifest.description == DESCRIPTION);
+        let replace = format!("{INSTALL} --replace");
+        Ok(if !is_ours {
+            let reason = "another program has the name alarm; first deploy that one under another name, with \
+                          `althing deploy --as`, and remove it";
+            Some(Hindrance::new(reason, replace))
+        } else if program.active.is_none() {
+            Some(Hindrance::new("the program alarm is staged, but not active", replace))
+        } else {
+            program
+                .disabled
+                .map(|_| Hindrance::new("the program alarm is disabled", "althing enable alarm"))
+        })
+    }
+
+    async fn ask<T: DeserializeOwned>(&self, name: &str, input: Value) -> Result<T> {
+        let query = self.queries.iter().find(|query| query.descriptor().name == name);
+        let query = query.ok_or_else(|| Error::internal(format!("{name}: the realm lacks it")))?;
+        let caller = Caller { key: self.secret.public(), name: "alarms".into() };
+        let context = Context { caller, read: Freshness::Local, authority: Arc::new(OwnState) };
+        serde_json::from_value(query.run(context, input).await?)
+            .map_err(|error| Error::internal(format!("output of {name}: {error}")))
+    }
+
+    /// Delivers `message`, and waits until the actor has taken it.
+    pub(crate) async fn tell(&self, name: &str, message: &Message) -> Result<()> {
+        self.submit(vec![actor::request(id(name), encode(message)?)]).await.map(drop)
+    }
+
+    /// Makes the actor and delivers `message` in one entry, so no reader sees an alarm without a rule.
+    pub(crate) async fn spawn(&self, name: &str, message: &Message) -> Result<()> {
+        let request = actor::request(id(name), encode(message)?);
+        self.submit(vec![actor::spawn(id(name), PROGRAM), request]).await.map(drop)
+    }
+
+    /// Has the realm send `due` at `due_ms`. The timer replaces the timer of an earlier wait.
+    pub(crate) async fn set_timer(&self, name: &str, due_ms: u64) -> Result<()> {
+        let timer = v1::ActorSendAt {
+            actor: id(name),
+            timer: "due".into(),
+            at_us: due_ms.saturating_mul(1_000),
+            message: encode(&Message::Due { at_ms: due_ms })?,
+        };
+        self.submit(vec![actor::send_at(&timer)]).await.map(drop)
+    }
+
+    /// Deletes the actor with its history. A long history takes several entries.
+    pub(crate) async fn delete(&self, name: &str, runs: bool) -> Result<()> {
+        let mut stop = runs.then(|| actor::stop(id(name)));
+        loop {
+            let instructions = stop.take().into_iter().chain([actor::remove(id(name))]).collect();
+            let output = match self.submit(instructions).await {
+                Err(error) if error.kind == Kind::NotFound => return Ok(()),
+                output => output?,
+            };
+            if !v1::ActorRemoved::decode(output.as_slice()).is_ok_and(|removed| removed.more) {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Gives the output of the last instruction, or the first failure.
+    async fn submit(&self, instructions: Vec<v1::Instruction>) -> Result<Vec<u8>> {
+        let mut last = Vec::new();
+        for outcome in self.realm.submit_as(&self.secret, instructions).await? {
+            match outcome.result {
+                Some(v1::outcome::Result::Failure(failure)) => return Err((&failure).into()),
+                Some(v1::outcome::Result::Output(output)) => last = output,
+                None => {}
+            }
+        }
+        Ok(last)
+    }
+}
+
+pub(crate) fn id(name: &str) -> String {
+    format!("{UNDER}/{name}")
+}
+
+fn encode(message: &Message) -> Result<Vec<u8>> {
+    canonical_value("message to an alarm", &json!(message))
+}
+
+/// A node needs no grant to read the state on its own disk. The operations of alarms check their callers.
+struct OwnState;
+
+impl Authority for OwnState {
+    fn allow(&self, _: &Caller, _: &Need) -> Result<()> {
+        Ok(())
+    }
+
+    fn submit<'a>(
+        &'a self,
+        _: &'a Caller,
+        _: Vec<v1::Instruction>,
+    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
+        Box::pin(async { Err(Error::internal("alarms: a query tried to write")) })
+    }
+}

@@ -1,0 +1,155 @@
+//! Brings notices to their receivers. Each pair of alarm and receiver has a task of its own, so a receiver that is down
+//! holds up only its own notices, and gets them in order.
+
+use crate::Alarms;
+use crate::actors::Roster;
+use crate::data::{Delivery, Fate, Firing, Message, Notice, State};
+use crate::lookout::REASON_CHARS_MAX;
+use crate::{receivers, words};
+use althing_operations::text::on_one_line;
+use althing_protocol::{Kind, Result};
+use althing_realm::Freshness;
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use tokio::{task::JoinHandle, time::sleep};
+
+/// The pause after the first failure. It doubles with each further one.
+const PAUSE: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(300);
+/// After so many failures in a row, the realm learns the reason, and a person is told.
+const FAILURES_TOLD: u32 = 3;
+/// If the rule no longer names a receiver, a notice for that receiver is tried for so long.
+const ORPHAN_MS: u64 = 3_600_000;
+
+/// The tasks, by alarm and receiver.
+#[derive(Default)]
+pub(crate) struct Couriers(BTreeMap<(String, String), JoinHandle<()>>);
+
+impl Couriers {
+    /// Starts a courier for each receiver that is owed a notice and has no courier.
+    pub(crate) fn dispatch(&mut self, alarms: &Arc<Alarms>, roster: &Roster) {
+        self.0.retain(|_, courier| !courier.is_finished());
+        for (name, state) in roster.states() {
+            for (_, _, owed) in owed(state) {
+                self.0.entry((name.clone(), owed.to.clone())).or_insert_with_key(|(name, to)| {
+                    let courier =
+                        Courier { alarms: Arc::clone(alarms), name: name.clone(), to: to.clone() };
+                    tokio::spawn(async move {
+                        if let Err(error) = courier.run().await {
+                            tracing::debug!(%error, "a notice of an alarm waits for the realm");
+                        }
+                    })
+                });
+            }
+        }
+    }
+
+    pub(crate) async fn dismiss(&mut self) {
+        self.0.values().for_each(JoinHandle::abort);
+        while let Some((_, courier)) = self.0.pop_first() {
+            // It was cancelled, or had ended.
+            let _ = courier.await;
+        }
+    }
+}
+
+/// The deliveries that an alarm owes, oldest first.
+pub(crate) fn owed(state: &State) -> impl Iterator<Item = (&Firing, &Notice, &Delivery)> {
+    let notices =
+        state.firings.iter().flat_map(|firing| firing.notices().map(move |it| (firing, it)));
+    notices.flat_map(|(firing, notice)| notice.owed().map(move |owed| (firing, notice, owed)))
+}
+
+struct Courier {
+    alarms: Arc<Alarms>,
+    name: String,
+    to: String,
+}
+
+impl Courier {
+    /// Ends when the receiver is owed nothing.
+    async fn run(&self) -> Result<()> {
+        let Self { alarms, name, to } = self;
+        let mut failures = 0;
+        loop {
+            // A deposed leader with an old state would send a beginning after the next leader sent the end.
+            let roster = alarms.actors.roster(Freshness::Linearizable).await?;
+            let Some(state) = roster.state(name) else { return Ok(()) };
+            let Some((firing, notice, owed)) = owed(state).find(|(_, _, owed)| owed.to == *to)
+            else {
+                return Ok(());
+            };
+            let body = words::body(name, firing, notice);
+            let Err(error) = receivers::send(&*alarms.receivers, to, name, &notice.id, &body).await
+            else {
+                self.record(notice, Fate::Sent, None).await;
+                failures = 0;
+                continue;
+            };
+            failures += 1;
+            let reason = on_one_line(&error.message, REASON_CHARS_MAX);
+            if is_given_up(state, notice, to, alarms.actors.now_ms()?) {
+                self.record(notice, Fate::Dropped, Some(reason)).await;
+                continue;
+            }
+            // Once for a notice: a receiver that is down for a month must not fill the history.
+            if failures >= FAILURES_TOLD && owed.reason.is_none() {
+                tracing::warn!(
+                    alarm = name,
+                    to,
+                    reason,
+                    "a notice was not delivered; the leader keeps trying"
+                );
+                self.record(notice, Fate::Owed, Some(reason)).await;
+            }
+            sleep(pause(failures)).await;
+        }
+    }
+
+    /// Tries until the actor knows, or is gone. Giving up would send the notice again.
+    async fn record(&self, notice: &Notice, fate: Fate, reason: Option<String>) {
+        let delivery = Delivery { to: self.to.clone(), fate, reason };
+        let tried = Message::Tried { id: notice.id.clone(), delivery };
+        for failures in 1.. {
+            match self.alarms.actors.tell(&self.name, &tried).await {
+                Err(error) if error.kind != Kind::NotFound => sleep(pause(failures)).await,
+                _ => return,
+            }
+        }
+    }
+}
+
+fn is_given_up(state: &State, notice: &Notice, to: &String, now_ms: u64) -> bool {
+    let is_named =
+        !state.removed && state.rule.as_ref().is_some_and(|it| it.receivers.contains(to));
+    !is_named && now_ms.saturating_sub(notice.at_ms) >= ORPHAN_MS
+}
+
+fn pause(failures: u32) -> Duration {
+    PAUSE.saturating_mul(2_u32.saturating_pow(failures - 1)).min(PAUSE_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tests::rule;
+
+    #[test]
+    fn pauses_double_up_to_five_minutes() {
+        assert_eq!(
+            [1, 2, 3, 9, 10, u32::MAX].map(|n| pause(n).as_secs()),
+            [1, 2, 4, 256, 300, 300]
+        );
+    }
+
+    #[test]
+    fn only_a_receiver_that_the_rule_no_longer_names_is_given_up() {
+        let mut state = State { rule: Some(rule(0)), ..State::default() };
+        let notice = Notice { id: String::new(), at_ms: 0, deliveries: Vec::new() };
+        let (named, former) = ("mqtt".to_owned(), "webhook:old".to_owned());
+        assert!(!is_given_up(&state, &notice, &named, u64::MAX));
+        assert!(!is_given_up(&state, &notice, &former, ORPHAN_MS - 1));
+        assert!(is_given_up(&state, &notice, &former, ORPHAN_MS));
+        state.removed = true;
+        assert!(is_given_up(&state, &notice, &named, ORPHAN_MS));
+    }
+}

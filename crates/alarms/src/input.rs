@@ -1,0 +1,173 @@
+//! The input of `action:alarm.set.v1`, and all that can be wrong with it.
+
+use crate::data::{Condition, Rule};
+use crate::receivers;
+use althing_operations::text::on_one_line;
+use althing_protocol::{Error, Result};
+use althing_readings::Series;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+pub(crate) const NAME_BYTES_MAX: usize = 64;
+pub(crate) const WEBHOOKS_MAX: usize = 4;
+/// The longest wait, and the longest calm: 31 days.
+pub(crate) const SECONDS_MAX: u64 = 31 * 86_400;
+const CALM_SECONDS: u64 = 60;
+/// Anybody with a grant may write a reading with any unit.
+pub(crate) const UNIT_CHARS_MAX: usize = 32;
+
+/// An alarm's rule. It replaces the whole rule of an alarm of this name.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SetInput {
+    /// The alarm's name: 1 to 64 of `a-z 0-9 - _`.
+    pub(crate) name: String,
+    /// The series to watch, `NODE/PLUGIN/NAME`. It must have a reading.
+    series: String,
+    /// A greater value is trouble. The unit is the present unit of the series.
+    above: Option<Limit>,
+    /// A smaller value is trouble.
+    below: Option<Limit>,
+    /// Whether a series without values is trouble.
+    #[serde(default)]
+    silent: bool,
+    /// Trouble must last so long before the alarm comes on. Default: 0.
+    #[serde(default)]
+    for_seconds: u64,
+    /// The series must be back for so long before the alarm ends. Default: 60.
+    calm_seconds: Option<u64>,
+    /// Names of up to four credentials, each with the address of a webhook.
+    #[serde(default)]
+    webhooks: Vec<String>,
+    /// Whether to publish the alarm at the realm's MQTT broker.
+    #[serde(default)]
+    mqtt: bool,
+}
+
+/// A number, or a number as a person typed it, such as `-15,5`.
+#[derive(Deserialize, JsonSchema)]
+#[serde(untagged, expecting = "a limit wants a number")]
+enum Limit {
+    Number(f64),
+    Text(String),
+}
+
+impl SetInput {
+    pub(crate) fn series(&self) -> Result<Series> {
+        self.series.parse()
+    }
+
+    /// The rule, still without the unit of its series.
+    pub(crate) fn rule(self, by: &str) -> Result<Rule> {
+        let Self { name, series, silent, for_seconds, calm_seconds, mut webhooks, mqtt, .. } = self;
+        let refused = |why: String| Err(Error::invalid(format!("alarm {name}: {why}")));
+        let (above, below) = (limit("above", self.above)?, limit("below", self.below)?);
+        if above.is_none() && below.is_none() && !silent {
+            return refused("has no condition; give above, below or silent".into());
+        }
+        if let Some((above, below)) = above.zip(below).filter(|(above, below)| above < below) {
+            return refused(format!(
+                "each value is above {above} or below {below}; swap the limits"
+            ));
+        }
+        let calm_seconds = calm_seconds.unwrap_or(CALM_SECONDS);
+        if for_seconds > SECONDS_MAX {
+            return refused(format!("a wait of {for_seconds} s is too long; the limit is 31 days"));
+        }
+        if !(1..=SECONDS_MAX).contains(&calm_seconds) {
+            return refused(format!("a calm of {calm_seconds} s is not between 1 s and 31 days"));
+        }
+        webhooks.sort();
+        webhooks.dedup();
+        if webhooks.len() > WEBHOOKS_MAX {
+            return refused(format!(
+                "has {} webhooks; the limit is {WEBHOOKS_MAX}",
+                webhooks.len()
+            ));
+        }
+        let receivers = webhooks.iter().map(|credential| receivers::webhook(credential));
+        Ok(Rule {
+            name,
+            condition: Condition { series, unit: String::new(), above, below, silent },
+            for_ms: for_seconds * 1_000,
+            calm_ms: calm_seconds * 1_000,
+            receivers: receivers.chain(mqtt.then(|| receivers::MQTT.to_owned())).collect(),
+            by: on_one_line(by, NAME_BYTES_MAX),
+        })
+    }
+}
+
+/// A name becomes a part of an actor's id, of a header and of a topic.
+pub(crate) fn check_name(name: &str) -> Result<&str> {
+    let fits = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'_';
+    if (1..=NAME_BYTES_MAX).contains(&name.len())
+        && name.bytes().all(fits)
+        && !name.starts_with('-')
+    {
+        return Ok(name);
+    }
+    Err(Error::invalid(format!(
+        "alarm {:?}: is no name; use 1 to {NAME_BYTES_MAX} of a-z 0-9 - _, such as freezer-cellar",
+        on_one_line(name, NAME_BYTES_MAX)
+    )))
+}
+
+fn limit(field: &str, limit: Option<Limit>) -> Result<Option<f64>> {
+    match limit {
+        None => Ok(None),
+        Some(Limit::Number(number)) => Ok(Some(number)),
+        Some(Limit::Text(text)) => number(&text)
+            .map(Some)
+            .map_err(|why| Error::invalid(format!("{field} {:?}: {why}", on_one_line(&text, 32)))),
+    }
+}
+
+/// Takes a decimal comma, and the minus sign and the dash of keyboards that correct the writer.
+fn number(text: &str) -> Result<f64, &'static str> {
+    let text = text.trim().replace(['\u{2212}', '\u{2013}'], "-");
+    if let Some((whole, rest)) = text.trim_start_matches(['-', '+']).split_once(',')
+        && (1..=3).contains(&whole.len())
+        && !whole.starts_with('0')
+        && rest.len() == 3
+    {
+        return Err(
+            "the comma may mark decimals or thousands; write a point, or leave the comma out",
+        );
+    }
+    let number = text.replace(',', ".").parse::<f64>().ok().filter(|number| number.is_finite());
+    number.ok_or("is no number; write it without a unit, such as -15 or 2.5")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::{prelude::*, test_runner::RngSeed};
+
+    #[test]
+    fn numbers_as_people_type_them() {
+        for (text, value) in
+            [("-15", -15.0), (" −15,5 ", -15.5), ("+0,125", 0.125), ("1013,250", 1013.25)]
+        {
+            assert_eq!(number(text), Ok(value), "{text}");
+        }
+        for text in ["", "-", "1,000", "1.000,5", "1,2,3", "NaN", "inf", "1e999", "-15 °C"] {
+            assert!(number(text).is_err(), "{text}");
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(6), ..ProptestConfig::default() })]
+
+        #[test]
+        fn a_comma_never_gives_another_number_than_a_point(value in -1e4..1e4_f64, digits in 0..6_usize) {
+            let text = format!("{value:.digits$}");
+            let read = number(&text.replace('.', ","));
+            prop_assert!(read == number(&text) || (read.is_err() && digits == 3));
+        }
+
+        #[test]
+        fn any_text_is_a_finite_number_or_refused(text in "[-+−,.e0-9 a-zü]{0,12}") {
+            prop_assert!(number(&text).ok().is_none_or(f64::is_finite));
+        }
+    }
+}

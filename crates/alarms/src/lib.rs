@@ -1,0 +1,92 @@
+//! Alarms that people set on readings.
+//!
+//! ```text
+//!   action:alarm.set ──── rule ────> actor .althing/alarms/NAME <── due ── a timer of the realm
+//!                                      ^        │          ^
+//!   on the leader:       trouble, back │        │ notices  │ tried
+//!   /readings/... ──> watch ──> lookout         └──> courier ──> webhook, MQTT
+//! ```
+//!
+//! The actor (`guests/alarm`) holds all that must outlive a node: the rule, the wait, and the notices. Only nodes may
+//! send to it. So the operations check the caller's grants, and the node signs.
+//!
+//! `lookout` decides which changes the actor hears of, and knows no realm. `actors` reads and tells the actors.
+
+mod access;
+mod actors;
+mod courier;
+#[path = "../../../guests/alarm/src/data.rs"]
+#[allow(unreachable_pub, dead_code, reason = "the guest exports and uses all of it")]
+mod data;
+mod input;
+mod lookout;
+mod operations;
+mod receivers;
+mod shown;
+#[cfg(test)]
+mod tests;
+mod watch;
+mod words;
+
+pub use access::{grants, missing_grants};
+pub use actors::INSTALL;
+pub use operations::operations;
+pub use receivers::Receivers;
+pub use shown::{
+    AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmState, AlarmTrial,
+    DeliveryShown, DeliveryState, Hindrance,
+};
+
+use actors::Actors;
+use althing_protocol::{Result, SecretKey};
+use althing_realm::{Freshness, Realm};
+use std::sync::{Arc, Mutex, PoisonError};
+use tokio::task::JoinHandle;
+use tokio_util::sync::CancellationToken;
+
+/// The alarms of a realm, on one node. The node watches them while it leads.
+pub struct Alarms {
+    actors: Actors,
+    receivers: Arc<dyn Receivers>,
+    /// Setting and removing take several entries each, so this node does one at a time.
+    changing: tokio::sync::Mutex<()>,
+    stopping: CancellationToken,
+    watch: Mutex<Option<JoinHandle<()>>>,
+}
+
+impl Alarms {
+    /// From now on, watches the alarms whenever this node leads. `secret` is the node's key.
+    pub fn start(realm: Arc<Realm>, secret: SecretKey, receivers: Arc<dyn Receivers>) -> Arc<Self> {
+        let alarms = Arc::new(Self {
+            actors: Actors::new(realm, secret),
+            receivers,
+            changing: tokio::sync::Mutex::default(),
+            stopping: CancellationToken::new(),
+            watch: Mutex::default(),
+        });
+        let watch = tokio::spawn(watch::run(Arc::clone(&alarms)));
+        *alarms.watch.lock().unwrap_or_else(PoisonError::into_inner) = Some(watch);
+        alarms
+    }
+
+    /// Stops at once. The future ends when no task holds the realm any more.
+    pub fn stop(&self) -> impl Future<Output = ()> + use<> {
+        self.stopping.cancel();
+        let watch = self.watch.lock().unwrap_or_else(PoisonError::into_inner).take();
+        async move {
+            if let Some(watch) = watch {
+                // A panic was logged when it happened.
+                let _ = watch.await;
+            }
+        }
+    }
+
+    /// All alarms, whoever asks.
+    ///
+    /// # Errors
+    /// `unavailable` when the realm cannot be read as fresh as `read`.
+    pub async fn list(&self, read: Freshness) -> Result<AlarmList> {
+        let roster = self.actors.roster(read).await?;
+        Ok(AlarmList::of(&roster, self.actors.hindrance(&roster)))
+    }
+}

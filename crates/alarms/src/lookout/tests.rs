@@ -1,0 +1,184 @@
+//! Hours of made-up readings, one every five seconds.
+
+use super::*;
+use crate::data::{End, Firing, Notice, Off};
+use crate::tests::rule;
+
+const SECOND_MS: u64 = 1_000;
+const HOUR_MS: u64 = 60 * MINUTE_MS;
+const INTERVAL_MS: u64 = 5 * SECOND_MS;
+
+/// A lookout, and as much of an actor as it needs.
+struct Watch {
+    lookout: Lookout,
+    state: State,
+    now_ms: u64,
+    /// The second of each message, and its cause.
+    told: Vec<(u64, Option<Cause>)>,
+}
+
+fn value(value: f64) -> Reading {
+    Reading {
+        series: "a/b/c".into(),
+        node: "a".into(),
+        plugin: "b".into(),
+        name: "c".into(),
+        value: Some(value),
+        unit: "°C".into(),
+        quality: QualityShown::Good,
+        reason: None,
+        time_us: 0,
+        interval_us: INTERVAL_MS * 1_000,
+        simulated: false,
+        stale: false,
+    }
+}
+
+fn bad() -> Reading {
+    Reading {
+        value: None,
+        quality: QualityShown::Bad,
+        reason: Some("no\nanswer".into()),
+        ..value(0.0)
+    }
+}
+
+fn stale() -> Reading {
+    Reading { stale: true, ..value(20.0) }
+}
+
+impl Watch {
+    fn new(rule: Rule) -> Self {
+        let lookout = Lookout::new(rule.condition.clone());
+        Self {
+            lookout,
+            state: State { rule: Some(rule), ..State::default() },
+            now_ms: 0,
+            told: Vec::new(),
+        }
+    }
+
+    /// The series gives `reading` for so long.
+    fn gives(&mut self, mut reading: Reading, for_ms: u64) -> &mut Self {
+        for _ in 0..for_ms / INTERVAL_MS {
+            reading.time_us = if reading.stale { 0 } else { self.now_ms * 1_000 };
+            let now = Now { watched_ms: self.now_ms, log_ms: self.now_ms };
+            if let Some(message) = self.lookout.look(&self.state, Some(&reading), now) {
+                self.take(message);
+            }
+            self.fire_if_due();
+            self.now_ms += INTERVAL_MS;
+        }
+        self
+    }
+
+    fn notice(&self) -> Notice {
+        Notice { id: String::new(), at_ms: self.now_ms, deliveries: Vec::new() }
+    }
+
+    fn take(&mut self, message: Message) {
+        let off = Off { why: End::Superseded, notice: self.notice() };
+        if let Some(last) = self.state.firings.last_mut() {
+            last.off.get_or_insert(off);
+        }
+        self.state.waiting = match message {
+            Message::Trouble { trouble, .. } => Some(trouble),
+            _ => None,
+        };
+        self.told.push((self.now_ms / SECOND_MS, self.state.waiting.as_ref().map(|it| it.cause)));
+    }
+
+    fn fire_if_due(&mut self) {
+        let is_due = self.state.due_ms().is_some_and(|due_ms| due_ms <= self.now_ms);
+        if let Some(trouble) = self.state.waiting.take_if(|_| is_due) {
+            let (condition, on) = (self.lookout.condition.clone(), self.notice());
+            self.state.firings.push(Firing {
+                id: String::new(),
+                condition,
+                trouble,
+                on,
+                off: None,
+            });
+        }
+    }
+
+    fn reason(&self) -> Option<&str> {
+        self.state.on()?.trouble.reason.as_deref()
+    }
+}
+
+#[test]
+fn the_actor_hears_only_changes_and_the_limit_itself_is_no_trouble() {
+    let mut watch = Watch::new(rule(0));
+    watch.gives(value(-15.0), MINUTE_MS).gives(value(-14.9), HOUR_MS).gives(value(-18.0), HOUR_MS);
+    assert_eq!(watch.told, [(60, Some(Cause::Above)), (3_720, None)]);
+    watch.gives(value(-31.0), MINUTE_MS);
+    assert_eq!(watch.told[2..], [(7_260, Some(Cause::Below))]);
+}
+
+#[test]
+fn a_day_of_flutter_floods_neither_history_nor_receiver() {
+    for for_ms in [0, 10 * SECOND_MS, 10 * MINUTE_MS] {
+        for half_ms in [INTERVAL_MS, 65 * SECOND_MS, 3 * MINUTE_MS, 11 * MINUTE_MS] {
+            let mut watch = Watch::new(rule(for_ms));
+            while watch.now_ms < 24 * HOUR_MS {
+                watch.gives(value(-14.9), half_ms).gives(value(-15.1), half_ms);
+            }
+            let (told, firings) = (watch.told.len(), watch.state.firings.len());
+            assert!(
+                told <= 288 && firings <= 24,
+                "{for_ms}, {half_ms}: {told} messages, {firings} firings"
+            );
+        }
+    }
+}
+
+#[test]
+fn trouble_that_was_held_back_fires_no_later() {
+    let mut watch = Watch::new(rule(10 * MINUTE_MS));
+    watch.gives(value(0.0), MINUTE_MS).gives(value(-18.0), MINUTE_MS).gives(value(0.0), HOUR_MS);
+    assert_eq!(watch.told, [(0, Some(Cause::Above)), (60, None), (420, Some(Cause::Above))]);
+    assert_eq!(watch.state.firings[0].on.at_ms, 12 * MINUTE_MS);
+}
+
+#[test]
+fn after_a_power_cut_a_sensor_has_time_to_come_back() {
+    let mut watch = Watch::new(rule(0));
+    watch.gives(stale(), MINUTE_MS).gives(bad(), MINUTE_MS).gives(value(-18.0), HOUR_MS);
+    assert_eq!(watch.told, []);
+    let mut watch = Watch::new(rule(0));
+    assert_eq!(watch.gives(stale(), HOUR_MS).told, [(125, Some(Cause::Silent))]);
+    let mut watch = Watch::new(rule(0));
+    watch.gives(Reading { interval_us: HOUR_MS * 1_000, ..stale() }, 2 * HOUR_MS);
+    assert_eq!(watch.told, [(3_720, Some(Cause::Silent))]);
+}
+
+#[test]
+fn one_failed_read_is_no_silence_and_many_are() {
+    let mut watch = Watch::new(rule(0));
+    watch
+        .gives(value(-18.0), 10 * SECOND_MS)
+        .gives(bad(), INTERVAL_MS)
+        .gives(value(-18.0), INTERVAL_MS);
+    assert_eq!(watch.gives(bad(), MINUTE_MS).told, [(30, Some(Cause::Silent))]);
+    assert_eq!(watch.reason(), Some("no\u{fffd}answer"));
+}
+
+#[test]
+fn without_silent_a_silence_neither_begins_nor_ends_an_alarm() {
+    let mut rule = rule(0);
+    rule.condition.silent = false;
+    let mut watch = Watch::new(rule);
+    watch.gives(stale(), HOUR_MS).gives(value(0.0), MINUTE_MS).gives(bad(), HOUR_MS);
+    assert_eq!(watch.told, [(3_600, Some(Cause::Above))]);
+}
+
+#[test]
+fn another_unit_is_converted_or_is_trouble() {
+    let mut rule = rule(0);
+    rule.condition.silent = false;
+    let mut watch = Watch::new(rule);
+    assert_eq!(watch.gives(Reading { unit: "°F".into(), ..value(0.0) }, HOUR_MS).told, []);
+    watch.gives(Reading { unit: "%".into(), ..value(-18.0) }, MINUTE_MS);
+    assert!(watch.reason().is_some_and(|reason| reason.contains("its unit is \"%\" now")));
+}

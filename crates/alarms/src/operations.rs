@@ -1,0 +1,246 @@
+//! The operations: set, list, show, try and remove alarms.
+
+use crate::access::MANAGE;
+use crate::actors::{ALARMS_MAX, Roster};
+use crate::data::{Message, State};
+use crate::input::{SetInput, UNIT_CHARS_MAX, check_name};
+use crate::shown::{
+    AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmTrial, DeliveryShown,
+    DeliveryState, is_finished,
+};
+use crate::{Alarms, receivers, words};
+use althing_operations::{Context, GrantNeeded, Need, Operation, text::on_one_line, with};
+use althing_protocol::{Error, Result, SYS};
+use althing_readings::Series;
+use althing_realm::{Freshness, blocking};
+use futures::future::join_all;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::json;
+use std::sync::Arc;
+
+/// The house shows the names of alarms to each caller with this grant.
+const SEE: &str = "status";
+/// An error names so many series that are near to a misspelt one.
+const NEAR_MAX: usize = 3;
+/// A series is near if it shares this part of its letters.
+const NEAR_SHARE: f64 = 0.5;
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Nothing {}
+
+/// Names an alarm.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Named {
+    /// The alarm's name.
+    name: String,
+}
+
+/// Everything that can be done with alarms.
+pub fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
+    let managing = || GrantNeeded::new(SYS, MANAGE).at("name");
+    let manage = |name: &str| Ok(Need::new(SYS, MANAGE).at(check_name(name)?));
+    let freezer = json!({"name": "freezer"});
+    vec![
+        Operation::local_action(
+            "action:alarm.set.v1",
+            "Sets an alarm on a series, or replaces its rule. Also needs the grant to see the series.",
+            managing(),
+            move |input: &SetInput| manage(&input.name),
+            with(alarms, set),
+        )
+        .example(json!({
+            "name": "freezer", "series": "kitchen/dht22/temperature", "above": -15, "silent": true,
+            "for_seconds": 600,
+        })),
+        Operation::local_action(
+            "action:alarm.try.v1",
+            "Sends a trial to each receiver of an alarm, and tells which receivers took it.",
+            managing(),
+            move |input: &Named| manage(&input.name),
+            with(alarms, send_trial),
+        )
+        .example(freezer.clone()),
+        Operation::local_action(
+            "action:alarm.remove.v1",
+            "Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices.",
+            managing(),
+            move |input: &Named| manage(&input.name),
+            with(alarms, remove),
+        )
+        .example(freezer.clone()),
+        Operation::query(
+            "query:alarm.list.v1",
+            "Lists the alarms on the series that the caller may see.",
+            GrantNeeded::new(SYS, SEE),
+            |_: &Nothing| Ok(Need::new(SYS, SEE)),
+            with(alarms, list),
+        )
+        .example(json!({})),
+        Operation::query(
+            "query:alarm.show.v1",
+            "Shows an alarm with its last notices. Also needs the grant to see its series.",
+            GrantNeeded::new(SYS, SEE),
+            |_: &Named| Ok(Need::new(SYS, SEE)),
+            with(alarms, show),
+        )
+        .example(freezer),
+    ]
+}
+
+async fn set(alarms: Arc<Alarms>, context: Context, input: SetInput) -> Result<AlarmShown> {
+    let (actors, series) = (&alarms.actors, input.series()?);
+    check_is_member(&alarms)?;
+    let mut rule = input.rule(&context.caller.name)?;
+    context.allow(&althing_readings::need(&rule.condition.series)).await?;
+    rule.condition.unit = unit(&alarms, context, series).await?;
+    for to in &rule.receivers {
+        receivers::check(&*alarms.receivers, to).await?;
+    }
+    let _changing = alarms.changing.lock().await;
+    let roster = actors.roster(Freshness::Linearizable).await?;
+    if let Some(hindrance) = actors.hindrance(&roster) {
+        return Err(hindrance.refusal());
+    }
+    let (roster, name) = (sweep(&alarms, &roster).await?, rule.name.clone());
+    let message = Message::Set { rule, at_ms: actors.now_ms()? };
+    if roster.alarms.contains_key(&name) {
+        actors.tell(&name, &message).await?;
+    } else if roster.alarms.len() < ALARMS_MAX {
+        actors.spawn(&name, &message).await?;
+    } else {
+        return Err(Error::exhausted(format!(
+            "alarm {name}: the realm has {ALARMS_MAX} alarms, which is the limit; `althing alarm remove` makes room"
+        )));
+    }
+    Ok(find(&*actors.roster(Freshness::Linearizable).await?, &name)?.1)
+}
+
+/// The present unit of `series`, which must have a reading.
+async fn unit(alarms: &Alarms, context: Context, series: Series) -> Result<String> {
+    let view = alarms.actors.realm.view(Freshness::Linearizable).await?;
+    blocking(move || {
+        if let Some(reading) = althing_readings::reading(&view, &series)? {
+            if on_one_line(&reading.unit, UNIT_CHARS_MAX) == reading.unit {
+                return Ok(reading.unit);
+            }
+            return Err(Error::invalid(format!(
+                "series {series}: its unit is no line of up to {UNIT_CHARS_MAX} characters; mend the writer of \
+                 the series"
+            )));
+        }
+        let (wanted, mut near) = (series.to_string(), Vec::new());
+        althing_readings::each_series(&view, |known| {
+            let known = known.to_string();
+            let share = strsim::normalized_damerau_levenshtein(&wanted, &known);
+            if share >= NEAR_SHARE && may_see(&context, &known) {
+                near.push((share, known));
+                near.sort_by(|a, b| b.0.total_cmp(&a.0));
+                near.truncate(NEAR_MAX);
+            }
+        })?;
+        let near: Vec<_> = near.into_iter().map(|(_, known)| known).collect();
+        let hint = if near.is_empty() { String::new() } else { format!("did you mean {}? ", near.join(" or ")) };
+        Err(Error::not_found(format!(
+            "series {series}: has no reading; {hint}`althing readings list` shows all series"
+        )))
+    })
+    .await
+}
+
+async fn remove(
+    alarms: Arc<Alarms>,
+    context: Context,
+    Named { name }: Named,
+) -> Result<AlarmRemoved> {
+    let actors = &alarms.actors;
+    check_is_member(&alarms)?;
+    let _changing = alarms.changing.lock().await;
+    let roster = actors.roster(Freshness::Linearizable).await?;
+    let kept = roster.alarms.get(&name).ok_or_else(|| unknown(&name))?;
+    // A program that is not ours gets no message.
+    if roster.unfit.is_some() || kept.state.as_ref().is_none_or(|state| state.removed) {
+        actors.delete(&name, kept.runs).await?;
+        return Ok(AlarmRemoved { owes: false });
+    }
+    let by = on_one_line(&context.caller.name, crate::input::NAME_BYTES_MAX);
+    actors.tell(&name, &Message::Remove { by, at_ms: actors.now_ms()? }).await?;
+    let roster = sweep(&alarms, &*actors.roster(Freshness::Linearizable).await?).await?;
+    Ok(AlarmRemoved { owes: roster.alarms.contains_key(&name) })
+}
+
+/// Deletes the actors of finished alarms, and gives the rest. The leader does not do this by itself: stopping an actor
+/// takes no condition, so the leader could stop an alarm that a person has just set again.
+async fn sweep(alarms: &Alarms, roster: &Roster) -> Result<Arc<Roster>> {
+    for (name, kept) in &roster.alarms {
+        if !kept.runs || kept.state.as_deref().is_some_and(is_finished) {
+            alarms.actors.delete(name, kept.runs).await?;
+        }
+    }
+    alarms.actors.roster(Freshness::Linearizable).await
+}
+
+async fn send_trial(
+    alarms: Arc<Alarms>,
+    context: Context,
+    Named { name }: Named,
+) -> Result<AlarmTrial> {
+    check_is_member(&alarms)?;
+    let roster = alarms.actors.roster(context.read).await?;
+    let rule = find(&roster, &name)?.0.rule.as_ref().ok_or_else(|| unknown(&name))?;
+    let (id, body) = words::trial(rule, alarms.actors.now_ms()?);
+    let sends =
+        rule.receivers.iter().map(|to| receivers::send(&*alarms.receivers, to, &name, &id, &body));
+    let shown = |(to, sent): (&String, Result<()>)| DeliveryShown {
+        to: to.clone(),
+        state: if sent.is_ok() { DeliveryState::Sent } else { DeliveryState::Failed },
+        reason: sent.err().map(|error| error.message),
+    };
+    let sent = join_all(sends).await;
+    Ok(AlarmTrial { deliveries: rule.receivers.iter().zip(sent).map(shown).collect() })
+}
+
+async fn list(alarms: Arc<Alarms>, context: Context, _: Nothing) -> Result<AlarmList> {
+    let mut list = alarms.list(context.read).await?;
+    list.alarms.retain(|alarm| may_see(&context, &alarm.series));
+    Ok(list)
+}
+
+async fn show(
+    alarms: Arc<Alarms>,
+    context: Context,
+    Named { name }: Named,
+) -> Result<AlarmDetails> {
+    let roster = alarms.actors.roster(context.read).await?;
+    let (state, alarm) = find(&roster, check_name(&name)?)?;
+    context.allow(&althing_readings::need(&alarm.series)).await?;
+    let mut history = Vec::new();
+    // An earlier rule may have watched another series.
+    for firing in state.firings.iter().filter(|it| may_see(&context, &it.condition.series)) {
+        history.extend(firing.notices().map(|notice| AlarmNotice::of(&name, firing, notice)));
+    }
+    history.reverse();
+    Ok(AlarmDetails { alarm, history, lost: state.lost })
+}
+
+fn find<'a>(roster: &'a Roster, name: &str) -> Result<(&'a State, AlarmShown)> {
+    let found = roster.state(name).and_then(|state| Some((&**state, AlarmShown::of(state)?)));
+    found.ok_or_else(|| unknown(name))
+}
+
+fn unknown(name: &str) -> Error {
+    Error::not_found(format!("alarm {name}: is not set; `althing alarm list` shows all alarms"))
+}
+
+fn may_see(context: &Context, series: &str) -> bool {
+    context.authority.allow(&context.caller, &althing_readings::need(series)).is_ok()
+}
+
+fn check_is_member(alarms: &Alarms) -> Result<()> {
+    match alarms.actors.realm.observes() {
+        true => Err(Error::conflict("alarms: this node only observes the realm; ask a member")),
+        false => Ok(()),
+    }
+}

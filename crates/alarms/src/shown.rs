@@ -1,0 +1,222 @@
+//! The outputs of the operations.
+
+use crate::actors::Roster;
+use crate::data::{Delivery, Fate, Firing, Notice, State};
+use crate::{courier, receivers, words};
+use althing_protocol::Error;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The alarms of a realm.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct AlarmList {
+    /// The alarms, by name.
+    pub alarms: Vec<AlarmShown>,
+    /// Present while no alarm can be set or can fire.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hindrance: Option<Hindrance>,
+    /// The number of alarms that the hindrance stops.
+    pub stalled: u64,
+}
+
+/// The reason why alarms do not work.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Hindrance {
+    /// The thing that is missing.
+    pub reason: String,
+    /// The command that mends it.
+    pub command: String,
+}
+
+/// An alarm.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AlarmShown {
+    /// Its name.
+    pub name: String,
+    /// The series that it watches.
+    pub series: String,
+    /// The unit of both limits.
+    pub unit: String,
+    /// A greater value is trouble.
+    pub above: Option<f64>,
+    /// A smaller value is trouble.
+    pub below: Option<f64>,
+    /// Whether a series without values is trouble.
+    pub silent: bool,
+    /// Trouble must last so long before the alarm comes on.
+    pub for_seconds: u64,
+    /// The series must be back for so long before the alarm ends.
+    pub calm_seconds: u64,
+    /// The credentials of the webhooks that get its notices.
+    pub webhooks: Vec<String>,
+    /// Whether the MQTT broker gets its notices.
+    pub mqtt: bool,
+    /// The rule in words.
+    pub rule: String,
+    /// The caller that set the rule.
+    pub set_by: String,
+    /// How the alarm is now.
+    pub state: AlarmState,
+    /// While it waits or is on: the trouble in words, such as `above -15 °C`.
+    pub trouble: Option<String>,
+    /// The beginning of that trouble, in microseconds since the Unix epoch.
+    pub since_us: Option<u64>,
+    /// Deliveries that have failed several times. The leader keeps trying.
+    pub failing: Vec<DeliveryShown>,
+}
+
+/// How an alarm is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum AlarmState {
+    /// There is no trouble.
+    Quiet,
+    /// There is trouble, which has not lasted long enough.
+    Waiting,
+    /// The trouble has lasted.
+    On,
+    /// A person removed the alarm, and a receiver is still owed a notice.
+    Removed,
+}
+
+/// An alarm with its history.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AlarmDetails {
+    /// The alarm.
+    pub alarm: AlarmShown,
+    /// The notices of its last firings, newest first.
+    pub history: Vec<AlarmNotice>,
+    /// Notices that made room for newer ones before each receiver had them.
+    pub lost: u64,
+}
+
+/// The beginning or the end of a firing.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AlarmNotice {
+    /// The id that receivers get.
+    pub id: String,
+    /// Its time, in microseconds since the Unix epoch.
+    pub time_us: u64,
+    /// The notice in one line.
+    pub text: String,
+    /// Its way to each receiver.
+    pub deliveries: Vec<DeliveryShown>,
+}
+
+/// The way of a notice to one receiver.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "AlarmDelivery")]
+pub struct DeliveryShown {
+    /// `mqtt` or `webhook:NAME`.
+    pub to: String,
+    /// How far the delivery is.
+    pub state: DeliveryState,
+    /// Why the receiver did not get the notice.
+    pub reason: Option<String>,
+}
+
+/// How far a delivery is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum DeliveryState {
+    /// The leader keeps trying.
+    Owed,
+    /// The receiver has acknowledged the notice.
+    Sent,
+    /// Nobody tries again.
+    Failed,
+}
+
+/// The result of a trial.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AlarmTrial {
+    /// The way to each receiver. Empty if the alarm has no receiver.
+    pub deliveries: Vec<DeliveryShown>,
+}
+
+/// The result of a removal.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AlarmRemoved {
+    /// If true, the alarm stays in the list until its receivers have its last notices.
+    pub owes: bool,
+}
+
+impl AlarmList {
+    pub(crate) fn of(roster: &Roster, hindrance: Option<Hindrance>) -> Self {
+        let alarms = roster.states().filter_map(|(_, state)| AlarmShown::of(state)).collect();
+        let live = roster.alarms.values().filter(|kept| kept.runs && hindrance.is_some());
+        let stalled = live.filter(|kept| !kept.state.as_deref().is_some_and(is_finished)).count();
+        Self { alarms, hindrance, stalled: stalled as u64 }
+    }
+}
+
+impl Hindrance {
+    pub(crate) fn new(reason: &str, command: impl Into<String>) -> Self {
+        Self { reason: reason.into(), command: command.into() }
+    }
+
+    pub(crate) fn refusal(&self) -> Error {
+        Error::conflict(format!("alarms: {}; run: {}", self.reason, self.command))
+    }
+}
+
+/// Whether the actor has no rule to watch and no notice to send.
+pub(crate) fn is_finished(state: &State) -> bool {
+    (state.removed || state.rule.is_none()) && courier::owed(state).next().is_none()
+}
+
+impl AlarmShown {
+    /// None if the alarm is finished.
+    pub(crate) fn of(state: &State) -> Option<Self> {
+        let rule = state.rule.as_ref().filter(|_| !is_finished(state))?;
+        let condition = &rule.condition;
+        let (now, trouble) = match (state.on(), &state.waiting) {
+            _ if state.removed => (AlarmState::Removed, None),
+            (Some(on), _) => (AlarmState::On, Some(&on.trouble)),
+            (None, Some(trouble)) => (AlarmState::Waiting, Some(trouble)),
+            (None, None) => (AlarmState::Quiet, None),
+        };
+        let failing = courier::owed(state).filter(|(_, _, owed)| owed.reason.is_some());
+        let webhooks = rule.receivers.iter().filter_map(|to| receivers::credential(to));
+        Some(Self {
+            name: rule.name.clone(),
+            series: condition.series.clone(),
+            unit: condition.unit.clone(),
+            above: condition.above,
+            below: condition.below,
+            silent: condition.silent,
+            for_seconds: rule.for_ms / 1_000,
+            calm_seconds: rule.calm_ms / 1_000,
+            webhooks: webhooks.map(str::to_owned).collect(),
+            mqtt: rule.receivers.iter().any(|to| to == receivers::MQTT),
+            rule: words::rule(rule),
+            set_by: rule.by.clone(),
+            state: now,
+            trouble: trouble.map(|trouble| words::cause(condition, trouble.cause)),
+            since_us: trouble.map(|trouble| trouble.since_ms.saturating_mul(1_000)),
+            failing: failing.map(|(_, _, owed)| owed.into()).collect(),
+        })
+    }
+}
+
+impl AlarmNotice {
+    pub(crate) fn of(name: &str, firing: &Firing, notice: &Notice) -> Self {
+        Self {
+            id: notice.id.clone(),
+            time_us: notice.at_ms.saturating_mul(1_000),
+            text: words::text(name, firing, notice),
+            deliveries: notice.deliveries.iter().map(DeliveryShown::from).collect(),
+        }
+    }
+}
+
+impl From<&Delivery> for DeliveryShown {
+    fn from(Delivery { to, fate, reason }: &Delivery) -> Self {
+        let state = match fate {
+            Fate::Owed => DeliveryState::Owed,
+            Fate::Sent => DeliveryState::Sent,
+            Fate::Dropped => DeliveryState::Failed,
+        };
+        Self { to: to.clone(), state, reason: reason.clone() }
+    }
+}

@@ -1,0 +1,141 @@
+//! From the rule to the last notice.
+
+use super::*;
+use crate::data::{Cause, Delivery, FIRINGS_MAX, Fate, Message, Trouble};
+use crate::lookout::REASON_CHARS_MAX;
+
+#[tokio::test]
+async fn an_alarm_waits_comes_once_and_ends_once_whoever_leads() {
+    let mut world = World::new().await;
+    let set = world.set(json!({"above": "-15,5", "for_seconds": 2, "mqtt": true})).await.unwrap();
+    assert_eq!(set["rule"], "kitchen/dht22/temperature is above -15.5 °C for 2s");
+    let begun = Instant::now();
+    world.measure(-12.25).await;
+    until("trouble", async || world.show().await.unwrap()["alarm"]["state"] != "quiet").await;
+    world.restart().await;
+    world.inbox.events("phone", 1).await;
+    assert!(begun.elapsed() >= Duration::from_millis(1_990));
+    world.shows("/history/0/deliveries/0/state", "sent").await;
+    world.shows("/history/0/deliveries/1/state", "sent").await;
+    world.restart().await;
+    world.measure(-18.0).await;
+    assert_eq!(world.inbox.events("phone", 2).await, ["on", "off"]);
+    world.inbox.events("alarms/freezer", 2).await;
+    let bodies = world.inbox.of("phone");
+    assert_eq!(bodies, world.inbox.of("alarms/freezer"));
+    let [on, off] = &bodies[..] else { panic!("{bodies:?}") };
+    assert_eq!(
+        on["text"],
+        "Alarm freezer: kitchen/dht22/temperature is above -15.5 °C (-12.25 °C)."
+    );
+    assert_eq!(off["text"], "Alarm freezer is over: kitchen/dht22/temperature is back at -18 °C.");
+    assert!(on["firing"] == off["firing"] && on["id"] != off["id"]);
+}
+
+#[tokio::test]
+async fn an_idle_realm_with_alarms_writes_nothing() {
+    let mut world = World::new().await;
+    world.set(json!({"name": "quiet", "above": 99, "silent": true})).await.unwrap();
+    world.set(json!({"above": -99})).await.unwrap();
+    world.shows("/history/0/deliveries/0/state", "sent").await;
+    let index = *world.realm.applied().borrow();
+    world.restart().await;
+    // No condition marks that nothing happens. A slow machine only makes fewer looks.
+    tokio::time::sleep(4 * crate::watch::LOOK).await;
+    assert_eq!(*world.realm.applied().borrow(), index);
+}
+
+#[tokio::test]
+async fn a_receiver_that_is_down_holds_up_no_other_and_gets_all_in_order() {
+    let world = World::new().await;
+    world.inbox.down.lock().unwrap().insert("pager");
+    world.set(json!({"webhooks": ["pager", "phone"]})).await.unwrap();
+    world.measure(0.0).await;
+    world.inbox.events("phone", 1).await;
+    world.measure(-18.0).await;
+    assert_eq!(world.inbox.events("phone", 2).await, ["on", "off"]);
+    world.shows("/alarm/failing/0/to", "webhook:pager").await;
+    let trial = world.call("action:alarm.try.v1", json!({"name": "freezer"})).await.unwrap();
+    assert_eq!([0, 1].map(|n| trial["deliveries"][n]["state"].clone()), ["failed", "sent"]);
+    world.inbox.down.lock().unwrap().clear();
+    assert_eq!(world.inbox.events("pager", 2).await, ["on", "off"]);
+    assert_eq!(world.show().await.unwrap()["alarm"]["failing"], json!([]));
+}
+
+#[tokio::test]
+async fn a_change_and_a_removal_end_an_alarm_that_is_on() {
+    let world = World::new().await;
+    world.set(json!({})).await.unwrap();
+    world.measure(0.0).await;
+    world.inbox.events("phone", 1).await;
+    assert_eq!(world.set(json!({"for_seconds": 9})).await.unwrap()["state"], "on");
+    world.set(json!({"above": -10})).await.unwrap();
+    world.inbox.events("phone", 3).await;
+    world.remove().await.unwrap();
+    assert_eq!(world.inbox.events("phone", 4).await, ["on", "off", "on", "off"]);
+    let bodies = world.inbox.of("phone");
+    assert_eq!([&bodies[1]["end"], &bodies[3]["end"]], ["changed", "removed"]);
+    until("it is gone", async || world.show().await.is_err()).await;
+    world.set(json!({"name": "other", "above": 99})).await.unwrap();
+    assert!(world.actor().await.is_err(), "the actor of a finished alarm stays");
+}
+
+#[tokio::test]
+async fn a_second_removal_drops_notices_that_nobody_takes() {
+    let world = World::new().await;
+    world.inbox.down.lock().unwrap().insert("phone");
+    world.set(json!({"above": -99})).await.unwrap();
+    world.shows("/alarm/state", "on").await;
+    assert_eq!(world.remove().await.unwrap()["owes"], true);
+    world.shows("/alarm/state", "removed").await;
+    assert_eq!(world.remove().await.unwrap()["owes"], false);
+    assert!(world.remove().await.unwrap_err().message.contains("is not set"));
+}
+
+#[tokio::test]
+async fn a_series_that_stops_is_silent_and_comes_back_with_any_number() {
+    let world = World::new().await;
+    world.set(json!({"above": null, "silent": true})).await.unwrap();
+    until("silence", async || {
+        world.write(json!({"value": 1, "interval_us": 400_000})).await;
+        let silence = world.inbox.events("phone", 1);
+        tokio::time::timeout(Duration::from_secs(5), silence).await.is_ok()
+    })
+    .await;
+    assert_eq!(world.inbox.of("phone")[0]["cause"], "silent");
+    world.measure(1.234_567_8e20).await;
+    assert_eq!(world.inbox.events("phone", 2).await, ["on", "off"]);
+}
+
+#[tokio::test]
+async fn the_largest_state_fits_the_limits_of_the_manifest() {
+    let world = World::new().await;
+    world.alarms.stop().await;
+    let long = |n: usize| n.to_string().repeat(64);
+    let (name, reason) = (long(9), Some("€".repeat(REASON_CHARS_MAX)));
+    let fields =
+        json!({"name": name, "webhooks": [long(1), long(2), long(3), long(4)], "mqtt": true});
+    world.set(fields).await.unwrap();
+    let actors = &world.alarms.actors;
+    let state = async || {
+        Arc::clone(actors.roster(Freshness::Linearizable).await.unwrap().state(&name).unwrap())
+    };
+    for at_ms in 0..=FIRINGS_MAX as u64 {
+        let trouble =
+            Trouble { cause: Cause::Silent, since_ms: 0, value: None, reason: reason.clone() };
+        let after = state().await.changes;
+        actors.tell(&name, &Message::Trouble { trouble, after, at_ms }).await.unwrap();
+        actors.tell(&name, &Message::Back { value: 0.1, after: after + 1, at_ms }).await.unwrap();
+    }
+    // Only the oldest notice of a receiver is tried, and gets a reason.
+    let oldest = state().await.firings[0].on.clone();
+    for owed in oldest.deliveries {
+        let delivery = Delivery { to: owed.to, fate: Fate::Owed, reason: reason.clone() };
+        actors.tell(&name, &Message::Tried { id: oldest.id.clone(), delivery }).await.unwrap();
+    }
+    let shown = world.call("query:alarm.show.v1", json!({"name": name})).await.unwrap();
+    assert_eq!(
+        (shown["history"].as_array().unwrap().len(), &shown["lost"]),
+        (2 * FIRINGS_MAX, &json!(2))
+    );
+}

@@ -1,0 +1,241 @@
+//! Alarms with the real actor, in a realm of one node. Webhooks and broker are a list in memory.
+#![allow(clippy::unwrap_used, clippy::expect_used)]
+
+mod life;
+mod refusals;
+
+use crate::actors::{self, DESCRIPTION};
+use crate::data::{Condition, Rule};
+use crate::{Alarms, Receivers, operations};
+use althing_operations::{Authority, Caller, Context, Need, Registry, text::encode_base64};
+use althing_protocol::{Error, Hash, Result, SecretKey, sys, v1};
+use althing_realm::{Founding, Freshness, Options, Realm, now_us};
+use futures::future::BoxFuture;
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, Mutex},
+    time::{Duration, Instant},
+};
+use tempfile::TempDir;
+
+const SERIES: &str = "kitchen/dht22/temperature";
+const GUESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests");
+const FOUNDER: u8 = 1;
+const NODE: u8 = 200;
+
+/// Above -15, below -30, or silent.
+pub(crate) fn rule(for_ms: u64) -> Rule {
+    let (series, unit) = (SERIES.into(), "°C".into());
+    let condition =
+        Condition { series, unit, above: Some(-15.0), below: Some(-30.0), silent: true };
+    let (name, by) = ("freezer".into(), "me".into());
+    Rule { name, condition, for_ms, calm_ms: 60_000, receivers: vec!["mqtt".into()], by }
+}
+
+fn key(n: u8) -> SecretKey {
+    SecretKey::from_seed(&[n; 32])
+}
+
+async fn until(what: &str, mut holds: impl AsyncFnMut() -> bool) {
+    let begun = Instant::now();
+    while !holds().await {
+        assert!(begun.elapsed() < Duration::from_secs(90), "{what}: did not come to pass");
+        tokio::time::sleep(Duration::from_millis(25)).await;
+    }
+}
+
+/// Each webhook exists, but `nowhere`.
+#[derive(Default)]
+struct Inbox {
+    got: Mutex<Vec<(String, Value)>>,
+    down: Mutex<BTreeSet<&'static str>>,
+    lacks_broker: Mutex<bool>,
+}
+
+impl Receivers for Inbox {
+    fn check_webhook<'a>(&'a self, credential: &'a str) -> BoxFuture<'a, Result<()>> {
+        let known = (credential != "nowhere").then_some(());
+        Box::pin(async move { known.ok_or_else(|| Error::not_found("credential nowhere")) })
+    }
+
+    fn check_broker(&self) -> BoxFuture<'_, Result<()>> {
+        let known = (!*self.lacks_broker.lock().unwrap()).then_some(());
+        Box::pin(async move { known.ok_or_else(|| Error::not_found("no broker")) })
+    }
+
+    fn post<'a>(
+        &'a self,
+        credential: &'a str,
+        id: &'a str,
+        body: &'a Value,
+    ) -> BoxFuture<'a, Result<()>> {
+        assert_eq!(body["id"], id);
+        self.publish(credential, body)
+    }
+
+    fn publish<'a>(&'a self, to: &'a str, body: &'a Value) -> BoxFuture<'a, Result<()>> {
+        Box::pin(async move {
+            if self.down.lock().unwrap().contains(to) {
+                return Err(Error::unavailable(format!("{to}: is down {}", "€".repeat(999))));
+            }
+            self.got.lock().unwrap().push((to.to_owned(), body.clone()));
+            Ok(())
+        })
+    }
+}
+
+impl Inbox {
+    fn of(&self, to: &str) -> Vec<Value> {
+        let got = self.got.lock().unwrap();
+        got.iter().filter(|(at, _)| at == to).map(|(_, body)| body.clone()).collect()
+    }
+
+    /// Waits until `to` has so many bodies, and gives their events.
+    async fn events(&self, to: &str, count: usize) -> Vec<String> {
+        until(&format!("{to} has {count}"), async || self.of(to).len() >= count).await;
+        self.of(to).iter().map(|body| body["event"].as_str().unwrap().to_owned()).collect()
+    }
+}
+
+struct Grants(Arc<Realm>);
+
+impl Authority for Grants {
+    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
+        self.0.allow(&caller.key, need)
+    }
+
+    fn submit<'a>(
+        &'a self,
+        _: &'a Caller,
+        all: Vec<v1::Instruction>,
+    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
+        Box::pin(async { self.0.submit_as(&key(FOUNDER), all).await })
+    }
+}
+
+struct World {
+    realm: Arc<Realm>,
+    alarms: Arc<Alarms>,
+    registry: Registry,
+    inbox: Arc<Inbox>,
+    _dir: TempDir,
+}
+
+impl World {
+    /// A realm with grant and program, and a cold freezer.
+    async fn new() -> Self {
+        let world = Self::bare(crate::grants()).await;
+        world.deploy(DESCRIPTION).await;
+        world
+    }
+
+    async fn bare(grants: Vec<v1::Grant>) -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        // Compiling the actor takes seconds, so all tests share the result.
+        std::fs::create_dir_all(format!("{GUESTS}/compiled")).unwrap();
+        std::os::unix::fs::symlink(format!("{GUESTS}/compiled"), dir.path().join("cache")).unwrap();
+        let options = Options {
+            disk_low_water_bytes: 0,
+            guest_instances_max: 16,
+            ..Options::new(dir.path())
+        };
+        let (founder, node) = (key(FOUNDER).public(), key(NODE).public());
+        Realm::create(&options, Founding { name: "test".into(), founder, node, grants }).unwrap();
+        let (realm, inbox) = (Realm::open(options).await.unwrap(), Arc::<Inbox>::default());
+        let (alarms, registry) = Self::start(&realm, &inbox);
+        let world = Self { realm, alarms, registry, inbox, _dir: dir };
+        world.measure(-18.0).await;
+        world
+    }
+
+    fn start(realm: &Arc<Realm>, inbox: &Arc<Inbox>) -> (Arc<Alarms>, Registry) {
+        let alarms = Alarms::start(Arc::clone(realm), key(NODE), Arc::<Inbox>::clone(inbox));
+        let all = operations(&alarms).into_iter().chain(realm.operations());
+        (alarms, Registry::new(all.collect()).unwrap())
+    }
+
+    /// As a new leader: it knows only the state.
+    async fn restart(&mut self) {
+        self.alarms.stop().await;
+        (self.alarms, self.registry) = Self::start(&self.realm, &self.inbox);
+    }
+
+    async fn deploy(&self, description: &str) {
+        let path = format!("{GUESTS}/alarm.wasm");
+        let image = std::fs::read(path).expect("alarm.wasm is missing: run `cargo xtask guests`");
+        let hash = Hash::of(&image).to_string();
+        let blob = json!({"hash": hash, "size": image.len(), "offset": 0, "chunk_base64": encode_base64(&image), "chunk_hash": hash});
+        self.call("action:blob.put.v1", blob).await.unwrap();
+        let manifest = json!({"description": description, "memory_bytes_max": 8 << 20});
+        let stage = json!({"program": "alarm", "image": hash, "manifest": manifest});
+        self.call("action:program.stage.v1", stage).await.unwrap();
+        let activate = json!({"program": "alarm", "image": hash});
+        until("the program runs", async || {
+            self.call("action:program.activate.v1", activate.clone()).await.is_ok()
+        })
+        .await;
+    }
+
+    async fn call(&self, operation: &str, input: Value) -> Result<Value> {
+        self.call_as(FOUNDER, operation, input).await
+    }
+
+    async fn call_as(&self, n: u8, operation: &str, input: Value) -> Result<Value> {
+        let caller = Caller { key: key(n).public(), name: "ada".into() };
+        let authority = Arc::new(Grants(Arc::clone(&self.realm)));
+        let context = Context { caller, read: Freshness::Linearizable, authority };
+        self.registry.dispatch(context, operation, input).await
+    }
+
+    async fn run(&self, instruction: v1::Instruction) {
+        let outcomes = self.realm.submit_as(&key(FOUNDER), vec![instruction]).await.unwrap();
+        assert!(matches!(outcomes[0].result, Some(v1::outcome::Result::Output(_))), "{outcomes:?}");
+    }
+
+    async fn measure(&self, value: f64) {
+        self.write(json!({"value": value})).await;
+    }
+
+    /// Writes a reading that stays fresh for hours, unless `fields` say otherwise.
+    async fn write(&self, fields: Value) {
+        let reading = json!({"unit": "°C", "quality": "good", "time_us": now_us(), "interval_us": 3_600_000_000_u64});
+        self.run(sys::put(format!("/readings/{SERIES}"), with(reading, fields).to_string())).await;
+    }
+
+    async fn set(&self, fields: Value) -> Result<Value> {
+        self.call("action:alarm.set.v1", freezer(fields)).await
+    }
+
+    async fn remove(&self) -> Result<Value> {
+        self.call("action:alarm.remove.v1", json!({"name": "freezer"})).await
+    }
+
+    async fn show(&self) -> Result<Value> {
+        self.call("query:alarm.show.v1", json!({"name": "freezer"})).await
+    }
+
+    /// Waits until the JSON of `show` has `value` at `pointer`.
+    async fn shows(&self, pointer: &str, value: &str) {
+        until(pointer, async || {
+            self.show().await.unwrap().pointer(pointer).is_some_and(|it| it == value)
+        })
+        .await;
+    }
+
+    async fn actor(&self) -> Result<Value> {
+        self.call("query:actor.state.v1", json!({"actor": actors::id("freezer")})).await
+    }
+}
+
+fn freezer(fields: Value) -> Value {
+    with(
+        json!({"name": "freezer", "series": SERIES, "above": -15, "calm_seconds": 1, "webhooks": ["phone"]}),
+        fields,
+    )
+}
+
+fn with(mut object: Value, fields: Value) -> Value {
+    object.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    object
+}

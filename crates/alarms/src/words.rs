@@ -1,0 +1,131 @@
+//! Rules and notices as people read them, and the JSON that a receiver gets.
+
+use crate::data::{Cause, Condition, End, Firing, Notice, Rule, Trouble};
+use serde_json::{Value, json};
+use std::time::{Duration, UNIX_EPOCH};
+
+/// The last time that RFC 3339 can write.
+const TIME_MS_MAX: u64 = 253_402_300_799_000;
+
+/// `kitchen/dht22/temperature is above -15 °C or silent for 10m`.
+pub(crate) fn rule(Rule { condition, for_ms, .. }: &Rule) -> String {
+    let Condition { series, above, below, silent, .. } = condition;
+    let causes = [
+        (above.is_some(), Cause::Above),
+        (below.is_some(), Cause::Below),
+        (*silent, Cause::Silent),
+    ];
+    let causes = causes.iter().filter(|(counts, _)| *counts).map(|(_, it)| cause(condition, *it));
+    let causes = causes.collect::<Vec<_>>().join(" or ");
+    match for_ms {
+        0 => format!("{series} is {causes}"),
+        ms => format!(
+            "{series} is {causes} for {}",
+            humantime::format_duration(Duration::from_millis(*ms))
+        ),
+    }
+}
+
+/// `above -15 °C`, or `silent`.
+pub(crate) fn cause(condition: &Condition, cause: Cause) -> String {
+    match limit(condition, cause) {
+        Some(limit) if cause == Cause::Above => format!("above {}", amount(limit, condition)),
+        Some(limit) => format!("below {}", amount(limit, condition)),
+        None => "silent".to_owned(),
+    }
+}
+
+fn limit(condition: &Condition, cause: Cause) -> Option<f64> {
+    match cause {
+        Cause::Above => condition.above,
+        Cause::Below => condition.below,
+        Cause::Silent => None,
+    }
+}
+
+fn amount(value: f64, condition: &Condition) -> String {
+    // Sensors and conversions leave digits such as -12.300000190734863.
+    let rounded: f64 = format!("{value:.6e}").parse().unwrap_or(value);
+    let shown = if value.abs() < 1e7 { rounded } else { value.round() };
+    let number = if shown.abs() < 1e15 { shown.to_string() } else { format!("{rounded:e}") };
+    format!("{number} {}", condition.unit).trim_end().to_owned()
+}
+
+/// The end of `firing`, if `notice` tells of the end.
+fn end<'a>(firing: &'a Firing, notice: &Notice) -> Option<&'a End> {
+    firing.off.as_ref().filter(|off| off.notice.id == notice.id).map(|off| &off.why)
+}
+
+/// The notice in one line.
+pub(crate) fn text(name: &str, firing: &Firing, notice: &Notice) -> String {
+    let Firing { condition, trouble: Trouble { cause: why, value, reason, .. }, .. } = firing;
+    let series = &condition.series;
+    let over = match end(firing, notice) {
+        None => {
+            let detail = value.map(|value| amount(value, condition)).or_else(|| reason.clone());
+            let detail = detail.map(|detail| format!(" ({detail})")).unwrap_or_default();
+            return format!("Alarm {name}: {series} is {}{detail}.", cause(condition, *why));
+        }
+        Some(End::Back { value }) => format!("{series} is back at {}", amount(*value, condition)),
+        Some(End::Superseded) => {
+            format!("{series} has other trouble now, and another alarm follows")
+        }
+        Some(End::Changed { by }) => format!("{by} changed its rule"),
+        Some(End::Removed { by }) => format!("{by} removed it"),
+    };
+    format!("Alarm {name} is over: {over}.")
+}
+
+/// The notice for a receiver. It depends on the state alone, so each leader sends the same.
+pub(crate) fn body(name: &str, firing: &Firing, notice: &Notice) -> Value {
+    let Firing { id, condition, trouble, .. } = firing;
+    let (event, end, value) = match end(firing, notice) {
+        None => ("on", None, trouble.value),
+        Some(End::Back { value }) => ("off", Some("back"), Some(*value)),
+        Some(End::Superseded) => ("off", Some("superseded"), None),
+        Some(End::Changed { .. }) => ("off", Some("changed"), None),
+        Some(End::Removed { .. }) => ("off", Some("removed"), None),
+    };
+    json!({
+        "id": notice.id, "alarm": name, "event": event, "text": text(name, firing, notice),
+        "time": time(notice.at_ms), "series": condition.series, "firing": id, "cause": trouble.cause,
+        "since": time(trouble.since_ms), "value": value, "limit": limit(condition, trouble.cause),
+        "unit": condition.unit, "end": end,
+    })
+}
+
+/// A trial for a receiver, with its id.
+pub(crate) fn trial(tried: &Rule, at_ms: u64) -> (String, Value) {
+    let name = &tried.name;
+    let id = format!("{name}-{at_ms}-trial");
+    let text =
+        format!("This is a trial of the alarm {name}. The real one comes when {}.", rule(tried));
+    let body = json!({
+        "id": id, "alarm": name, "event": "trial", "text": text, "time": time(at_ms),
+        "series": tried.condition.series,
+    });
+    (id, body)
+}
+
+fn time(ms: u64) -> String {
+    humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(ms.min(TIME_MS_MAX)))
+        .to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_are_short() {
+        let condition = crate::tests::rule(0).condition;
+        for (value, shown) in [
+            (-12.300_000_190_734_863, "-12.3 °C"),
+            (0.000_25, "0.00025 °C"),
+            (123_456_789.4, "123456789 °C"),
+            (1e300, "1e300 °C"),
+        ] {
+            assert_eq!(amount(value, &condition), shown);
+        }
+    }
+}

@@ -1,0 +1,233 @@
+//! `althing alarm`: be told when a reading leaves its limits, or stops.
+
+use super::packages;
+use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{self, fields, printable, table},
+    values,
+};
+use althing_node::outputs::alarms::{
+    AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmState, AlarmTrial,
+    DeliveryShown, DeliveryState, INSTALL,
+};
+use althing_protocol::{Error, Kind, Result};
+use serde_json::{Value, json};
+use std::time::Duration;
+
+const SET: &str = "action:alarm.set.v1";
+const LIST: &str = "query:alarm.list.v1";
+
+/// Be told when a reading leaves its limits, or stops
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+An alarm that is on stands on the first page and in `althing status`. Webhooks and the MQTT broker
+get its beginning once, and its end once.
+
+Examples:
+  althing alarm set freezer kitchen/dht22/temperature --above -15 --silent --for 10m --webhook phone
+  althing alarm try freezer
+  althing alarm list
+  althing alarm show freezer
+  althing alarm remove freezer")]
+pub(crate) enum Command {
+    Set(Set),
+    /// List the alarms, and how each is
+    List,
+    /// Show an alarm with its last notices
+    Show(Named),
+    /// Send a trial to the receivers of an alarm; the exit code is 1 if one does not take it
+    Try(Named),
+    /// Remove an alarm; if it is on, its receivers get the end
+    Remove(Named),
+}
+
+/// Set an alarm, or replace its whole rule
+#[derive(Debug, clap::Args)]
+#[command(group = clap::ArgGroup::new("condition").required(true).multiple(true))]
+pub(crate) struct Set {
+    /// The alarm's name, of a-z 0-9 - _
+    name: String,
+    /// The series, as `althing readings list` shows it
+    #[arg(value_name = "NODE/PLUGIN/NAME")]
+    series: String,
+    /// A greater value is trouble; in the unit of the series
+    #[arg(long, value_name = "NUMBER", allow_hyphen_values = true, group = "condition")]
+    above: Option<String>,
+    /// A smaller value is trouble
+    #[arg(long, value_name = "NUMBER", allow_hyphen_values = true, group = "condition")]
+    below: Option<String>,
+    /// A series without values is trouble
+    #[arg(long, group = "condition")]
+    silent: bool,
+    /// Trouble must last so long before the alarm comes, like 10m
+    #[arg(long = "for", value_name = "DURATION", default_value = "0s", value_parser = seconds)]
+    lasting: u64,
+    /// The series must be back for so long before the alarm ends [default: 1m]
+    #[arg(long, value_name = "DURATION", value_parser = seconds)]
+    calm: Option<u64>,
+    /// Post to the address that `althing credentials store NAME` stored; may be repeated
+    #[arg(long = "webhook", value_name = "NAME")]
+    webhooks: Vec<String>,
+    /// Publish at the broker that `althing mqtt set` named
+    #[arg(long)]
+    mqtt: bool,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Named {
+    /// The alarm's name
+    name: String,
+}
+
+fn seconds(text: &str) -> Result<u64, String> {
+    // `10M` would be ten months.
+    let duration = values::duration(&text.to_lowercase().replace(',', "."))?;
+    let is_whole = duration.subsec_nanos() == 0;
+    is_whole
+        .then_some(duration.as_secs())
+        .ok_or_else(|| "wants whole seconds, like 90s or 10m".into())
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    if !matches!(command, Command::List | Command::Show(_)) {
+        context.refuse_key("changes of alarms")?;
+    }
+    let remote = context.remote().await?;
+    match command {
+        Command::Set(args) => set(context, &remote, args).await,
+        Command::List => list(context, &remote).await,
+        Command::Show(Named { name }) => show(context, &remote, &name).await,
+        Command::Try(Named { name }) => send_trial(context, &remote, &name).await,
+        Command::Remove(Named { name }) => remove(context, &remote, &name).await,
+    }
+}
+
+async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
+    let Set { name, series, above, below, silent, lasting, calm, webhooks, mqtt } = args;
+    let input = json!({
+        "name": name, "series": series, "above": above, "below": below, "silent": silent,
+        "for_seconds": lasting, "calm_seconds": calm, "webhooks": webhooks, "mqtt": mqtt,
+    });
+    let alarm = set_with_program(context, remote, input).await?;
+    context.out.show(&alarm, || {
+        format!("{name}: comes when {}; told by {}", printable(&alarm.rule), receivers(&alarm))
+    })
+}
+
+/// The node checks the rule first, so nobody waits for a build only to learn of a typo.
+async fn set_with_program(
+    context: &Context,
+    remote: &Remote,
+    input: Value,
+) -> Result<Answer<AlarmShown>> {
+    let refusal = match remote.ask(SET, input.clone()).await {
+        Err(error) if error.kind == Kind::Conflict => error,
+        set => return set,
+    };
+    let hindrance = remote.ask_if_offered::<AlarmList>(LIST).await?.and_then(|list| list.hindrance);
+    if hindrance.is_none_or(|hindrance| hindrance.command != INSTALL) {
+        return Err(refusal);
+    }
+    packages::install_if_missing(context, remote, "alarm").await.map_err(|error| {
+        Error::new(error.kind, format!("{}; that failed here: {}", refusal.message, error.message))
+    })?;
+    remote.ask(SET, input).await
+}
+
+async fn list(context: &Context, remote: &Remote) -> Outcome {
+    let list: Answer<AlarmList> = remote.ask(LIST, json!({})).await?;
+    context.out.show(&list, || {
+        let row = |alarm: &AlarmShown| {
+            vec![alarm.name.clone(), state(alarm), alarm.rule.clone(), receivers(alarm)]
+        };
+        let head = ["ALARM", "STATE", "COMES WHEN", "TOLD BY"];
+        let alarms = table(&head, list.alarms.iter().map(row), "no alarms");
+        match list.hindrance.as_ref().filter(|_| list.stalled > 0) {
+            Some(it) => {
+                format!("{alarms}\n\nNo alarm can come: {}. Run: {}", it.reason, it.command)
+            }
+            None => alarms,
+        }
+    })
+}
+
+async fn show(context: &Context, remote: &Remote, name: &str) -> Outcome {
+    let details: Answer<AlarmDetails> =
+        remote.ask("query:alarm.show.v1", json!({ "name": name })).await?;
+    context.out.show(&details, || {
+        let AlarmDetails { alarm, history, lost } = &*details;
+        let calm = humantime::format_duration(Duration::from_secs(alarm.calm_seconds));
+        let mut pairs = vec![
+            ("state", state(alarm)),
+            ("comes when", alarm.rule.clone()),
+            ("ends when", format!("the series is back for {calm}; longer after recent alarms")),
+            ("told by", receivers(alarm)),
+            ("set by", alarm.set_by.clone()),
+        ];
+        pairs.extend((*lost > 0).then(|| ("never sent", output::counted(*lost, "older notice"))));
+        let parts = [fields(&pairs)].into_iter().chain(history.iter().map(notice));
+        parts.collect::<Vec<_>>().join("\n\n")
+    })
+}
+
+async fn send_trial(context: &Context, remote: &Remote, name: &str) -> Outcome {
+    let trial: Answer<AlarmTrial> =
+        remote.ask("action:alarm.try.v1", json!({ "name": name })).await?;
+    context.out.show(&trial, || match &trial.deliveries[..] {
+        [] => format!("{name}: has no receiver; `althing alarm set` takes --webhook and --mqtt"),
+        all => all.iter().map(delivery).collect::<Vec<_>>().join("\n"),
+    })?;
+    let is_taken = trial.deliveries.iter().all(|it| it.state == DeliveryState::Sent);
+    if is_taken { Ok(()) } else { Err(Stop::Refuted) }
+}
+
+async fn remove(context: &Context, remote: &Remote, name: &str) -> Outcome {
+    let removed: Answer<AlarmRemoved> =
+        remote.ask("action:alarm.remove.v1", json!({ "name": name })).await?;
+    context.out.show(&removed, || match removed.owes {
+        true => format!("{name}: removed; it stays in the list until its last notices are sent"),
+        false => format!("{name}: removed"),
+    })
+}
+
+fn state(alarm: &AlarmShown) -> String {
+    let mut state = match alarm.state {
+        AlarmState::Quiet => "quiet",
+        AlarmState::Waiting => "waiting",
+        AlarmState::On => "ON",
+        AlarmState::Removed => "removed",
+    }
+    .to_owned();
+    if let Some((trouble, since_us)) = alarm.trouble.as_ref().zip(alarm.since_us) {
+        state = format!("{state}: {trouble} since {}", output::time(since_us));
+    }
+    if alarm.failing.is_empty() { state } else { format!("{state}; a notice is not delivered") }
+}
+
+fn receivers(alarm: &AlarmShown) -> String {
+    let webhooks = alarm.webhooks.iter().map(|name| format!("webhook:{name}"));
+    let all = ["the page".to_owned()]
+        .into_iter()
+        .chain(webhooks)
+        .chain(alarm.mqtt.then(|| "mqtt".to_owned()));
+    all.collect::<Vec<_>>().join(", ")
+}
+
+fn notice(AlarmNotice { id, time_us, text, deliveries }: &AlarmNotice) -> String {
+    let head = format!("{}  {id}\n  {}", output::time(*time_us), printable(text));
+    deliveries.iter().fold(head, |lines, one| format!("{lines}\n  {}", delivery(one)))
+}
+
+fn delivery(DeliveryShown { to, state, reason }: &DeliveryShown) -> String {
+    let state = match state {
+        DeliveryState::Owed => "not sent yet",
+        DeliveryState::Sent => "sent",
+        DeliveryState::Failed => "failed",
+    };
+    match reason {
+        Some(reason) => format!("{to}: {state}: {}", printable(reason)),
+        None => format!("{to}: {state}"),
+    }
+}

@@ -1,10 +1,14 @@
-//! (l) Plugins: memory, start and polls of drivers in Python, and memory of one in JavaScript.
+//! (l) Plugins: memory, start, polls and reloads of drivers in Python, and memory of a voter with one in
+//! JavaScript. `readings` has the lines on their way to other machines.
 //!
 //! A node runs them as it does for its users. Their programs measure nothing, so the lines show what the
 //! machinery costs.
 
+mod readings;
+
 use crate::{
     Bench,
+    cluster::members::Cluster,
     node::Node,
     process::cpu_of,
     say,
@@ -17,7 +21,7 @@ use std::{
     fs,
     os::unix::fs::symlink,
     path::{Path, PathBuf},
-    time::{Duration, Instant},
+    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
 };
 
 const SOURCE: &str = "from althing.plugin import Reading\n\ndef poll():\n    return \
@@ -29,6 +33,9 @@ const FURTHER_BYTES_MAX: f64 = 5.0 * 1_048_576.0;
 const START_MAX: Duration = Duration::from_millis(100);
 const POLL_MAX: Duration = Duration::from_micros(50);
 const NODE_JS_BYTES_MAX: f64 = 80.0 * 1_048_576.0;
+const SETTINGS: [&str; 2] = ["board.kind=machine", "polling.interval_seconds=1"];
+const CYCLE: Duration = Duration::from_secs(1);
+const RELOADS: u64 = 5;
 /// Compiling an interpreter takes a while, the first time.
 const PATIENCE: Duration = Duration::from_secs(300);
 
@@ -45,6 +52,8 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let rows = runtime.block_on(async {
         let mut rows = python(bench, &built).await?;
         rows.push(javascript(bench, &built).await?);
+        rows.push(readings::into_three_nodes(bench).await?);
+        rows.push(readings::from_a_spoke(bench).await?);
         anyhow::Ok(rows)
     })?;
     rows.into_iter().for_each(|row| bench.table.add(row));
@@ -93,30 +102,49 @@ async fn python(bench: &Bench, built: &Path) -> Result<Vec<Row>> {
     let what = format!("{running} plugins, polled and recorded each second");
     let row = Row::new('l', what, format!("{:.0} % of a core", busy * 100.0));
     rows.push(row.limit(Limit::at_most("one core", busy, 1.0)));
+    rows.push(reload(bench, &machine).await?);
     machine.node.process.stop()?;
     Ok(rows)
 }
 
-async fn javascript(bench: &Bench, built: &Path) -> Result<Row> {
-    for _ in 0..2 {
-        let machine = Machine::start(bench, "plugin-js", built).await?;
-        let gps = machine.plugins.join("gps.wasm");
-        fs::copy(built.join("gps.wasm"), gps).context("the plugin gps")?;
-        machine.running(1).await?;
-        machine.node.process.stop()?;
+/// From the change of a file to the first poll of the new version, while the other plugins run.
+async fn reload(bench: &Bench, machine: &Machine) -> Result<Row> {
+    let mut longest = Duration::ZERO;
+    for version in 0..bench.count(RELOADS, 1) {
+        fs::write(
+            machine.plugins.join("plugin-0.py"),
+            SOURCE.replace("21.5", &version.to_string()),
+        )?;
+        let changed = SystemTime::now().duration_since(UNIX_EPOCH)?;
+        longest = longest.max(machine.measured(version as f64).await?.saturating_sub(changed));
     }
-    let machine = Machine::start(bench, "plugin-js", built).await?;
+    let limit = Limit::at_most("a cycle, 1 s", longest.as_secs_f64(), CYCLE.as_secs_f64());
+    Ok(Row::new('l', "from a changed file to its first poll, at most", time(longest)).limit(limit))
+}
+
+async fn javascript(bench: &Bench, built: &Path) -> Result<Row> {
+    let mut cluster = Cluster::start(bench, "plugin-js", &SETTINGS.map(str::to_owned)).await?;
+    let node = cluster.take(cluster.founder().process.id())?;
+    let (launch, plugins) = (node.launch.clone(), node.launch.data.join("plugins"));
+    fs::create_dir_all(&plugins)?;
+    fs::copy(built.join("gps.wasm"), plugins.join("gps.wasm")).context("the plugin gps")?;
+    let machine = Machine { node, plugins };
+    machine.running(1).await?;
+    // The second run has the compiled plugin, so the line does not hold the compiler's memory.
+    machine.node.process.stop()?;
+    let machine = Machine { node: launch.start().await?, plugins: machine.plugins };
     machine.running(1).await?;
     let bytes = machine.node.process.resident_bytes()?;
     machine.node.process.stop()?;
-    let row = Row::new('l', "a node with a driver in JavaScript", mebibytes(bytes));
+    cluster.stop()?;
+    let row = Row::new('l', "one of three voters, with a driver in JavaScript", mebibytes(bytes));
     Ok(row.limit(Limit::at_most("80 MiB", bytes as f64, NODE_JS_BYTES_MAX)))
 }
 
 impl Machine {
     async fn start(bench: &Bench, name: &str, built: &Path) -> Result<Self> {
         let data = bench.place(name);
-        let settings = ["board.kind=machine", "polling.interval_seconds=1"].map(str::to_owned);
+        let settings = SETTINGS.map(str::to_owned);
         let is_new = !data.exists();
         let node = Node::start(&bench.althing, &data, &settings).await?;
         let plugins = data.join("plugins");
@@ -152,6 +180,20 @@ impl Machine {
             }
             ensure!(begun.elapsed() < PATIENCE, "{count} plugins do not run: {devices:#}");
             tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
+    /// Waits for a reading with `value`. The time of its measurement, since the Unix epoch.
+    async fn measured(&self, value: f64) -> Result<Duration> {
+        let (client, begun) = (self.node.client(None).await?, Instant::now());
+        loop {
+            let listed = client.call("query:readings.list.v1", json!({}), Freshness::Local).await?;
+            let mut readings = listed["readings"].as_array().into_iter().flatten();
+            if let Some(reading) = readings.find(|reading| reading["value"] == value) {
+                return Ok(Duration::from_micros(reading["time_us"].as_u64().context("its time")?));
+            }
+            ensure!(begun.elapsed() < PATIENCE, "no plugin measures {value}");
+            tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
 

@@ -13,7 +13,7 @@
 //!   contracts  i  calls in each language, and how long an image takes until it runs
 //!   cluster    j  three nodes: writes, reads, a leader that is killed, a node that was away
 //!   actors     k  messages to actors, in the sandbox, the machine and a node
-//!   drivers    l  plugins: memory, start, polls
+//!   drivers    l  plugins: memory, start, polls, reloads; readings into three nodes, and from a spoke
 //!   watch      m  a thousand watchers; HTTPS beside HTTP; an observer behind a long log
 //!   capsules   n  puts and gets of files, by stage and whole; transforms; restic and rclone
 //!   extensions o  a call beside Extism; loads and reloads; memory; OCR

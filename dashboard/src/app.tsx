@@ -11,6 +11,8 @@ import { house, link } from "./live.ts";
 import { forgetLog } from "./log.ts";
 import { forgetNames } from "./names.ts";
 import { ActorPage } from "./pages/actor.tsx";
+import { AlarmPage } from "./pages/alarm.tsx";
+import { AlarmsPage, NewAlarmPage } from "./pages/alarms.tsx";
 import { CapsulePage } from "./pages/capsule.tsx";
 import { DevicesPage } from "./pages/devices.tsx";
 import { EntryPage } from "./pages/entry.tsx";
@@ -103,6 +105,12 @@ function Page({ here }: { here: Route }) {
       return <SensorsPage />;
     case "series":
       return <SeriesPage key={here.series} series={here.series} />;
+    case "alarms":
+      return <AlarmsPage />;
+    case "alarm":
+      return <AlarmPage name={here.name} />;
+    case "new-alarm":
+      return <NewAlarmPage series={here.series} />;
     case "devices":
       return <DevicesPage />;
     case "plugin":

@@ -6,10 +6,12 @@ import { start as startSession } from "./session.ts";
 import "./style/base.css";
 import "./style/parts.css";
 import "./style/sensors.css";
+import "./style/commands.css";
 import "./style/capsules.css";
 import "./style/extensions.css";
 import "./style/receipts.css";
 import "./style/jobs.css";
+import "./style/alarms.css";
 
 // First of all the token leaves the address.
 startSession();

@@ -9,10 +9,10 @@ export type Route =
     }
   | { page: "folder"; folder: string; after: string | null }
   | { page: "capsule" | "receipt"; path: string }
-  | { page: "receipts" | "extensions" | "jobs" }
+  | { page: "receipts" | "extensions" | "jobs" | "alarms" }
   | { page: "job"; id: number }
-  | { page: "extension" | "job-group"; name: string }
-  | { page: "series"; series: string }
+  | { page: "extension" | "job-group" | "alarm"; name: string }
+  | { page: "series" | "new-alarm"; series: string }
   | { page: "plugin"; plugin: string }
   | { page: "program"; program: string }
   | { page: "actor"; actor: string }
@@ -31,6 +31,9 @@ export const to = {
   receipts: "#/receipts",
   extensions: "#/extensions",
   jobs: "#/jobs",
+  alarms: "#/alarms",
+  alarm: (name: string) => `#/alarms/${encodeURIComponent(name)}`,
+  newAlarm: (series = "") => `#/new-alarm/${pathOf(series)}`,
   job: (id: number) => `#/jobs/${id}`,
   jobGroup: (name: string) => `#/jobs/groups/${encodeURIComponent(name)}`,
   /** A file outside the folder of receipts opens as a capsule. */
@@ -89,6 +92,8 @@ export function parse(hash: string): Route {
   const name = decode(rest.join("/"));
   if (page === "" && name === "") return { page: "house" };
   if (page === "sensors") return name === "" ? { page } : { page: "series", series: name };
+  if (page === "alarms") return name === "" ? { page } : { page: "alarm", name };
+  if (page === "new-alarm") return { page, series: name };
   if (page === "devices") return name === "" ? { page } : { page: "plugin", plugin: name };
   if (page === "programs") return name === "" ? { page } : { page: "program", program: name };
   if (page === "extensions") return name === "" ? { page } : { page: "extension", name };

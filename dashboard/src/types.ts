@@ -252,7 +252,9 @@ export interface SeriesHistory {
 
 /** `query:device.list.v1`: what is at the machine that answers. */
 export interface Devices {
-  /** Its kind, such as `simulated`. None where the machine has no board. */
+  /** The name with which the series of the machine begin. */
+  node: string;
+  /** `simulated`, `linux`, or `machine` for the computer alone. None where no plugin can run. */
   board: string | null;
   interval_us: number;
   plugins: Plugin[];
@@ -261,6 +263,11 @@ export interface Devices {
   leds: string[];
   /** Whether the board has a small display. */
   screen: boolean;
+  permission_file: string | null;
+  /** The mistake for which that file is not in force. */
+  permission_error: string | null;
+  /** What the owner should look at, such as a file that is passed over. */
+  notices: string[];
 }
 
 export interface Device {
@@ -274,6 +281,12 @@ export interface Plugin {
   kinds: string[];
   state: "starting" | "running" | "failed" | "off";
   error: string | null;
+  file: string | null;
+  /** Why its changed file is not in force. The old version goes on. */
+  reload_error: string | null;
+  reloads: number;
+  denials: { what: string; section: string; line: string }[];
+  interval_us: number;
   since_us: number;
   polls: number;
   late: number;

@@ -10,7 +10,9 @@ mod browser;
 mod checkout;
 mod command;
 mod counts;
+mod cross;
 mod debian;
+mod dist;
 mod guests;
 mod model;
 mod node;
@@ -37,12 +39,16 @@ Usage: cargo xtask COMMAND
                   with NAME only the steps whose names contain it
   guests          builds the sample programs, plugins, transforms, extensions and tasks into
                   target/guests, target/plugins, target/transforms and so on, each as NAME.wasm
+  dist [x86_64|aarch64]
+                  builds the optimised althing for both processors, or for one, into target/dist,
+                  and runs a node with each binary; an emulator runs the other processor's binary
   screenshot      makes docs/house.png, the picture in README, from a running node
   bench [ARGS]    measures everything and prints one table; `bench --help` lists the sections
   sim [ARGS]      runs the cluster in simulation, with faults drawn from seeds; `sim --help`
   test-arm [--all]
                   runs the logs of the corpus for aarch64 under an emulator, and compares each entry
                   with this machine; --all includes the guests that take minutes there
+  test-assistant  installs Home Assistant, which must find the sensors of a node through mosquitto
   test-upgrade    builds the released version in target/released, and moves realms of that version
                   over to this version while clients write";
 
@@ -65,6 +71,11 @@ fn run(task: &str, args: Vec<OsString>) -> Result<ExitCode> {
             nothing_more(task, &args)?;
             upgrade::test()?;
         }
+        "test-assistant" => {
+            nothing_more(task, &args)?;
+            test::neighbours::home_assistant()?;
+        }
+        "dist" => dist::build(at_most_one(task, &args)?.as_deref())?,
         "bench" => bench::run_bench(&args)?,
         "sim" => sim::run_seeds(&args)?,
         "guests" => {

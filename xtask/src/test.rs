@@ -1,6 +1,7 @@
 //! `cargo xtask test`: everything that must hold before a change is merged.
 
 mod clients;
+pub(crate) mod neighbours;
 mod s3;
 
 use crate::{
@@ -143,6 +144,10 @@ fn tests() -> Result<Tested> {
     if !works(Command::new("curl").arg("--version")) {
         debian::provide(&["curl"], "the tests need curl; install it")?;
     }
+    if !works(Command::new("prometheus").arg("--version")) {
+        debian::provide(&["prometheus"], "the tests need prometheus; install it")?;
+    }
+    neighbours::provide_broker()?;
     model::provide()?;
     if has("nextest") {
         let mut nextest = cargo();

@@ -83,7 +83,7 @@ impl Cluster {
     }
 
     /// The node that is process `id`, which from now on is not one of these.
-    pub(super) fn take(&mut self, id: u32) -> Result<Node> {
+    pub(crate) fn take(&mut self, id: u32) -> Result<Node> {
         let at = self.nodes.iter().position(|node| node.process.id() == id);
         Ok(self.nodes.swap_remove(at.context("no such node")?))
     }

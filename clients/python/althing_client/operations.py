@@ -65,6 +65,14 @@ class Queries:
         """Reads the text of a picture or PDF, in rows as printed. Needs the grant node/ocr."""
         return self._call("query:ai.ocr.v1", input, read)
 
+    def alarm_list(self, input: types.QueryAlarmListV1Input | None = None, read: Read = "linearizable") -> types.QueryAlarmListV1Output:
+        """Lists the alarms on the series that the caller may see. Needs the grant sys/status."""
+        return self._call("query:alarm.list.v1", input, read)
+
+    def alarm_show(self, input: types.QueryAlarmShowV1Input, read: Read = "linearizable") -> types.QueryAlarmShowV1Output:
+        """Shows an alarm with its last notices. Also needs the grant to see its series. Needs the grant sys/status."""
+        return self._call("query:alarm.show.v1", input, read)
+
     def blob_stat(self, input: types.QueryBlobStatV1Input, read: Read = "linearizable") -> types.QueryBlobStatV1Output:
         """Shows how much of a blob this node has. Needs the grant sys/blob_stat."""
         return self._call("query:blob.stat.v1", input, read)
@@ -88,6 +96,18 @@ class Queries:
     def capsule_upload(self, input: types.QueryCapsuleUploadV1Input, read: Read = "linearizable") -> types.QueryCapsuleUploadV1Output:
         """Says at which offset an upload goes on. Needs the grant sys/put at the path in path."""
         return self._call("query:capsule.upload.v1", input, read)
+
+    def command_list(self, input: types.QueryCommandListV1Input | None = None, read: Read = "linearizable") -> types.QueryCommandListV1Output:
+        """Lists the machines that take commands, and the last commands. Needs the grant sys/list."""
+        return self._call("query:command.list.v1", input, read)
+
+    def command_show(self, input: types.QueryCommandShowV1Input, read: Read = "linearizable") -> types.QueryCommandShowV1Output:
+        """Tells the result of a command, to each caller that may send such a command. Needs the grant sys/put."""
+        return self._call("query:command.show.v1", input, read)
+
+    def credentials_list(self, input: types.QueryCredentialsListV1Input | None = None, read: Read = "linearizable") -> types.QueryCredentialsListV1Output:
+        """Lists the names and kinds of the credentials, without their secrets. Needs the grant sys/list at /.althing/credentials."""
+        return self._call("query:credentials.list.v1", input, read)
 
     def device_list(self, input: types.QueryDeviceListV1Input | None = None, read: Read = "linearizable") -> types.QueryDeviceListV1Output:
         """Shows the board of the machine that answers, its devices and its plugins. Needs the grant sys/status."""
@@ -193,6 +213,10 @@ class Queries:
         """Lists the models that this node can run, and says whether the realm has them. Needs no grant."""
         return self._call("query:models.list.v1", input, read)
 
+    def mqtt_show(self, input: types.QueryMqttShowV1Input | None = None, read: Read = "linearizable") -> types.QueryMqttShowV1Output:
+        """Shows the MQTT broker of the realm, the inputs, and the state of the connection. Needs the grant sys/list at /.althing/mqtt."""
+        return self._call("query:mqtt.show.v1", input, read)
+
     def name_list(self, input: types.QueryNameListV1Input | None = None, read: Read = "linearizable") -> types.QueryNameListV1Output:
         """Lists the names that this node knows for public keys. Needs the grant sys/status."""
         return self._call("query:name.list.v1", input, read)
@@ -264,6 +288,10 @@ class Queries:
     def session_list(self, input: types.QuerySessionListV1Input | None = None, read: Read = "linearizable") -> types.QuerySessionListV1Output:
         """Lists the open sessions of an author, and the sequence number that opens the next one. Needs the grant sys/sessions."""
         return self._call("query:session.list.v1", input, read)
+
+    def spoke_list(self, input: types.QuerySpokeListV1Input | None = None, read: Read = "linearizable") -> types.QuerySpokeListV1Output:
+        """Lists the spokes of this realm, and tells how this node reaches its own hub. Needs the grant sys/status."""
+        return self._call("query:spoke.list.v1", input, read)
 
     def token_list(self, input: types.QueryTokenListV1Input | None = None, read: Read = "linearizable") -> types.QueryTokenListV1Output:
         """Lists the tokens that this node takes. Needs the grant node/token_list."""
@@ -348,6 +376,18 @@ class Actions:
         """Ends a subscription of an actor. Needs the grant actor/unsubscribe at the path in actor."""
         return self._call("action:actor.unsubscribe.v1", input)
 
+    def alarm_remove(self, input: types.ActionAlarmRemoveV1Input) -> types.ActionAlarmRemoveV1Output:
+        """Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path in name."""
+        return self._call("action:alarm.remove.v1", input)
+
+    def alarm_set(self, input: types.ActionAlarmSetV1Input) -> types.ActionAlarmSetV1Output:
+        """Sets an alarm on a series, or replaces its rule. Also needs the grant to see the series. Needs the grant sys/alarm at the path in name."""
+        return self._call("action:alarm.set.v1", input)
+
+    def alarm_try(self, input: types.ActionAlarmTryV1Input) -> types.ActionAlarmTryV1Output:
+        """Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path in name."""
+        return self._call("action:alarm.try.v1", input)
+
     def blob_put(self, input: types.ActionBlobPutV1Input) -> types.ActionBlobPutV1Output:
         """Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Needs the grant sys/blob_put."""
         return self._call("action:blob.put.v1", input)
@@ -387,6 +427,26 @@ class Actions:
     def capsule_verify(self, input: types.ActionCapsuleVerifyV1Input | None = None) -> types.ActionCapsuleVerifyV1Output:
         """Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path in prefix."""
         return self._call("action:capsule.verify.v1", input)
+
+    def command_beep(self, input: types.ActionCommandBeepV1Input) -> types.ActionCommandBeepV1Output:
+        """Sounds the buzzer of a machine. Needs the grant sys/put."""
+        return self._call("action:command.beep.v1", input)
+
+    def command_fan(self, input: types.ActionCommandFanV1Input) -> types.ActionCommandFanV1Output:
+        """Sets the fan of a machine. Needs the grant sys/put."""
+        return self._call("action:command.fan.v1", input)
+
+    def command_led(self, input: types.ActionCommandLedV1Input) -> types.ActionCommandLedV1Output:
+        """Sets one LED of a machine. Needs the grant sys/put."""
+        return self._call("action:command.led.v1", input)
+
+    def credentials_delete(self, input: types.ActionCredentialsDeleteV1Input) -> types.ActionCredentialsDeleteV1Output:
+        """Deletes a credential. Needs the grant sys/delete at /.althing/credentials/NAME."""
+        return self._call("action:credentials.delete.v1", input)
+
+    def credentials_store(self, input: types.ActionCredentialsStoreV1Input) -> types.ActionCredentialsStoreV1Output:
+        """Keeps the address of a webhook, or a password, encrypted with the realm keys. Needs the grant sys/put at /.althing/credentials/NAME."""
+        return self._call("action:credentials.store.v1", input)
 
     def extension_activate(self, input: types.ActionExtensionActivateV1Input) -> types.ActionExtensionActivateV1Output:
         """Runs the staged version. If it does not start, the active version stays. Needs the grant sys/put at /.althing."""
@@ -552,6 +612,22 @@ class Actions:
         """Removes a model from the realm. Needs the grant sys/put at /.althing."""
         return self._call("action:models.remove.v1", input)
 
+    def mqtt_add(self, input: types.ActionMqttAddV1Input) -> types.ActionMqttAddV1Output:
+        """Makes the messages of a topic the series mqtt-in/DEVICE/NAME. Replaces an input of that name. Needs the grant sys/put at /.althing/mqtt/inputs/NAME."""
+        return self._call("action:mqtt.add.v1", input)
+
+    def mqtt_off(self, input: types.ActionMqttOffV1Input | None = None) -> types.ActionMqttOffV1Output:
+        """Ends the connection to the MQTT broker, and forgets the broker. The inputs stay. Needs the grant sys/delete at /.althing/mqtt/broker."""
+        return self._call("action:mqtt.off.v1", input)
+
+    def mqtt_remove(self, input: types.ActionMqttRemoveV1Input) -> types.ActionMqttRemoveV1Output:
+        """Removes an input. The history of its series stays. Needs the grant sys/delete at /.althing/mqtt/inputs/NAME."""
+        return self._call("action:mqtt.remove.v1", input)
+
+    def mqtt_set(self, input: types.ActionMqttSetV1Input) -> types.ActionMqttSetV1Output:
+        """Names the MQTT broker that gets all readings of the realm. Replaces all earlier settings. Needs the grant sys/put at /.althing/mqtt/broker."""
+        return self._call("action:mqtt.set.v1", input)
+
     def node_leave(self, input: types.ActionNodeLeaveV1Input | None = None) -> types.ActionNodeLeaveV1Output:
         """Ends this node's membership, and its realm here with it. Needs the grant node/leave."""
         return self._call("action:node.leave.v1", input)
@@ -603,6 +679,10 @@ class Actions:
     def program_stage(self, input: types.ActionProgramStageV1Input) -> types.ActionProgramStageV1Output:
         """Makes an uploaded image the next version of a program; the first caller to do so owns it. Needs the grant sys/stage at the path in program."""
         return self._call("action:program.stage.v1", input)
+
+    def readings_import(self, input: types.ActionReadingsImportV1Input) -> types.ActionReadingsImportV1Output:
+        """Adds past values to the history of a series. Values that are there stay as they are. Needs the grant sys/put at the path in series."""
+        return self._call("action:readings.import.v1", input)
 
     def readings_keep(self, input: types.ActionReadingsKeepV1Input | None = None) -> types.ActionReadingsKeepV1Output:
         """Says for how many days the history of readings is kept. Needs the grant sys/put."""

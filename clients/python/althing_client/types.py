@@ -339,6 +339,116 @@ class ActionActorUnsubscribeV1Output(TypedDict):
     """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
 
 
+class ActionAlarmRemoveV1Input(TypedDict):
+    """Names an alarm."""
+
+    name: str
+    """The alarm's name."""
+
+
+class ActionAlarmRemoveV1Output(TypedDict):
+    """The result of a removal."""
+
+    owes: bool
+    """If true, the alarm stays in the list until its receivers have its last notices."""
+
+
+class ActionAlarmSetV1Input(TypedDict):
+    """An alarm's rule. It replaces the whole rule of an alarm of this name."""
+
+    above: NotRequired[float | str | None]
+    """A greater value is trouble. The unit is the present unit of the series."""
+    below: NotRequired[float | str | None]
+    """A smaller value is trouble."""
+    calm_seconds: NotRequired[int | None]
+    """The series must be back for so long before the alarm ends. Default: 60."""
+    for_seconds: NotRequired[int]
+    """Trouble must last so long before the alarm comes on. Default: 0."""
+    mqtt: NotRequired[bool]
+    """Whether to publish the alarm at the realm's MQTT broker."""
+    name: str
+    """The alarm's name: 1 to 64 of `a-z 0-9 - _`."""
+    series: str
+    """The series to watch, `NODE/PLUGIN/NAME`. It must have a reading."""
+    silent: NotRequired[bool]
+    """Whether a series without values is trouble."""
+    webhooks: NotRequired[list[str]]
+    """Names of up to four credentials, each with the address of a webhook."""
+
+
+class ActionAlarmSetV1OutputFailingItem(TypedDict):
+    """The way of a notice to one receiver."""
+
+    reason: str | None
+    """Why the receiver did not get the notice."""
+    state: Literal['owed', 'sent', 'failed']
+    """How far the delivery is."""
+    to: str
+    """`mqtt` or `webhook:NAME`."""
+
+
+class ActionAlarmSetV1Output(TypedDict):
+    """An alarm."""
+
+    above: float | None
+    """A greater value is trouble."""
+    below: float | None
+    """A smaller value is trouble."""
+    calm_seconds: int
+    """The series must be back for so long before the alarm ends."""
+    failing: list[ActionAlarmSetV1OutputFailingItem]
+    """Deliveries that have failed several times. The leader keeps trying."""
+    for_seconds: int
+    """Trouble must last so long before the alarm comes on."""
+    mqtt: bool
+    """Whether the MQTT broker gets its notices."""
+    name: str
+    """Its name."""
+    rule: str
+    """The rule in words."""
+    series: str
+    """The series that it watches."""
+    set_by: str
+    """The caller that set the rule."""
+    silent: bool
+    """Whether a series without values is trouble."""
+    since_us: int | None
+    """The beginning of that trouble, in microseconds since the Unix epoch."""
+    state: Literal['quiet', 'waiting', 'on', 'removed']
+    """How the alarm is now."""
+    trouble: str | None
+    """While it waits or is on: the trouble in words, such as `above -15 °C`."""
+    unit: str
+    """The unit of both limits."""
+    webhooks: list[str]
+    """The credentials of the webhooks that get its notices."""
+
+
+class ActionAlarmTryV1Input(TypedDict):
+    """Names an alarm."""
+
+    name: str
+    """The alarm's name."""
+
+
+class ActionAlarmTryV1OutputDelivery(TypedDict):
+    """The way of a notice to one receiver."""
+
+    reason: str | None
+    """Why the receiver did not get the notice."""
+    state: Literal['owed', 'sent', 'failed']
+    """How far the delivery is."""
+    to: str
+    """`mqtt` or `webhook:NAME`."""
+
+
+class ActionAlarmTryV1Output(TypedDict):
+    """The result of a trial."""
+
+    deliveries: list[ActionAlarmTryV1OutputDelivery]
+    """The way to each receiver. Empty if the alarm has no receiver."""
+
+
 class ActionBlobPutV1Input(TypedDict):
     """
     One chunk of a blob. Send the chunks in order. Each chunk carries its own hash and the hash of
@@ -614,6 +724,122 @@ class ActionCapsuleVerifyV1Output(TypedDict):
 
     members: list[ActionCapsuleVerifyV1OutputMember]
     """The answers, in the order of the members' numbers."""
+
+
+class ActionCommandBeepV1Input(TypedDict):
+    """A sound for the buzzer."""
+
+    duration_ms: NotRequired[int | None]
+    """The length, 1 to 10,000. Default: 200."""
+    frequency_hz: NotRequired[int | None]
+    """The pitch, 20 to 20,000. Default: 880."""
+    node: str
+    """The machine: a member with a board, or a spoke."""
+    within_ms: NotRequired[int | None]
+    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
+
+
+class ActionCommandBeepV1Output(TypedDict):
+    """A command that waits for its machine."""
+
+    id: int
+    """The index of its entry. `query:command.show.v1` tells the result."""
+
+
+class ActionCommandFanV1Input(TypedDict):
+    """A speed for the fan."""
+
+    node: str
+    """The machine: a member with a board, or a spoke."""
+    speed: NotRequired[float | None]
+    """From 0, off, to 1. Null gives the fan back to the plugins."""
+    within_ms: NotRequired[int | None]
+    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
+
+
+class ActionCommandFanV1Output(TypedDict):
+    """A command that waits for its machine."""
+
+    id: int
+    """The index of its entry. `query:command.show.v1` tells the result."""
+
+
+class ActionCommandLedV1Input(TypedDict):
+    """A colour for one LED."""
+
+    colour: NotRequired[str | None]
+    """Like `#ff8000`. Null gives the LED back to the plugins."""
+    index: int
+    """The place of the LED in its row, from 0."""
+    node: str
+    """The machine: a member with a board, or a spoke."""
+    within_ms: NotRequired[int | None]
+    """If the command comes later, the machine drops it. An hour at most. Default: 30,000."""
+
+
+class ActionCommandLedV1Output(TypedDict):
+    """A command that waits for its machine."""
+
+    id: int
+    """The index of its entry. `query:command.show.v1` tells the result."""
+
+
+class ActionCredentialsDeleteV1Input(TypedDict):
+    """A credential."""
+
+    name: str
+    """Its name."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionCredentialsDeleteV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionCredentialsDeleteV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionCredentialsDeleteV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionCredentialsStoreV1Input(TypedDict):
+    """A secret, and the place that may receive it."""
+
+    name: str
+    """1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced."""
+    receiver: NotRequired[str | None]
+    """The only address that may receive the password, such as `mqtts://nas:8883`."""
+    secret: str
+    """With `receiver`, a password. Without it, the address of a webhook."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionCredentialsStoreV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionCredentialsStoreV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionCredentialsStoreV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
 
 
 class ActionExtensionActivateV1InputGrant(TypedDict):
@@ -3876,6 +4102,132 @@ class ActionModelsRemoveV1Output(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
 
+class ActionMqttAddV1Input(TypedDict):
+    """A topic, and the series that it becomes."""
+
+    field: NotRequired[str | None]
+    """If the messages are JSON: the field with the value. Dots lead into objects and arrays."""
+    interval_s: NotRequired[int | None]
+    """The time between two messages, in seconds. Default: 3600."""
+    name: str
+    """`DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    topic: str
+    """One topic, without wildcards."""
+    unit: NotRequired[str]
+    """The unit of the values."""
+
+
+class ActionMqttAddV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionMqttAddV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionMqttAddV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionMqttOffV1Input(TypedDict):
+    """The signer of the change."""
+
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionMqttOffV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionMqttOffV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionMqttOffV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionMqttRemoveV1Input(TypedDict):
+    """An input."""
+
+    name: str
+    """`DEVICE/NAME`."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionMqttRemoveV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionMqttRemoveV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionMqttRemoveV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionMqttSetV1Input(TypedDict):
+    """A broker."""
+
+    address: str
+    """`mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS."""
+    ca: NotRequired[str | None]
+    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
+    credential: NotRequired[str | None]
+    """The credential with the user's password. It must be stored for `address`."""
+    discovery: NotRequired[str | None]
+    """The topic below which Home Assistant looks for sensors. Default: `homeassistant`."""
+    lease_s: NotRequired[int | None]
+    """If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    topic: NotRequired[str | None]
+    """The base topic. Default: `althing/` and the first eight digits of the realm's id."""
+    user: NotRequired[str | None]
+    """The name of the user at the broker."""
+
+
+class ActionMqttSetV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionMqttSetV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionMqttSetV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
 class ActionNodeLeaveV1Input(TypedDict):
     pass
 
@@ -4411,6 +4763,38 @@ class ActionProgramStageV1Output(TypedDict):
 
     index: int
     """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
+
+
+class ActionReadingsImportV1Input(TypedDict):
+    """Values of one series. The lists have one length."""
+
+    interval_us: int
+    """The usual time between two values, in microseconds. A chart shows a gap after three of them."""
+    ranges: NotRequired[list[list[float]] | None]
+    """
+    The least and the greatest value at each time, if the values are means. Each time is a whole minute
+    then, and a request has all values of its hours.
+    """
+    series: str
+    """`NODE/PLUGIN/NAME`."""
+    times_us: list[int]
+    """Rising times, in microseconds since the Unix epoch: at most 36,000, in at most 200 different hours."""
+    unit: NotRequired[str]
+    """The unit of all values."""
+    values: list[float]
+    """The value at each time."""
+
+
+class ActionReadingsImportV1Output(TypedDict):
+    """The result of an import."""
+
+    added: int
+    """Values that are new in the history."""
+    known: int
+    """
+    Values that were left out, because the history has a value of their millisecond, or only means of
+    their hour.
+    """
 
 
 class ActionReadingsKeepV1Input(TypedDict):
@@ -5908,6 +6292,168 @@ class QueryAiOcrV1Output(TypedDict):
     """The rows as printed. One space joins the lines of a row. An empty row parts two pages."""
 
 
+class QueryAlarmListV1Input(TypedDict):
+    pass
+
+
+class QueryAlarmListV1OutputAlarmFailingItem(TypedDict):
+    """The way of a notice to one receiver."""
+
+    reason: str | None
+    """Why the receiver did not get the notice."""
+    state: Literal['owed', 'sent', 'failed']
+    """How far the delivery is."""
+    to: str
+    """`mqtt` or `webhook:NAME`."""
+
+
+class QueryAlarmListV1OutputAlarm(TypedDict):
+    """An alarm."""
+
+    above: float | None
+    """A greater value is trouble."""
+    below: float | None
+    """A smaller value is trouble."""
+    calm_seconds: int
+    """The series must be back for so long before the alarm ends."""
+    failing: list[QueryAlarmListV1OutputAlarmFailingItem]
+    """Deliveries that have failed several times. The leader keeps trying."""
+    for_seconds: int
+    """Trouble must last so long before the alarm comes on."""
+    mqtt: bool
+    """Whether the MQTT broker gets its notices."""
+    name: str
+    """Its name."""
+    rule: str
+    """The rule in words."""
+    series: str
+    """The series that it watches."""
+    set_by: str
+    """The caller that set the rule."""
+    silent: bool
+    """Whether a series without values is trouble."""
+    since_us: int | None
+    """The beginning of that trouble, in microseconds since the Unix epoch."""
+    state: Literal['quiet', 'waiting', 'on', 'removed']
+    """How the alarm is now."""
+    trouble: str | None
+    """While it waits or is on: the trouble in words, such as `above -15 °C`."""
+    unit: str
+    """The unit of both limits."""
+    webhooks: list[str]
+    """The credentials of the webhooks that get its notices."""
+
+
+class QueryAlarmListV1OutputHindrance(TypedDict):
+    """Present while no alarm can be set or can fire."""
+
+    command: str
+    """The command that mends it."""
+    reason: str
+    """The thing that is missing."""
+
+
+class QueryAlarmListV1Output(TypedDict):
+    """The alarms of a realm."""
+
+    alarms: list[QueryAlarmListV1OutputAlarm]
+    """The alarms, by name."""
+    hindrance: NotRequired[QueryAlarmListV1OutputHindrance | None]
+    """Present while no alarm can be set or can fire."""
+    stalled: int
+    """The number of alarms that the hindrance stops."""
+
+
+class QueryAlarmShowV1Input(TypedDict):
+    """Names an alarm."""
+
+    name: str
+    """The alarm's name."""
+
+
+class QueryAlarmShowV1OutputAlarmFailingItem(TypedDict):
+    """The way of a notice to one receiver."""
+
+    reason: str | None
+    """Why the receiver did not get the notice."""
+    state: Literal['owed', 'sent', 'failed']
+    """How far the delivery is."""
+    to: str
+    """`mqtt` or `webhook:NAME`."""
+
+
+class QueryAlarmShowV1OutputAlarm(TypedDict):
+    """The alarm."""
+
+    above: float | None
+    """A greater value is trouble."""
+    below: float | None
+    """A smaller value is trouble."""
+    calm_seconds: int
+    """The series must be back for so long before the alarm ends."""
+    failing: list[QueryAlarmShowV1OutputAlarmFailingItem]
+    """Deliveries that have failed several times. The leader keeps trying."""
+    for_seconds: int
+    """Trouble must last so long before the alarm comes on."""
+    mqtt: bool
+    """Whether the MQTT broker gets its notices."""
+    name: str
+    """Its name."""
+    rule: str
+    """The rule in words."""
+    series: str
+    """The series that it watches."""
+    set_by: str
+    """The caller that set the rule."""
+    silent: bool
+    """Whether a series without values is trouble."""
+    since_us: int | None
+    """The beginning of that trouble, in microseconds since the Unix epoch."""
+    state: Literal['quiet', 'waiting', 'on', 'removed']
+    """How the alarm is now."""
+    trouble: str | None
+    """While it waits or is on: the trouble in words, such as `above -15 °C`."""
+    unit: str
+    """The unit of both limits."""
+    webhooks: list[str]
+    """The credentials of the webhooks that get its notices."""
+
+
+class QueryAlarmShowV1OutputHistoryItemDelivery(TypedDict):
+    """The way of a notice to one receiver."""
+
+    reason: str | None
+    """Why the receiver did not get the notice."""
+    state: Literal['owed', 'sent', 'failed']
+    """How far the delivery is."""
+    to: str
+    """`mqtt` or `webhook:NAME`."""
+
+
+class QueryAlarmShowV1OutputHistoryItem(TypedDict):
+    """The beginning or the end of a firing."""
+
+    deliveries: list[QueryAlarmShowV1OutputHistoryItemDelivery]
+    """Its way to each receiver."""
+    id: str
+    """The id that receivers get."""
+    text: str
+    """The notice in one line."""
+    time_us: int
+    """Its time, in microseconds since the Unix epoch."""
+
+
+class QueryAlarmShowV1Output(TypedDict):
+    """An alarm with its history."""
+
+    alarm: QueryAlarmShowV1OutputAlarm
+    """The alarm."""
+    history: list[QueryAlarmShowV1OutputHistoryItem]
+    """The notices of its last firings, newest first."""
+    lost: int
+    """Notices that made room for newer ones before each receiver had them."""
+
+
 class QueryBlobStatV1Input(TypedDict):
     """Names a blob."""
 
@@ -6137,6 +6683,102 @@ class QueryCapsuleUploadV1Output(TypedDict):
     """The number of bytes that the node has. 0 for an upload that the node does not know."""
 
 
+class QueryCommandListV1Input(TypedDict):
+    """Which commands."""
+
+    node: NotRequired[str | None]
+    """Only the commands for this machine. Default: all."""
+
+
+class QueryCommandListV1OutputCommand(TypedDict):
+    """A command, and how far it has come."""
+
+    device: str
+    """`buzzer`, `fan` or `led/INDEX`."""
+    id: int
+    """The index of its entry."""
+    node: str
+    """The machine."""
+    reason: str | None
+    """Why it is not done."""
+    says: str
+    """The command in words. Empty if it is replaced."""
+    sent_us: int | None
+    """When it was sent, by the log's clock, in microseconds since the Unix epoch."""
+    state: Literal['waiting', 'taken', 'done', 'failed', 'late', 'replaced', 'unknown']
+    """`waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results."""
+
+
+class QueryCommandListV1OutputMachine(TypedDict):
+    """A machine that takes commands."""
+
+    is_spoke: bool
+    """Whether it is a spoke, and no member."""
+    name: str
+    """The name with which its series begin."""
+
+
+class QueryCommandListV1Output(TypedDict):
+    """Machines and their last commands."""
+
+    commands: list[QueryCommandListV1OutputCommand]
+    """The last commands, the newest first."""
+    machines: list[QueryCommandListV1OutputMachine]
+    """The members that have or had a board, and the spokes, by name."""
+
+
+class QueryCommandShowV1Input(TypedDict):
+    """One command."""
+
+    device: str
+    """`buzzer`, `fan` or `led/INDEX`."""
+    id: int
+    """The id that the sender got."""
+    node: str
+    """The machine."""
+
+
+class QueryCommandShowV1Output(TypedDict):
+    """A command, and how far it has come."""
+
+    device: str
+    """`buzzer`, `fan` or `led/INDEX`."""
+    id: int
+    """The index of its entry."""
+    node: str
+    """The machine."""
+    reason: str | None
+    """Why it is not done."""
+    says: str
+    """The command in words. Empty if it is replaced."""
+    sent_us: int | None
+    """When it was sent, by the log's clock, in microseconds since the Unix epoch."""
+    state: Literal['waiting', 'taken', 'done', 'failed', 'late', 'replaced', 'unknown']
+    """`waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results."""
+
+
+class QueryCredentialsListV1Input(TypedDict):
+    pass
+
+
+class QueryCredentialsListV1OutputCredential(TypedDict):
+    """A credential without its secret."""
+
+    kind: Literal['webhook', 'password', 'unreadable']
+    """`webhook`, `password`, or `unreadable` if the seal is not valid."""
+    name: str
+    """Its name."""
+    receiver: NotRequired[str | None]
+    """The only address that may receive the password."""
+
+
+class QueryCredentialsListV1Output(TypedDict):
+    """The credentials of the realm."""
+
+    credentials: list[QueryCredentialsListV1OutputCredential]
+    """In the order of their names."""
+
+
 class QueryDeviceListV1Input(TypedDict):
     pass
 
@@ -6150,6 +6792,17 @@ class QueryDeviceListV1OutputDevice(TypedDict):
     """The fault that it shows on command."""
     name: str
     """Its name."""
+
+
+class QueryDeviceListV1OutputPluginDenial(TypedDict):
+    """A permission that a plugin lacks."""
+
+    line: str
+    """The line that grants it. It replaces a line with the same key."""
+    section: str
+    """The head of the plugin's section in permission.toml."""
+    what: str
+    """What the plugin asked for, such as `the I²C address 0x48`."""
 
 
 class QueryDeviceListV1OutputPluginLogItem(TypedDict):
@@ -6166,8 +6819,14 @@ class QueryDeviceListV1OutputPluginLogItem(TypedDict):
 class QueryDeviceListV1OutputPlugin(TypedDict):
     """A plugin."""
 
+    denials: list[QueryDeviceListV1OutputPluginDenial]
+    """The permissions that it asked for and lacks."""
     error: str | None
     """Why it failed."""
+    file: str | None
+    """Its file in the folder of plugins."""
+    interval_us: int
+    """Time from one of its polls to the next, in microseconds."""
     kinds: list[str]
     """What it does: driver, display, page."""
     late: int
@@ -6182,6 +6841,10 @@ class QueryDeviceListV1OutputPlugin(TypedDict):
     """Duration of the last call, in microseconds."""
     polls: int
     """Calls that it answered."""
+    reload_error: str | None
+    """Why its changed file or settings are not in force. The old version goes on."""
+    reloads: int
+    """How often a new version has taken over since the node started."""
     since_us: int
     """Since when it is in this state, in microseconds since the Unix epoch."""
     start_us: int
@@ -6196,7 +6859,7 @@ class QueryDeviceListV1Output(TypedDict):
     """The board of a machine, and its plugins."""
 
     board: str | None
-    """`simulated`, or null for a machine without a board."""
+    """`simulated`, `linux`, or `machine` for the computer alone. Null if no plugin can run here."""
     devices: list[QueryDeviceListV1OutputDevice]
     """Devices of a simulated board."""
     interval_us: int
@@ -6205,8 +6868,14 @@ class QueryDeviceListV1Output(TypedDict):
     """Colours of the row of LEDs, as #rrggbb."""
     node: str
     """The machine's name, with which its series begin."""
+    notices: list[str]
+    """What the owner should look at, such as a file that is passed over, or two plugins for one LED."""
+    permission_error: str | None
+    """The mistake for which that file is not in force."""
+    permission_file: str | None
+    """The path of permission.toml on the machine."""
     plugins: list[QueryDeviceListV1OutputPlugin]
-    """All plugins, in the order in which they are polled."""
+    """All plugins, in their order. Of two plugins that set one LED, the later one wins."""
     screen: bool
     """Whether the board has a picture to show: GET /v1/board/screen.png."""
 
@@ -8302,6 +8971,72 @@ class QueryModelsListV1Output(TypedDict):
     """The models, installed or not."""
 
 
+class QueryMqttShowV1Input(TypedDict):
+    pass
+
+
+class QueryMqttShowV1OutputBroker(TypedDict):
+    """The settings, unless the state is `off` or they are damaged."""
+
+    address: str
+    """`mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS."""
+    ca: NotRequired[str | None]
+    """The certificates of the issuers to trust, in PEM. Without them, a node trusts the issuers of its machine."""
+    credential: NotRequired[str | None]
+    """The credential with the user's password."""
+    discovery: str
+    """The topic below which Home Assistant looks for sensors."""
+    lease_s: int
+    """If the holder of the lease dies, another node takes over after at most this many seconds."""
+    topic: str
+    """The base topic: the realm publishes below it."""
+    user: NotRequired[str | None]
+    """The name of the user at the broker."""
+
+
+class QueryMqttShowV1OutputInputs(TypedDict):
+    """A topic whose messages become a series."""
+
+    field: NotRequired[str | None]
+    """If the messages are JSON: the field with the value, such as `AM2301.Temperature`."""
+    interval_s: int
+    """The time between two messages, in seconds. After three such times without a value, the reading is stale."""
+    topic: str
+    """The topic."""
+    unit: str
+    """The unit of the values."""
+
+
+class QueryMqttShowV1OutputTrouble(TypedDict):
+    """Why the connection fails, or does only a part of its work."""
+
+    command: NotRequired[str | None]
+    """The command that mends the fault, where there is one."""
+    may_pass: bool
+    """Whether the fault may end without a person, as when the broker restarts."""
+    reason: str
+    """The fault, as a sentence."""
+    remedy: str
+    """The remedy, as a sentence."""
+
+
+class QueryMqttShowV1Output(TypedDict):
+    """The broker of the realm, and the state of the connection."""
+
+    broker: NotRequired[QueryMqttShowV1OutputBroker | None]
+    """The settings, unless the state is `off` or they are damaged."""
+    inputs: dict[str, QueryMqttShowV1OutputInputs]
+    """The topics that become series, by `DEVICE/NAME`."""
+    member: NotRequired[int | None]
+    """The number of the member that has the lease."""
+    since_us: NotRequired[int | None]
+    """The beginning of this state, in microseconds since the Unix epoch."""
+    state: Literal['off', 'connecting', 'connected', 'failing']
+    """`off`, `connecting`, `connected` or `failing`."""
+    trouble: NotRequired[QueryMqttShowV1OutputTrouble | None]
+    """Why the connection fails, or does only a part of its work."""
+
+
 class QueryNameListV1Input(TypedDict):
     pass
 
@@ -9169,6 +9904,68 @@ class QuerySessionListV1Output(TypedDict):
     """
     sessions: list[QuerySessionListV1OutputSession]
     """The open sessions, oldest first."""
+
+
+class QuerySpokeListV1Input(TypedDict):
+    pass
+
+
+class QuerySpokeListV1OutputHub(TypedDict):
+    """If this node is a spoke, the way to its hub."""
+
+    command: str | None
+    """If only a grant is missing, the command that gives it on the hub."""
+    name: str
+    """The name of this machine at the hub."""
+    reason: str | None
+    """Why nothing is delivered."""
+    since_us: int
+    """Since when it is in this state, in microseconds since the Unix epoch."""
+    state: Literal['starting', 'delivering', 'delivered', 'away', 'refused']
+    """`starting`; `delivering` a backlog; `delivered`; `away` if no hub answers; or `refused`."""
+    url: str
+    """The hub's address."""
+
+
+class QuerySpokeListV1OutputRefusedItem(TypedDict):
+    """A machine that wants to be a spoke. Any machine on the network can put itself on this list."""
+
+    command: str | None
+    """If only a grant is missing, the command that gives it."""
+    key: str
+    """The public key that it has proved, in hexadecimal."""
+    name: str
+    """The name that it asks for."""
+    reason: str
+    """The hub's answer."""
+    since_us: int
+    """Time of the first refusal, in microseconds since the Unix epoch."""
+
+
+class QuerySpokeListV1OutputSpoke(TypedDict):
+    """A spoke, as its hub knows it."""
+
+    heard_us: int
+    """Time of its last push, in microseconds since the Unix epoch."""
+    key: str
+    """The public key of its node, in hexadecimal."""
+    name: str
+    """The name with which its series begin."""
+
+
+class QuerySpokeListV1Output(TypedDict):
+    """The spokes of a realm, and the hub of a node."""
+
+    hub: QuerySpokeListV1OutputHub | None
+    """If this node is a spoke, the way to its hub."""
+    is_hub: bool
+    """Whether this node takes pushes."""
+    key: str
+    """The public key of the node that answers, in hexadecimal."""
+    refused: list[QuerySpokeListV1OutputRefusedItem]
+    """Machines that this node has refused within the last minute."""
+    spokes: list[QuerySpokeListV1OutputSpoke]
+    """The spokes that the realm admits and has heard, by name."""
 
 
 class QueryTokenListV1Input(TypedDict):

@@ -62,6 +62,21 @@ export interface Operations {
     input: components["schemas"]["ActionActorUnsubscribeV1Input"];
     output: components["schemas"]["ActionActorUnsubscribeV1Output"];
   };
+  /** Removes an alarm. If it is on, its receivers get the end. A second removal drops unsent notices. Needs the grant sys/alarm at the path in name. */
+  "action:alarm.remove.v1": {
+    input: components["schemas"]["ActionAlarmRemoveV1Input"];
+    output: components["schemas"]["ActionAlarmRemoveV1Output"];
+  };
+  /** Sets an alarm on a series, or replaces its rule. Also needs the grant to see the series. Needs the grant sys/alarm at the path in name. */
+  "action:alarm.set.v1": {
+    input: components["schemas"]["ActionAlarmSetV1Input"];
+    output: components["schemas"]["ActionAlarmSetV1Output"];
+  };
+  /** Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path in name. */
+  "action:alarm.try.v1": {
+    input: components["schemas"]["ActionAlarmTryV1Input"];
+    output: components["schemas"]["ActionAlarmTryV1Output"];
+  };
   /** Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Needs the grant sys/blob_put. */
   "action:blob.put.v1": {
     input: components["schemas"]["ActionBlobPutV1Input"];
@@ -111,6 +126,31 @@ export interface Operations {
   "action:capsule.verify.v1": {
     input: components["schemas"]["ActionCapsuleVerifyV1Input"];
     output: components["schemas"]["ActionCapsuleVerifyV1Output"];
+  };
+  /** Sounds the buzzer of a machine. Needs the grant sys/put. */
+  "action:command.beep.v1": {
+    input: components["schemas"]["ActionCommandBeepV1Input"];
+    output: components["schemas"]["ActionCommandBeepV1Output"];
+  };
+  /** Sets the fan of a machine. Needs the grant sys/put. */
+  "action:command.fan.v1": {
+    input: components["schemas"]["ActionCommandFanV1Input"];
+    output: components["schemas"]["ActionCommandFanV1Output"];
+  };
+  /** Sets one LED of a machine. Needs the grant sys/put. */
+  "action:command.led.v1": {
+    input: components["schemas"]["ActionCommandLedV1Input"];
+    output: components["schemas"]["ActionCommandLedV1Output"];
+  };
+  /** Deletes a credential. Needs the grant sys/delete at /.althing/credentials/NAME. */
+  "action:credentials.delete.v1": {
+    input: components["schemas"]["ActionCredentialsDeleteV1Input"];
+    output: components["schemas"]["ActionCredentialsDeleteV1Output"];
+  };
+  /** Keeps the address of a webhook, or a password, encrypted with the realm keys. Needs the grant sys/put at /.althing/credentials/NAME. */
+  "action:credentials.store.v1": {
+    input: components["schemas"]["ActionCredentialsStoreV1Input"];
+    output: components["schemas"]["ActionCredentialsStoreV1Output"];
   };
   /** Runs the staged version. If it does not start, the active version stays. Needs the grant sys/put at /.althing. */
   "action:extension.activate.v1": {
@@ -317,6 +357,26 @@ export interface Operations {
     input: components["schemas"]["ActionModelsRemoveV1Input"];
     output: components["schemas"]["ActionModelsRemoveV1Output"];
   };
+  /** Makes the messages of a topic the series mqtt-in/DEVICE/NAME. Replaces an input of that name. Needs the grant sys/put at /.althing/mqtt/inputs/NAME. */
+  "action:mqtt.add.v1": {
+    input: components["schemas"]["ActionMqttAddV1Input"];
+    output: components["schemas"]["ActionMqttAddV1Output"];
+  };
+  /** Ends the connection to the MQTT broker, and forgets the broker. The inputs stay. Needs the grant sys/delete at /.althing/mqtt/broker. */
+  "action:mqtt.off.v1": {
+    input: components["schemas"]["ActionMqttOffV1Input"];
+    output: components["schemas"]["ActionMqttOffV1Output"];
+  };
+  /** Removes an input. The history of its series stays. Needs the grant sys/delete at /.althing/mqtt/inputs/NAME. */
+  "action:mqtt.remove.v1": {
+    input: components["schemas"]["ActionMqttRemoveV1Input"];
+    output: components["schemas"]["ActionMqttRemoveV1Output"];
+  };
+  /** Names the MQTT broker that gets all readings of the realm. Replaces all earlier settings. Needs the grant sys/put at /.althing/mqtt/broker. */
+  "action:mqtt.set.v1": {
+    input: components["schemas"]["ActionMqttSetV1Input"];
+    output: components["schemas"]["ActionMqttSetV1Output"];
+  };
   /** Ends this node's membership, and its realm here with it. Needs the grant node/leave. */
   "action:node.leave.v1": {
     input: components["schemas"]["ActionNodeLeaveV1Input"];
@@ -381,6 +441,11 @@ export interface Operations {
   "action:program.stage.v1": {
     input: components["schemas"]["ActionProgramStageV1Input"];
     output: components["schemas"]["ActionProgramStageV1Output"];
+  };
+  /** Adds past values to the history of a series. Values that are there stay as they are. Needs the grant sys/put at the path in series. */
+  "action:readings.import.v1": {
+    input: components["schemas"]["ActionReadingsImportV1Input"];
+    output: components["schemas"]["ActionReadingsImportV1Output"];
   };
   /** Says for how many days the history of readings is kept. Needs the grant sys/put. */
   "action:readings.keep.v1": {
@@ -517,6 +582,16 @@ export interface Operations {
     input: components["schemas"]["QueryAiOcrV1Input"];
     output: components["schemas"]["QueryAiOcrV1Output"];
   };
+  /** Lists the alarms on the series that the caller may see. Needs the grant sys/status. */
+  "query:alarm.list.v1": {
+    input: components["schemas"]["QueryAlarmListV1Input"];
+    output: components["schemas"]["QueryAlarmListV1Output"];
+  };
+  /** Shows an alarm with its last notices. Also needs the grant to see its series. Needs the grant sys/status. */
+  "query:alarm.show.v1": {
+    input: components["schemas"]["QueryAlarmShowV1Input"];
+    output: components["schemas"]["QueryAlarmShowV1Output"];
+  };
   /** Shows how much of a blob this node has. Needs the grant sys/blob_stat. */
   "query:blob.stat.v1": {
     input: components["schemas"]["QueryBlobStatV1Input"];
@@ -546,6 +621,21 @@ export interface Operations {
   "query:capsule.upload.v1": {
     input: components["schemas"]["QueryCapsuleUploadV1Input"];
     output: components["schemas"]["QueryCapsuleUploadV1Output"];
+  };
+  /** Lists the machines that take commands, and the last commands. Needs the grant sys/list. */
+  "query:command.list.v1": {
+    input: components["schemas"]["QueryCommandListV1Input"];
+    output: components["schemas"]["QueryCommandListV1Output"];
+  };
+  /** Tells the result of a command, to each caller that may send such a command. Needs the grant sys/put. */
+  "query:command.show.v1": {
+    input: components["schemas"]["QueryCommandShowV1Input"];
+    output: components["schemas"]["QueryCommandShowV1Output"];
+  };
+  /** Lists the names and kinds of the credentials, without their secrets. Needs the grant sys/list at /.althing/credentials. */
+  "query:credentials.list.v1": {
+    input: components["schemas"]["QueryCredentialsListV1Input"];
+    output: components["schemas"]["QueryCredentialsListV1Output"];
   };
   /** Shows the board of the machine that answers, its devices and its plugins. Needs the grant sys/status. */
   "query:device.list.v1": {
@@ -677,6 +767,11 @@ export interface Operations {
     input: components["schemas"]["QueryModelsListV1Input"];
     output: components["schemas"]["QueryModelsListV1Output"];
   };
+  /** Shows the MQTT broker of the realm, the inputs, and the state of the connection. Needs the grant sys/list at /.althing/mqtt. */
+  "query:mqtt.show.v1": {
+    input: components["schemas"]["QueryMqttShowV1Input"];
+    output: components["schemas"]["QueryMqttShowV1Output"];
+  };
   /** Lists the names that this node knows for public keys. Needs the grant sys/status. */
   "query:name.list.v1": {
     input: components["schemas"]["QueryNameListV1Input"];
@@ -766,6 +861,11 @@ export interface Operations {
   "query:session.list.v1": {
     input: components["schemas"]["QuerySessionListV1Input"];
     output: components["schemas"]["QuerySessionListV1Output"];
+  };
+  /** Lists the spokes of this realm, and tells how this node reaches its own hub. Needs the grant sys/status. */
+  "query:spoke.list.v1": {
+    input: components["schemas"]["QuerySpokeListV1Input"];
+    output: components["schemas"]["QuerySpokeListV1Output"];
   };
   /** Lists the tokens that this node takes. Needs the grant node/token_list. */
   "query:token.list.v1": {
@@ -1293,6 +1393,145 @@ export interface components {
             index: number;
         };
         /**
+         * Named
+         * @description Names an alarm.
+         */
+        ActionAlarmRemoveV1Input: {
+            /** @description The alarm's name. */
+            name: string;
+        };
+        /**
+         * AlarmRemoved
+         * @description The result of a removal.
+         */
+        ActionAlarmRemoveV1Output: {
+            /** @description If true, the alarm stays in the list until its receivers have its last notices. */
+            owes: boolean;
+        };
+        /**
+         * SetInput
+         * @description An alarm's rule. It replaces the whole rule of an alarm of this name.
+         */
+        ActionAlarmSetV1Input: {
+            /** @description A greater value is trouble. The unit is the present unit of the series. */
+            above?: (number | string) | null;
+            /** @description A smaller value is trouble. */
+            below?: (number | string) | null;
+            /**
+             * Format: uint64
+             * @description The series must be back for so long before the alarm ends. Default: 60.
+             */
+            calm_seconds?: number | null;
+            /**
+             * Format: uint64
+             * @description Trouble must last so long before the alarm comes on. Default: 0.
+             * @default 0
+             */
+            for_seconds: number;
+            /**
+             * @description Whether to publish the alarm at the realm's MQTT broker.
+             * @default false
+             */
+            mqtt: boolean;
+            /** @description The alarm's name: 1 to 64 of `a-z 0-9 - _`. */
+            name: string;
+            /** @description The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. */
+            series: string;
+            /**
+             * @description Whether a series without values is trouble.
+             * @default false
+             */
+            silent: boolean;
+            /**
+             * @description Names of up to four credentials, each with the address of a webhook.
+             * @default []
+             */
+            webhooks: string[];
+        };
+        /**
+         * AlarmShown
+         * @description An alarm.
+         */
+        ActionAlarmSetV1Output: {
+            /**
+             * Format: double
+             * @description A greater value is trouble.
+             */
+            above: number | null;
+            /**
+             * Format: double
+             * @description A smaller value is trouble.
+             */
+            below: number | null;
+            /**
+             * Format: uint64
+             * @description The series must be back for so long before the alarm ends.
+             */
+            calm_seconds: number;
+            /** @description Deliveries that have failed several times. The leader keeps trying. */
+            failing: {
+                /** @description Why the receiver did not get the notice. */
+                reason: string | null;
+                /** @description How far the delivery is. */
+                state: "owed" | "sent" | "failed";
+                /** @description `mqtt` or `webhook:NAME`. */
+                to: string;
+            }[];
+            /**
+             * Format: uint64
+             * @description Trouble must last so long before the alarm comes on.
+             */
+            for_seconds: number;
+            /** @description Whether the MQTT broker gets its notices. */
+            mqtt: boolean;
+            /** @description Its name. */
+            name: string;
+            /** @description The rule in words. */
+            rule: string;
+            /** @description The series that it watches. */
+            series: string;
+            /** @description The caller that set the rule. */
+            set_by: string;
+            /** @description Whether a series without values is trouble. */
+            silent: boolean;
+            /**
+             * Format: uint64
+             * @description The beginning of that trouble, in microseconds since the Unix epoch.
+             */
+            since_us: number | null;
+            /** @description How the alarm is now. */
+            state: "quiet" | "waiting" | "on" | "removed";
+            /** @description While it waits or is on: the trouble in words, such as `above -15 °C`. */
+            trouble: string | null;
+            /** @description The unit of both limits. */
+            unit: string;
+            /** @description The credentials of the webhooks that get its notices. */
+            webhooks: string[];
+        };
+        /**
+         * Named
+         * @description Names an alarm.
+         */
+        ActionAlarmTryV1Input: {
+            /** @description The alarm's name. */
+            name: string;
+        };
+        /**
+         * AlarmTrial
+         * @description The result of a trial.
+         */
+        ActionAlarmTryV1Output: {
+            /** @description The way to each receiver. Empty if the alarm has no receiver. */
+            deliveries: {
+                /** @description Why the receiver did not get the notice. */
+                reason: string | null;
+                /** @description How far the delivery is. */
+                state: "owed" | "sent" | "failed";
+                /** @description `mqtt` or `webhook:NAME`. */
+                to: string;
+            }[];
+        };
+        /**
          * PutInput
          * @description One chunk of a blob. Send the chunks in order. Each chunk carries its own hash and the hash of
          *     the whole blob.
@@ -1648,6 +1887,166 @@ export interface components {
                  */
                 member: number;
             }[];
+        };
+        /**
+         * BeepInput
+         * @description A sound for the buzzer.
+         */
+        ActionCommandBeepV1Input: {
+            /**
+             * Format: uint32
+             * @description The length, 1 to 10,000. Default: 200.
+             */
+            duration_ms?: number | null;
+            /**
+             * Format: uint32
+             * @description The pitch, 20 to 20,000. Default: 880.
+             */
+            frequency_hz?: number | null;
+            /** @description The machine: a member with a board, or a spoke. */
+            node: string;
+            /**
+             * Format: uint64
+             * @description If the command comes later, the machine drops it. An hour at most. Default: 30,000.
+             */
+            within_ms?: number | null;
+        };
+        /**
+         * Sent
+         * @description A command that waits for its machine.
+         */
+        ActionCommandBeepV1Output: {
+            /**
+             * Format: uint64
+             * @description The index of its entry. `query:command.show.v1` tells the result.
+             */
+            id: number;
+        };
+        /**
+         * FanInput
+         * @description A speed for the fan.
+         */
+        ActionCommandFanV1Input: {
+            /** @description The machine: a member with a board, or a spoke. */
+            node: string;
+            /**
+             * Format: double
+             * @description From 0, off, to 1. Null gives the fan back to the plugins.
+             */
+            speed?: number | null;
+            /**
+             * Format: uint64
+             * @description If the command comes later, the machine drops it. An hour at most. Default: 30,000.
+             */
+            within_ms?: number | null;
+        };
+        /**
+         * Sent
+         * @description A command that waits for its machine.
+         */
+        ActionCommandFanV1Output: {
+            /**
+             * Format: uint64
+             * @description The index of its entry. `query:command.show.v1` tells the result.
+             */
+            id: number;
+        };
+        /**
+         * LedInput
+         * @description A colour for one LED.
+         */
+        ActionCommandLedV1Input: {
+            /** @description Like `#ff8000`. Null gives the LED back to the plugins. */
+            colour?: string | null;
+            /**
+             * Format: uint8
+             * @description The place of the LED in its row, from 0.
+             */
+            index: number;
+            /** @description The machine: a member with a board, or a spoke. */
+            node: string;
+            /**
+             * Format: uint64
+             * @description If the command comes later, the machine drops it. An hour at most. Default: 30,000.
+             */
+            within_ms?: number | null;
+        };
+        /**
+         * Sent
+         * @description A command that waits for its machine.
+         */
+        ActionCommandLedV1Output: {
+            /**
+             * Format: uint64
+             * @description The index of its entry. `query:command.show.v1` tells the result.
+             */
+            id: number;
+        };
+        /**
+         * DeleteInput
+         * @description A credential.
+         */
+        ActionCredentialsDeleteV1Input: {
+            /** @description Its name. */
+            name: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionCredentialsDeleteV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * StoreInput
+         * @description A secret, and the place that may receive it.
+         */
+        ActionCredentialsStoreV1Input: {
+            /** @description 1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced. */
+            name: string;
+            /** @description The only address that may receive the password, such as `mqtts://nas:8883`. */
+            receiver?: string | null;
+            /** @description With `receiver`, a password. Without it, the address of a webhook. */
+            secret: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionCredentialsStoreV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
         };
         /**
          * ActivateInput
@@ -5518,6 +5917,157 @@ export interface components {
                 txn: unknown;
             } | null;
         };
+        /**
+         * AddInput
+         * @description A topic, and the series that it becomes.
+         */
+        ActionMqttAddV1Input: {
+            /** @description If the messages are JSON: the field with the value. Dots lead into objects and arrays. */
+            field?: string | null;
+            /**
+             * Format: uint32
+             * @description The time between two messages, in seconds. Default: 3600.
+             */
+            interval_s?: number | null;
+            /** @description `DEVICE/NAME`, each 1 to 64 of `a-z 0-9 - _`. */
+            name: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+            /** @description One topic, without wildcards. */
+            topic: string;
+            /**
+             * @description The unit of the values.
+             * @default
+             */
+            unit: string;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionMqttAddV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * OffInput
+         * @description The signer of the change.
+         */
+        ActionMqttOffV1Input: {
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionMqttOffV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * RemoveInput
+         * @description An input.
+         */
+        ActionMqttRemoveV1Input: {
+            /** @description `DEVICE/NAME`. */
+            name: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionMqttRemoveV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * SetInput
+         * @description A broker.
+         */
+        ActionMqttSetV1Input: {
+            /** @description `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS. */
+            address: string;
+            /** @description The certificates of the issuers to trust, in PEM. Default: those of each machine. */
+            ca?: string | null;
+            /** @description The credential with the user's password. It must be stored for `address`. */
+            credential?: string | null;
+            /** @description The topic below which Home Assistant looks for sensors. Default: `homeassistant`. */
+            discovery?: string | null;
+            /**
+             * Format: uint32
+             * @description If the holder dies, another node takes over after at most this many seconds: 3 to 3600. Default: 90.
+             */
+            lease_s?: number | null;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign: boolean;
+            /** @description The base topic. Default: `althing/` and the first eight digits of the realm's id. */
+            topic?: string | null;
+            /** @description The name of the user at the broker. */
+            user?: string | null;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionMqttSetV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
         /** Nothing */
         ActionNodeLeaveV1Input: Record<string, never>;
         /**
@@ -6217,6 +6767,50 @@ export interface components {
              * @description Index of the log entry. A read with the freshness `at-least` this index sees the change.
              */
             index: number;
+        };
+        /**
+         * ImportInput
+         * @description Values of one series. The lists have one length.
+         */
+        ActionReadingsImportV1Input: {
+            /**
+             * Format: uint64
+             * @description The usual time between two values, in microseconds. A chart shows a gap after three of them.
+             */
+            interval_us: number;
+            /**
+             * @description The least and the greatest value at each time, if the values are means. Each time is a whole minute
+             *     then, and a request has all values of its hours.
+             */
+            ranges?: number[][] | null;
+            /** @description `NODE/PLUGIN/NAME`. */
+            series: string;
+            /** @description Rising times, in microseconds since the Unix epoch: at most 36,000, in at most 200 different hours. */
+            times_us: number[];
+            /**
+             * @description The unit of all values.
+             * @default
+             */
+            unit: string;
+            /** @description The value at each time. */
+            values: number[];
+        };
+        /**
+         * Imported
+         * @description The result of an import.
+         */
+        ActionReadingsImportV1Output: {
+            /**
+             * Format: uint64
+             * @description Values that are new in the history.
+             */
+            added: number;
+            /**
+             * Format: uint64
+             * @description Values that were left out, because the history has a value of their millisecond, or only means of
+             *     their hour.
+             */
+            known: number;
         };
         /**
          * Keep
@@ -7827,6 +8421,180 @@ export interface components {
             /** @description The rows as printed. One space joins the lines of a row. An empty row parts two pages. */
             text: string;
         };
+        /** Nothing */
+        QueryAlarmListV1Input: Record<string, never>;
+        /**
+         * AlarmList
+         * @description The alarms of a realm.
+         */
+        QueryAlarmListV1Output: {
+            /** @description The alarms, by name. */
+            alarms: {
+                /**
+                 * Format: double
+                 * @description A greater value is trouble.
+                 */
+                above: number | null;
+                /**
+                 * Format: double
+                 * @description A smaller value is trouble.
+                 */
+                below: number | null;
+                /**
+                 * Format: uint64
+                 * @description The series must be back for so long before the alarm ends.
+                 */
+                calm_seconds: number;
+                /** @description Deliveries that have failed several times. The leader keeps trying. */
+                failing: {
+                    /** @description Why the receiver did not get the notice. */
+                    reason: string | null;
+                    /** @description How far the delivery is. */
+                    state: "owed" | "sent" | "failed";
+                    /** @description `mqtt` or `webhook:NAME`. */
+                    to: string;
+                }[];
+                /**
+                 * Format: uint64
+                 * @description Trouble must last so long before the alarm comes on.
+                 */
+                for_seconds: number;
+                /** @description Whether the MQTT broker gets its notices. */
+                mqtt: boolean;
+                /** @description Its name. */
+                name: string;
+                /** @description The rule in words. */
+                rule: string;
+                /** @description The series that it watches. */
+                series: string;
+                /** @description The caller that set the rule. */
+                set_by: string;
+                /** @description Whether a series without values is trouble. */
+                silent: boolean;
+                /**
+                 * Format: uint64
+                 * @description The beginning of that trouble, in microseconds since the Unix epoch.
+                 */
+                since_us: number | null;
+                /** @description How the alarm is now. */
+                state: "quiet" | "waiting" | "on" | "removed";
+                /** @description While it waits or is on: the trouble in words, such as `above -15 °C`. */
+                trouble: string | null;
+                /** @description The unit of both limits. */
+                unit: string;
+                /** @description The credentials of the webhooks that get its notices. */
+                webhooks: string[];
+            }[];
+            /** @description Present while no alarm can be set or can fire. */
+            hindrance?: {
+                /** @description The command that mends it. */
+                command: string;
+                /** @description The thing that is missing. */
+                reason: string;
+            } | null;
+            /**
+             * Format: uint64
+             * @description The number of alarms that the hindrance stops.
+             */
+            stalled: number;
+        };
+        /**
+         * Named
+         * @description Names an alarm.
+         */
+        QueryAlarmShowV1Input: {
+            /** @description The alarm's name. */
+            name: string;
+        };
+        /**
+         * AlarmDetails
+         * @description An alarm with its history.
+         */
+        QueryAlarmShowV1Output: {
+            /** @description The alarm. */
+            alarm: {
+                /**
+                 * Format: double
+                 * @description A greater value is trouble.
+                 */
+                above: number | null;
+                /**
+                 * Format: double
+                 * @description A smaller value is trouble.
+                 */
+                below: number | null;
+                /**
+                 * Format: uint64
+                 * @description The series must be back for so long before the alarm ends.
+                 */
+                calm_seconds: number;
+                /** @description Deliveries that have failed several times. The leader keeps trying. */
+                failing: {
+                    /** @description Why the receiver did not get the notice. */
+                    reason: string | null;
+                    /** @description How far the delivery is. */
+                    state: "owed" | "sent" | "failed";
+                    /** @description `mqtt` or `webhook:NAME`. */
+                    to: string;
+                }[];
+                /**
+                 * Format: uint64
+                 * @description Trouble must last so long before the alarm comes on.
+                 */
+                for_seconds: number;
+                /** @description Whether the MQTT broker gets its notices. */
+                mqtt: boolean;
+                /** @description Its name. */
+                name: string;
+                /** @description The rule in words. */
+                rule: string;
+                /** @description The series that it watches. */
+                series: string;
+                /** @description The caller that set the rule. */
+                set_by: string;
+                /** @description Whether a series without values is trouble. */
+                silent: boolean;
+                /**
+                 * Format: uint64
+                 * @description The beginning of that trouble, in microseconds since the Unix epoch.
+                 */
+                since_us: number | null;
+                /** @description How the alarm is now. */
+                state: "quiet" | "waiting" | "on" | "removed";
+                /** @description While it waits or is on: the trouble in words, such as `above -15 °C`. */
+                trouble: string | null;
+                /** @description The unit of both limits. */
+                unit: string;
+                /** @description The credentials of the webhooks that get its notices. */
+                webhooks: string[];
+            };
+            /** @description The notices of its last firings, newest first. */
+            history: {
+                /** @description Its way to each receiver. */
+                deliveries: {
+                    /** @description Why the receiver did not get the notice. */
+                    reason: string | null;
+                    /** @description How far the delivery is. */
+                    state: "owed" | "sent" | "failed";
+                    /** @description `mqtt` or `webhook:NAME`. */
+                    to: string;
+                }[];
+                /** @description The id that receivers get. */
+                id: string;
+                /** @description The notice in one line. */
+                text: string;
+                /**
+                 * Format: uint64
+                 * @description Its time, in microseconds since the Unix epoch.
+                 */
+                time_us: number;
+            }[];
+            /**
+             * Format: uint64
+             * @description Notices that made room for newer ones before each receiver had them.
+             */
+            lost: number;
+        };
         /**
          * StatInput
          * @description Names a blob.
@@ -8127,6 +8895,117 @@ export interface components {
              */
             offset: number;
         };
+        /**
+         * ListInput
+         * @description Which commands.
+         */
+        QueryCommandListV1Input: {
+            /** @description Only the commands for this machine. Default: all. */
+            node?: string | null;
+        };
+        /**
+         * Commands
+         * @description Machines and their last commands.
+         */
+        QueryCommandListV1Output: {
+            /** @description The last commands, the newest first. */
+            commands: {
+                /** @description `buzzer`, `fan` or `led/INDEX`. */
+                device: string;
+                /**
+                 * Format: uint64
+                 * @description The index of its entry.
+                 */
+                id: number;
+                /** @description The machine. */
+                node: string;
+                /** @description Why it is not done. */
+                reason: string | null;
+                /** @description The command in words. Empty if it is replaced. */
+                says: string;
+                /**
+                 * Format: uint64
+                 * @description When it was sent, by the log's clock, in microseconds since the Unix epoch.
+                 */
+                sent_us: number | null;
+                /**
+                 * @description `waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results.
+                 * @enum {string}
+                 */
+                state: "waiting" | "taken" | "done" | "failed" | "late" | "replaced" | "unknown";
+            }[];
+            /** @description The members that have or had a board, and the spokes, by name. */
+            machines: {
+                /** @description Whether it is a spoke, and no member. */
+                is_spoke: boolean;
+                /** @description The name with which its series begin. */
+                name: string;
+            }[];
+        };
+        /**
+         * ShowInput
+         * @description One command.
+         */
+        QueryCommandShowV1Input: {
+            /** @description `buzzer`, `fan` or `led/INDEX`. */
+            device: string;
+            /**
+             * Format: uint64
+             * @description The id that the sender got.
+             */
+            id: number;
+            /** @description The machine. */
+            node: string;
+        };
+        /**
+         * CommandShown
+         * @description A command, and how far it has come.
+         */
+        QueryCommandShowV1Output: {
+            /** @description `buzzer`, `fan` or `led/INDEX`. */
+            device: string;
+            /**
+             * Format: uint64
+             * @description The index of its entry.
+             */
+            id: number;
+            /** @description The machine. */
+            node: string;
+            /** @description Why it is not done. */
+            reason: string | null;
+            /** @description The command in words. Empty if it is replaced. */
+            says: string;
+            /**
+             * Format: uint64
+             * @description When it was sent, by the log's clock, in microseconds since the Unix epoch.
+             */
+            sent_us: number | null;
+            /**
+             * @description `waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results.
+             * @enum {string}
+             */
+            state: "waiting" | "taken" | "done" | "failed" | "late" | "replaced" | "unknown";
+        };
+        /** ListInput */
+        QueryCredentialsListV1Input: Record<string, never>;
+        /**
+         * CredentialList
+         * @description The credentials of the realm.
+         */
+        QueryCredentialsListV1Output: {
+            /** @description In the order of their names. */
+            credentials: {
+                /**
+                 * @description `webhook`, `password`, or `unreadable` if the seal is not valid.
+                 * @enum {string}
+                 */
+                kind: "webhook" | "password" | "unreadable";
+                /** @description Its name. */
+                name: string;
+                /** @description The only address that may receive the password. */
+                receiver?: string | null;
+            }[];
+        };
         /** Nothing */
         QueryDeviceListV1Input: Record<string, never>;
         /**
@@ -8134,7 +9013,7 @@ export interface components {
          * @description The board of a machine, and its plugins.
          */
         QueryDeviceListV1Output: {
-            /** @description `simulated`, or null for a machine without a board. */
+            /** @description `simulated`, `linux`, or `machine` for the computer alone. Null if no plugin can run here. */
             board: string | null;
             /** @description Devices of a simulated board. */
             devices: {
@@ -8154,10 +9033,39 @@ export interface components {
             leds: string[];
             /** @description The machine's name, with which its series begin. */
             node: string;
-            /** @description All plugins, in the order in which they are polled. */
+            /**
+             * @description What the owner should look at, such as a file that is passed over, or two plugins for one LED.
+             * @default []
+             */
+            notices: string[];
+            /** @description The mistake for which that file is not in force. */
+            permission_error: string | null;
+            /** @description The path of permission.toml on the machine. */
+            permission_file: string | null;
+            /** @description All plugins, in their order. Of two plugins that set one LED, the later one wins. */
             plugins: {
+                /**
+                 * @description The permissions that it asked for and lacks.
+                 * @default []
+                 */
+                denials: {
+                    /** @description The line that grants it. It replaces a line with the same key. */
+                    line: string;
+                    /** @description The head of the plugin's section in permission.toml. */
+                    section: string;
+                    /** @description What the plugin asked for, such as `the I²C address 0x48`. */
+                    what: string;
+                }[];
                 /** @description Why it failed. */
                 error: string | null;
+                /** @description Its file in the folder of plugins. */
+                file: string | null;
+                /**
+                 * Format: uint64
+                 * @description Time from one of its polls to the next, in microseconds.
+                 * @default 0
+                 */
+                interval_us: number;
                 /** @description What it does: driver, display, page. */
                 kinds: string[];
                 /**
@@ -8194,6 +9102,14 @@ export interface components {
                  * @description Calls that it answered.
                  */
                 polls: number;
+                /** @description Why its changed file or settings are not in force. The old version goes on. */
+                reload_error: string | null;
+                /**
+                 * Format: uint64
+                 * @description How often a new version has taken over since the node started.
+                 * @default 0
+                 */
+                reloads: number;
                 /**
                  * Format: uint64
                  * @description Since when it is in this state, in microseconds since the Unix epoch.
@@ -10700,6 +11616,76 @@ export interface components {
                 size: number;
             }[];
         };
+        /** ShowInput */
+        QueryMqttShowV1Input: Record<string, never>;
+        /**
+         * MqttStatus
+         * @description The broker of the realm, and the state of the connection.
+         */
+        QueryMqttShowV1Output: {
+            /** @description The settings, unless the state is `off` or they are damaged. */
+            broker?: {
+                /** @description `mqtt://HOST:PORT`, or `mqtts://HOST:PORT` for TLS. */
+                address: string;
+                /** @description The certificates of the issuers to trust, in PEM. Without them, a node trusts the issuers of its machine. */
+                ca?: string | null;
+                /** @description The credential with the user's password. */
+                credential?: string | null;
+                /** @description The topic below which Home Assistant looks for sensors. */
+                discovery: string;
+                /**
+                 * Format: uint32
+                 * @description If the holder of the lease dies, another node takes over after at most this many seconds.
+                 */
+                lease_s: number;
+                /** @description The base topic: the realm publishes below it. */
+                topic: string;
+                /** @description The name of the user at the broker. */
+                user?: string | null;
+            } | null;
+            /** @description The topics that become series, by `DEVICE/NAME`. */
+            inputs: {
+                [key: string]: {
+                    /** @description If the messages are JSON: the field with the value, such as `AM2301.Temperature`. */
+                    field?: string | null;
+                    /**
+                     * Format: uint32
+                     * @description The time between two messages, in seconds. After three such times without a value, the reading is stale.
+                     */
+                    interval_s: number;
+                    /** @description The topic. */
+                    topic: string;
+                    /** @description The unit of the values. */
+                    unit: string;
+                };
+            };
+            /**
+             * Format: uint64
+             * @description The number of the member that has the lease.
+             */
+            member?: number | null;
+            /**
+             * Format: uint64
+             * @description The beginning of this state, in microseconds since the Unix epoch.
+             */
+            since_us?: number | null;
+            /**
+             * @description `off`, `connecting`, `connected` or `failing`.
+             * @enum {string}
+             */
+            state: "off" | "connecting" | "connected" | "failing";
+            /** @description Why the connection fails, or does only a part of its work. */
+            trouble?: {
+                /** @description The command that mends the fault, where there is one. */
+                command?: string | null;
+                /** @description Whether the fault may end without a person, as when the broker restarts. */
+                may_pass: boolean;
+                /** @description The fault, as a sentence. */
+                reason: string;
+                /** @description The remedy, as a sentence. */
+                remedy: string;
+            } | null;
+        };
         /** Nothing */
         QueryNameListV1Input: Record<string, never>;
         /**
@@ -11878,6 +12864,67 @@ export interface components {
                  * @description Index of the last entry that used the session.
                  */
                 used: number;
+            }[];
+        };
+        /** Nothing */
+        QuerySpokeListV1Input: Record<string, never>;
+        /**
+         * Standing
+         * @description The spokes of a realm, and the hub of a node.
+         */
+        QuerySpokeListV1Output: {
+            /** @description If this node is a spoke, the way to its hub. */
+            hub: {
+                /** @description If only a grant is missing, the command that gives it on the hub. */
+                command: string | null;
+                /** @description The name of this machine at the hub. */
+                name: string;
+                /** @description Why nothing is delivered. */
+                reason: string | null;
+                /**
+                 * Format: uint64
+                 * @description Since when it is in this state, in microseconds since the Unix epoch.
+                 */
+                since_us: number;
+                /**
+                 * @description `starting`; `delivering` a backlog; `delivered`; `away` if no hub answers; or `refused`.
+                 * @enum {string}
+                 */
+                state: "starting" | "delivering" | "delivered" | "away" | "refused";
+                /** @description The hub's address. */
+                url: string;
+            } | null;
+            /** @description Whether this node takes pushes. */
+            is_hub: boolean;
+            /** @description The public key of the node that answers, in hexadecimal. */
+            key: string;
+            /** @description Machines that this node has refused within the last minute. */
+            refused: {
+                /** @description If only a grant is missing, the command that gives it. */
+                command: string | null;
+                /** @description The public key that it has proved, in hexadecimal. */
+                key: string;
+                /** @description The name that it asks for. */
+                name: string;
+                /** @description The hub's answer. */
+                reason: string;
+                /**
+                 * Format: uint64
+                 * @description Time of the first refusal, in microseconds since the Unix epoch.
+                 */
+                since_us: number;
+            }[];
+            /** @description The spokes that the realm admits and has heard, by name. */
+            spokes: {
+                /**
+                 * Format: uint64
+                 * @description Time of its last push, in microseconds since the Unix epoch.
+                 */
+                heard_us: number;
+                /** @description The public key of its node, in hexadecimal. */
+                key: string;
+                /** @description The name with which its series begin. */
+                name: string;
             }[];
         };
         /** Nothing */

@@ -2,11 +2,12 @@
 
 use crate::{
     commands::{
-        actor, board, build, capsule, completions, deploy, describe, entry, explain, extension,
-        grant, ingest, init, inspect, invite, job, join, key, keys, kv, leases, leave, lifecycle,
-        lock, log, members, models, new, observe, ocr, ops, outbox, packages, page, plugins,
-        policy, program, programs, readings, receipts, repair, role, semantics, sidecar, sign,
-        snapshot, status, test, token, transform, trust, up, worker,
+        actor, alarm, board, build, capsule, command, completions, credentials, deploy, describe,
+        entry, explain, extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv,
+        leases, leave, lifecycle, lock, log, members, models, mqtt, new, observe, ocr, ops, outbox,
+        packages, page, plugins, policy, program, programs, readings, receipts, repair, role,
+        semantics, sidecar, sign, snapshot, spokes, status, test, token, transform, trust, up,
+        worker,
     },
     context::{Context, Globals},
     exit::{self, Outcome, Stop},
@@ -76,8 +77,16 @@ enum Command {
     Models(models::Command),
     #[command(subcommand)]
     Readings(readings::Command),
+    #[command(subcommand)]
+    Alarm(alarm::Command),
     Plugins(plugins::Args),
     Board(board::Args),
+    #[allow(clippy::enum_variant_names, reason = "people type this name")]
+    Command(command::Args),
+    Spokes(spokes::Args),
+    Mqtt(mqtt::Args),
+    #[command(subcommand)]
+    Credentials(credentials::Command),
     #[command(subcommand)]
     New(new::Command),
     Build(build::Args),
@@ -178,9 +187,14 @@ async fn run(cli: Cli) -> Outcome {
         Command::Leases(args) => leases::run(&context, args).await,
         Command::Ocr(args) => ocr::run(&context, args).await,
         Command::Models(command) => models::run(&context, command).await,
+        Command::Alarm(command) => alarm::run(&context, command).await,
         Command::Readings(command) => readings::run(&context, command).await,
         Command::Plugins(args) => plugins::run(&context, args).await,
+        Command::Command(args) => command::run(&context, args).await,
+        Command::Spokes(args) => spokes::run(&context, args).await,
         Command::Board(args) => board::run(&context, args).await,
+        Command::Mqtt(args) => mqtt::run(&context, args).await,
+        Command::Credentials(command) => credentials::run(&context, command).await,
         Command::New(command) => new::run(&context, command),
         Command::Build(args) => build::run(&context, args).await,
         Command::Test(args) => test::run(&context, args).await,

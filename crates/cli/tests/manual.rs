@@ -35,36 +35,44 @@ pages! {
     readme: "README.md",
     access: "docs/access.md",
     actors: "docs/actors.md",
+    alarms: "docs/alarms.md",
     api: "docs/api.md",
     backup: "docs/backup.md",
     capsules: "docs/capsules.md",
     cluster: "docs/cluster.md",
+    board_commands: "docs/commands.md",
     configuration: "docs/configuration.md",
+    credentials: "docs/credentials.md",
     entries: "docs/entries.md",
     extensions: "docs/extensions.md",
+    import: "docs/import.md",
     ingest: "docs/ingest.md",
     install: "docs/install.md",
     jobs: "docs/jobs.md",
     keys_and_values: "docs/keys-and-values.md",
     leases: "docs/leases.md",
     log: "docs/log.md",
+    mqtt: "docs/mqtt.md",
     observer: "docs/observer.md",
     ocr: "docs/ocr.md",
     outbox: "docs/outbox.md",
     page: "docs/page.md",
     policies: "docs/policies.md",
     programs: "docs/programs.md",
+    prometheus: "docs/prometheus.md",
     readings: "docs/readings.md",
     receipts: "docs/receipts.md",
     remote: "docs/remote.md",
     s3: "docs/s3.md",
     schedules: "docs/schedules.md",
+    spokes: "docs/spokes.md",
     storage: "docs/storage.md",
     tasks: "docs/tasks.md",
     transforms: "docs/transforms.md",
     workers: "docs/workers.md",
     upgrade: "docs/upgrade.md",
     writing_extensions: "docs/writing-extensions.md",
+    writing_plugins: "docs/writing-plugins.md",
     writing_programs: "docs/writing-programs.md",
 }
 
@@ -90,9 +98,10 @@ fn read(page: &str) -> String {
 fn follow(page: &str) {
     let user = User::new();
     fs::create_dir(user.path("target")).unwrap();
-    for built in ["extensions", "guests", "models", "tasks", "transforms"] {
+    for built in ["extensions", "guests", "models", "plugins", "tasks", "transforms"] {
         symlink(root().join("target").join(built), user.path("target").join(built)).unwrap();
     }
+    symlink(root().join("plugins"), user.path("target/plugin-sources")).unwrap();
     fs::copy(root().join("docs/house.png"), user.path("photo.jpg")).unwrap();
     let commands = commands(&read(page)).join("\n");
     let script = with_free_ports(&format!("{}\n{commands}\n", include_str!("manual.sh")));

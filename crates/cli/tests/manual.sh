@@ -18,6 +18,7 @@ althing() {
         ;;
     *" extension install "* | *" extension grant "*) answered "$@" ;;
     *" job install photo-thumbnails ") timeout 300 althing job install "$HOME/target/tasks/$3.wasm" ;;
+    *" up --data "*" --board simulated "*) with_interpreter "$@" ;;
     # Here `worker` names a role, not the command.
     *" role "* | *" --role "*) timeout 300 althing "$@" ;;
     *" worker "* | *" job watch ") in_background althing "$@" ;;
@@ -33,6 +34,16 @@ deploy() {
     for program; do
         command althing deploy "target/guests/$program.wasm"
     done
+}
+
+# Starts a node with the interpreter for Python, and marks the shipped plugins as installed, so that none is built.
+with_interpreter() {
+    command althing init --data "$3" >/dev/null
+    mkdir -p "$3/plugins/interpreters" "$HOME/target/plugins/compiled"
+    ln -s "$HOME/target/plugins/python.wasm" "$3/plugins/interpreters/"
+    ln -s "$HOME/target/plugins/compiled" "$3/compiled-plugins"
+    ls "$HOME/target/plugin-sources/" | sed 's/\.py$//' >"$3/plugins/installed-once"
+    in_background althing "$@"
 }
 
 copy_built() {

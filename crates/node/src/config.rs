@@ -10,8 +10,11 @@ use std::path::{Path, PathBuf};
 /// The file a fresh data directory gets: every key, its default, and what it does.
 pub(crate) const DEFAULT_FILE: &str = include_str!("host.toml");
 
-/// Stays a comment until the owner wants a worker, also because older binaries refuse the section.
-const WORKER_OFF: &str = "# [worker]";
+/// The section of a line like `# [worker]`. It stays a comment until the owner sets one of its keys, also because
+/// older binaries refuse the section.
+fn section_off(line: &str) -> Option<&str> {
+    line.strip_prefix("# [")?.strip_suffix(']')
+}
 
 /// A section with its defaults: the struct is the section, a field is a key.
 macro_rules! section {
@@ -32,13 +35,19 @@ macro_rules! section {
 }
 
 // Behind the macro, which it uses.
+mod board;
 mod capsules;
+mod cluster;
 mod http;
 mod peers;
+mod plugins;
 
+pub use board::{Board, BoardKind};
 pub use capsules::{Bucket, Capsules};
+pub use cluster::{Cluster, ClusterRole};
 pub use http::{Http, Name, Names};
 pub use peers::{Listen, Peers};
+pub use plugins::Plugin;
 
 section! {
     /// `[s3]`: capsules for clients of S3.
@@ -139,26 +148,6 @@ section! {
 }
 
 section! {
-    /// `[board]`: sensors and lights of this machine.
-    Board {
-        /// What hardware there is.
-        kind: BoardKind = BoardKind::None,
-    }
-}
-
-/// `board.kind`: the hardware that plugins reach.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum BoardKind {
-    /// None: no plugin runs.
-    None,
-    /// The computer itself: its temperature, load and memory.
-    Machine,
-    /// Devices that are made up.
-    Simulated,
-}
-
-section! {
     /// `[observer]`: a node that is no member.
     Observe {
         /// Whether it runs no entry, and keeps the keys under `prefixes` only.
@@ -174,14 +163,6 @@ section! {
     Polling {
         /// Seconds from one cycle to the next.
         interval_seconds: u32 = 5,
-    }
-}
-
-section! {
-    /// `[plugins.NAME]`: one plugin.
-    Plugin {
-        /// Whether it runs.
-        enabled: bool = true,
     }
 }
 
@@ -208,6 +189,8 @@ section! {
         capsules: Capsules = Capsules::default(),
         /// `[bucket]`
         bucket: Bucket = Bucket::default(),
+        /// `[cluster]`
+        cluster: Cluster = Cluster::default(),
         /// `[board]`
         board: Board = Board::default(),
         /// `[observer]`
@@ -322,7 +305,7 @@ impl Overrides {
             set(&mut table, key, value, &format!("setting {name}"))?;
         }
         // Each override was checked when it was set.
-        Settings::deserialize(table).map_err(refused)
+        Ok(Settings::deserialize(table.clone()).map_err(refused)?.implied(&table))
     }
 }
 
@@ -389,6 +372,8 @@ impl Settings {
     /// Checks what types alone do not say.
     pub(crate) fn check(&self) -> Result<()> {
         self.http.check()?;
+        self.board.check()?;
+        self.cluster.check()?;
         if (self.limits.burst as usize) < limits::BATCH_PAYLOADS_MAX {
             return Err(Error::invalid(format!(
                 "limits.burst {}: below one full batch; use {} or more",
@@ -398,6 +383,7 @@ impl Settings {
         }
         crate::admission::check_subjects(&self.limits.subjects)?;
         self.peers.address()?;
+        plugins::check(&self.plugins)?;
         crate::labels::check(&self.node.labels)?;
         self.worker.iter().try_for_each(althing_jobs::Settings::check)?;
         let positive = [
@@ -427,9 +413,10 @@ pub(crate) fn file_with(set: &[(String, String)]) -> Result<String> {
     overrides.apply(Path::new("host.toml"), DEFAULT_FILE)?.check()?;
     let mut section = String::new();
     let mut text = String::new();
-    let works = set.iter().any(|(name, _)| name.starts_with("worker."));
+    let is_set =
+        |section: &str| set.iter().any(|(name, _)| name.starts_with(&format!("{section}.")));
     for line in DEFAULT_FILE.lines() {
-        let line = if works && line == WORKER_OFF { "[worker]" } else { line };
+        let line = if section_off(line).is_some_and(is_set) { &line[2..] } else { line };
         if let Some(name) = line.strip_prefix('[').and_then(|line| line.strip_suffix(']')) {
             section = name.to_owned();
         }

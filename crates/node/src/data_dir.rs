@@ -12,6 +12,11 @@ pub(crate) fn config_file(dir: &Path) -> PathBuf {
     dir.join("config").join("host.toml")
 }
 
+/// `DATA/config/permission.toml`: what each plugin may reach.
+pub(crate) fn permission_file(dir: &Path) -> PathBuf {
+    dir.join("config").join("permission.toml")
+}
+
 /// `DATA/callers`: a key and a token's hash for each caller.
 pub(crate) fn callers(dir: &Path) -> PathBuf {
     dir.join("callers")

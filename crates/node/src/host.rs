@@ -4,8 +4,8 @@ use crate::admission::{Admission, Permit};
 use crate::callers::{Callers, LOCAL, revoked};
 use crate::catalog;
 use crate::config::Settings;
+use crate::features::Features;
 use crate::house;
-use crate::job_types;
 use crate::membership;
 use crate::metrics::Metrics;
 use crate::names;
@@ -16,9 +16,6 @@ use crate::server::board::{self, Tickets};
 use crate::tokens;
 use crate::visitors::{Visitors, by_name};
 use crate::watch;
-use althing_capsules::Capsules;
-use althing_drivers::Drivers;
-use althing_extensions::Extensions;
 use althing_operations::{Authority, Caller, Context, Freshness, Need, Registry};
 use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
 use althing_realm::Realm;
@@ -44,10 +41,7 @@ pub(crate) struct Host {
     pub(crate) metrics: Metrics,
     pub(crate) house: Arc<house::Reader>,
     pub(crate) watches: Arc<watch::Hub>,
-    /// The plugins of this machine, if it has a board.
-    pub(crate) drivers: Option<Arc<Drivers>>,
-    pub(crate) capsules: Arc<Capsules>,
-    pub(crate) extensions: Arc<Extensions>,
+    pub(crate) features: Features,
     pub(crate) tickets: Arc<Tickets>,
     pub(crate) settings: Settings,
     /// Cancelled when the node stops: what lasts ends then.
@@ -73,8 +67,7 @@ impl Host {
         realm: Arc<Realm>,
         callers: Arc<Callers>,
         settings: Settings,
-        drivers: Option<Arc<Drivers>>,
-        (capsules, extensions): (Arc<Capsules>, Arc<Extensions>),
+        features: Features,
         (node, reach): (PublicKey, Reach),
         observer: Option<Arc<Observer>>,
     ) -> Result<Arc<Self>> {
@@ -82,32 +75,18 @@ impl Host {
         operations.extend(tokens::operations(&callers, &realm));
         operations.extend(membership::operations(&realm));
         operations.extend(names::operations(&realm, &callers));
-        let house = house::Reader::new(
-            Arc::clone(&realm),
-            Arc::clone(&capsules),
-            Arc::clone(&extensions),
-            observer,
-        );
+        let house = house::Reader::new(Arc::clone(&realm), features.clone(), observer);
         operations.extend(house::operations(&house));
-        operations.extend(althing_readings::operations(&realm));
-        operations.extend(althing_drivers::operations(drivers.as_ref()));
-        operations.extend(althing_capsules::operations::all(&capsules));
-        operations.extend(althing_s3::operations(&capsules));
-        operations.extend(althing_vdfs::operations(&capsules));
-        operations.extend(althing_extensions::operations(&extensions));
-        operations.extend(althing_ocr::operations(&capsules));
-        operations.push(job_types::operation(&capsules));
+        operations.extend(features.operations(&realm));
         operations.push(ping::operation());
         let tickets = Arc::default();
-        operations.extend(board::operations(&tickets, drivers.as_ref()));
+        operations.extend(board::operations(&tickets, features.drivers.as_ref()));
         let registry = catalog::registry(operations)?;
         Ok(Arc::new(Self {
             metrics: Metrics::new(),
             watches: watch::Hub::new(Arc::clone(&realm)),
             house,
-            drivers,
-            capsules,
-            extensions,
+            features,
             tickets,
             admission: Admission::new(&settings.limits),
             stopping: CancellationToken::new(),
@@ -163,7 +142,7 @@ impl Host {
             };
             let output = output.map_err(|error| by_name(caller, error))?;
             if ROTATIONS.contains(&name) && output["index"].is_u64() {
-                self.extensions.rekey(&context).boxed().await?;
+                self.features.extensions.rekey(&context).boxed().await?;
             }
             Ok(output)
         };

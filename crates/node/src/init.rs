@@ -108,6 +108,9 @@ fn build(dir: &Path, options: &InitOptions, semantics: u32) -> Result<Initialise
     let mut grants = vec![everything(&local)];
     grants.extend(althing_readings::grants());
     grants.extend(althing_capsules::grants(&[options.founder, local]));
+    grants.extend(althing_spokes::grants());
+    grants.extend(althing_neighbours::grants());
+    grants.extend(althing_alarms::grants());
     let founding = Founding { name: options.name.clone(), founder: options.founder, node, grants };
     let realm = Realm::create_at(&Options::new(data_dir::realm(dir)), founding, semantics)?;
     Ok(Initialised { dir: dir.to_owned(), realm, node, local })

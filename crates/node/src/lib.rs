@@ -11,13 +11,15 @@
 //! What is not an operation of the realm needs a grant too: reading the log (`/v1/log`, gRPC `Log`)
 //! sys/log_read; events of a program PROGRAM/events, those of all programs sys/log_read; the node's
 //! own operations node/token_create, node/token_revoke (at the caller's name), node/token_list,
-//! node/operation_list, node/board_fault and node/leave; the caller `local` needs none for those and for sys/status. `/metrics` takes any token, `/healthz` and `/readyz` take none.
+//! node/operation_list, node/board_fault and node/leave; the caller `local` needs none for those and for sys/status. `/metrics` takes any token,
+//! and shows the readings that the token may list. `/healthz` and `/readyz` take none.
 
 mod admission;
 mod callers;
 mod catalog;
 mod config;
 mod data_dir;
+mod features;
 mod feed;
 mod host;
 mod house;
@@ -38,6 +40,7 @@ mod records;
 mod repair;
 mod restore;
 mod server;
+mod spokes;
 mod tokens;
 mod visitors;
 mod watch;
@@ -46,8 +49,8 @@ mod worker;
 pub use althing_realm::Elsewhere;
 pub use callers::LOCAL;
 pub use config::{
-    Board, BoardKind, Bucket, Capsules, Config, Data, Http, Limits, Listen, Log, Machine, Name,
-    Names, Observe, Overrides, Peers, Plugin, Polling, S3, Sandbox, Settings,
+    Board, BoardKind, Bucket, Capsules, Cluster, ClusterRole, Config, Data, Http, Limits, Listen,
+    Log, Machine, Name, Names, Observe, Overrides, Peers, Plugin, Polling, S3, Sandbox, Settings,
 };
 pub use init::{InitOptions, Initialised, init, init_at};
 pub use join::{JoinOptions, Joined, join};

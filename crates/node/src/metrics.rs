@@ -3,6 +3,7 @@
 use crate::host::Host;
 use althing_operations::jobs::{JobCounts, JobsOverview};
 use althing_protocol::{Error, Result};
+use althing_readings::Reading;
 use prometheus_client::encoding::{EncodeLabelSet, text::encode};
 use prometheus_client::metrics::{
     counter::{ConstCounter, Counter},
@@ -81,6 +82,7 @@ pub(crate) fn render(
     host: &Host,
     capsules: &althing_capsules::Report,
     jobs: Option<&JobsOverview>,
+    readings: &[Reading],
 ) -> Result<String> {
     let mut registry = Registry::with_prefix("althing");
     let metrics = &host.metrics;
@@ -117,7 +119,7 @@ pub(crate) fn render(
             registry.register(name, help, counter);
         }
     }
-    for (name, help, count) in host.capsules.counters() {
+    for (name, help, count) in host.features.capsules.counters() {
         registry.register(format!("capsules_{name}"), help, ConstCounter::new(count));
     }
     for (name, number) in numbers {
@@ -128,9 +130,21 @@ pub(crate) fn render(
     if let Some(jobs) = jobs {
         register_jobs(&mut registry, jobs);
     }
+    register_readings(&mut registry, readings);
     let mut text = String::new();
     encode(&mut text, &registry).map_err(|error| failed(&error))?;
     Ok(text)
+}
+
+fn register_readings(registry: &mut Registry, readings: &[Reading]) {
+    let values = Family::<_, Gauge<f64, AtomicU64>>::default();
+    for Reading { node, plugin, name, unit, value, .. } in readings {
+        let labels = [("node", node), ("plugin", plugin), ("name", name), ("unit", unit)];
+        if let Some(value) = value {
+            values.get_or_create(&labels.map(|(label, text)| (label, text.clone()))).set(*value);
+        }
+    }
+    registry.register("reading", "The newest value of each series, unless it is stale", values);
 }
 
 /// Authors choose the names of types and groups, so no label carries those.

@@ -18,7 +18,7 @@ use std::sync::Arc;
 /// Characters of a name that are shown.
 const NAME_CHARS_MAX: usize = 40;
 /// The label that a person gives a machine as its name.
-const NAME: &str = "name";
+pub(crate) const NAME: &str = "name";
 /// The grant that house and names need: the one for the realm's status.
 pub(crate) const METHOD: &str = "status";
 
@@ -146,8 +146,13 @@ pub(crate) async fn for_readings(
     key: &PublicKey,
     told: &BTreeMap<String, String>,
 ) -> Result<String> {
+    althing_readings::node_name(realm, key, &wish(told)).await
+}
+
+/// The name that a machine with the labels `told` asks for, in its own realm and at a hub.
+pub(crate) fn wish(told: &BTreeMap<String, String>) -> String {
     let wish = told.get(NAME).or_else(|| told.get(HOST)).cloned().or_else(labels::host_name);
-    althing_readings::node_name(realm, key, &wish.unwrap_or_default()).await
+    wish.unwrap_or_default()
 }
 
 #[cfg(test)]

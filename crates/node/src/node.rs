@@ -3,19 +3,17 @@
 use crate::callers::Callers;
 use crate::config::{self, Config, Observe};
 use crate::data_dir::{self, Lock};
+use crate::features::Features;
 use crate::host::Host;
 use crate::labels;
 use crate::observer::Observer;
-use crate::plugins;
 use crate::reach::Reach;
 use crate::server::{
     self,
     waiting::{self, Room},
 };
 use crate::worker::{self, Working};
-use althing_capsules::Capsules;
 use althing_client::Keystore;
-use althing_extensions::Extensions;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
 use futures::future::{BoxFuture, OptionFuture};
@@ -89,28 +87,11 @@ impl Node {
             observer.guide(&opening);
         }
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
-        let capsules = Capsules::start(&realm, secret.clone(), settings.for_capsules(&dir)?)?;
-        let drivers = match &observer {
-            Some(_) => None,
-            None => {
-                // A client that asks now finds this node among the members as it is.
-                realm.announced().await;
-                plugins::start(&dir, &settings, &realm, secret).await?
-            }
-        };
+        let features = Features::start(&dir, &settings, &realm, secret, observer.is_some()).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
-        let extensions = Extensions::new(&capsules, dir.join("extensions"));
-        let host = Host::new(
-            realm,
-            callers,
-            settings,
-            drivers,
-            (capsules, extensions),
-            (key, reach),
-            observer,
-        )?;
+        let host = Host::new(realm, callers, settings, features, (key, reach), observer)?;
         write_address(&dir, address)?;
-        host.extensions.start(Arc::<Host>::downgrade(&host));
+        host.features.extensions.start(Arc::<Host>::downgrade(&host));
         tracing::info!(%address, realm = %host.realm.id(), "listening");
         let server = tokio::spawn(server::run(listener, s3, Arc::clone(&host)));
         let working = worker.map(|one| Working::start(one, host.realm.clone(), key.to_string()));
@@ -126,6 +107,18 @@ impl Node {
     /// `https://HOST:PORT` at which clients on other machines reach it; none while it listens on loopback.
     pub fn url(&self) -> Option<String> {
         self.host.reach.address().map(|address| format!("https://{address}"))
+    }
+
+    /// Whether it serves its page.
+    pub fn has_page(&self) -> bool {
+        self.host.settings.has_page()
+    }
+
+    /// The `cluster.hub_url` for its spokes, if it is a hub.
+    pub fn push_url(&self) -> Option<String> {
+        let elsewhere = self.host.reach.address().map(|address| format!("http://{address}"));
+        let url = elsewhere.unwrap_or_else(|| url_here(self.address));
+        self.host.features.spokes.hub().map(|_| format!("{url}{}", althing_spokes::PUSH))
     }
 
     /// The endpoint for clients of S3 on this machine; none without `s3.listen`.
@@ -163,8 +156,9 @@ impl Node {
     /// plugins. None if nothing is missing.
     pub fn missing_grants(&self) -> Vec<String> {
         let mut commands = althing_capsules::missing_grants(&self.host.realm, &self.key);
-        if self.host.drivers.is_some() {
+        if self.host.features.drivers.is_some() || self.host.features.spokes.hub().is_some() {
             commands.extend(althing_readings::missing_grants(&self.host.realm, &self.key));
+            commands.extend(althing_spokes::missing_grants(&self.host.realm, &self.key));
         }
         commands
     }
@@ -197,13 +191,7 @@ impl Node {
         if let Some(observing) = &mut running.observing {
             observing.shutdown().await;
         }
-        if let Some(drivers) = self.host.drivers.clone() {
-            // It waits for the plugins' cycle that runs.
-            let stopped = tokio::task::spawn_blocking(move || drivers.stop()).await;
-            stopped.map_err(|error| Error::internal(format!("stopping the plugins: {error}")))?;
-        }
-        self.host.extensions.stop().await;
-        self.host.capsules.stop().await;
+        self.host.features.stop().await?;
         data_dir::remove(&data_dir::address(&self.dir))?;
         self.host.realm.shutdown().await?;
         served.map_err(|error| Error::internal(format!("server of {}: {error}", self.address)))
@@ -214,8 +202,7 @@ impl Drop for Node {
     /// What was not shut down stops serving at least; the log has all that was acknowledged.
     fn drop(&mut self) {
         self.host.stopping.cancel();
-        drop(self.host.extensions.stop());
-        drop(self.host.capsules.stop());
+        self.host.features.abandon();
     }
 }
 

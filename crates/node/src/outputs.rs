@@ -29,10 +29,28 @@ pub mod house {
 /// Outputs of `device.list`, `board.fault` and `plugin.page`.
 pub mod devices {
     pub use crate::server::board::PageOutput;
-    pub use althing_drivers::{Device, Devices, FaultOutput, LineShown, PluginShown};
+    pub use althing_drivers::{Denial, Device, Devices, FaultOutput, LineShown, PluginShown};
+}
+
+/// Outputs of `spoke.list` and `command.*`.
+pub mod spokes {
+    pub use althing_spokes::{
+        CommandShown, CommandState, Commands, Link, LinkState, Refused, Sent, SpokeShown, Standing,
+        Target,
+    };
 }
 
 /// Outputs of `readings.*`.
 pub mod readings {
-    pub use althing_readings::{HistoryOutput, Keep, Kept, QualityShown, Reading, Readings};
+    pub use althing_readings::{
+        HistoryOutput, Imported, Keep, Kept, QualityShown, Reading, Readings,
+    };
+}
+
+/// Outputs of `alarm.*`.
+pub mod alarms {
+    pub use althing_alarms::{
+        AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmState, AlarmTrial,
+        DeliveryShown, DeliveryState, Hindrance, INSTALL,
+    };
 }

@@ -12,6 +12,7 @@ export const OF_RECEIPTS: Route["page"][] = ["receipts", "receipt"];
 const PARTS: { name: string; href: string; pages: Route["page"][]; isRare?: true }[] = [
   { name: "House", href: to.house, pages: ["house"] },
   { name: "Sensors", href: to.sensors, pages: ["sensors", "series"] },
+  { name: "Alarms", href: to.alarms, pages: ["alarms", "alarm", "new-alarm"], isRare: true },
   { name: "Devices", href: to.devices, pages: ["devices", "plugin"], isRare: true },
   { name: "Capsules", href: to.capsule("/"), pages: OF_CAPSULES },
   { name: "Receipts", href: to.receipts, pages: OF_RECEIPTS },

@@ -1,7 +1,8 @@
 import { glance, scaleOf } from "../measure.ts";
 import { to } from "../route.ts";
-import type { Plugin } from "../types.ts";
+import type { Devices, Plugin } from "../types.ts";
 import { count, plain } from "../words.ts";
+import { Command } from "./command.tsx";
 import { Time } from "./time.tsx";
 
 const STATES: Record<Plugin["state"], string> = {
@@ -19,31 +20,71 @@ const DOTS: Record<Plugin["state"], string> = {
   off: "catching-up",
 };
 
-/** The guests that measure and show here: how each is, and what it said last. */
-export function PluginList({ plugins }: { plugins: Plugin[] }) {
+/** The guests that measure and show here: how each is, what it lacks, and what it said last. */
+export function PluginList({ devices }: { devices: Devices }) {
+  const { plugins, permission_file: file, permission_error: mistake, notices } = devices;
+  const problems = mistake === null ? notices : [mistake, ...notices];
+  if (plugins.length === 0 && problems.length === 0) return null;
   return (
-    <ul class="plugins">
-      {plugins.map((plugin) => (
-        <li key={plugin.name}>
-          <b class={`dot ${DOTS[plugin.state] ?? ""}`}>{plain(plugin.name)}</b>
-          <span class={plugin.state === "failed" ? "state" : "soft"}>
-            {STATES[plugin.state] ?? plain(plugin.state)} since{" "}
-            <Time ms={plugin.since_us / 1_000} />
-          </span>
-          {plugin.kinds.includes("page") && (
-            <a class="button" href={to.plugin(plugin.name)}>
-              Open<span class="unseen"> the page of {plain(plugin.name)}</span>
-            </a>
-          )}
-          {plugin.error !== null && <p class="problem">{plain(plugin.error)}</p>}
-          <More plugin={plugin} />
-        </li>
+    <>
+      <h2>Plugins</h2>
+      {problems.map((problem) => (
+        <p key={problem} class="problem plugin-notice">
+          {plain(problem)}
+        </p>
       ))}
-    </ul>
+      {plugins.length > 0 && (
+        <ul class="plugins">
+          {plugins.map((plugin) => (
+            <Item key={plugin.name} plugin={plugin} file={file ?? "permission.toml"} />
+          ))}
+        </ul>
+      )}
+    </>
   );
 }
 
-function More({ plugin: { kinds, polls, late, poll_us, memory_bytes, log } }: { plugin: Plugin }) {
+function Item({ plugin, file }: { plugin: Plugin; file: string }) {
+  return (
+    <li>
+      <b class={`dot ${DOTS[plugin.state] ?? ""}`}>{plain(plugin.name)}</b>
+      <span class={plugin.state === "failed" ? "state" : "soft"}>
+        {STATES[plugin.state] ?? plain(plugin.state)} since <Time ms={plugin.since_us / 1_000} />
+        {plugin.reloads > 0 && `, reloaded ${count(plugin.reloads, "time")}`}
+      </span>
+      {plugin.kinds.includes("page") && (
+        <a class="button" href={to.plugin(plugin.name)}>
+          Open<span class="unseen"> the page of {plain(plugin.name)}</span>
+        </a>
+      )}
+      {plugin.error !== null && <p class="problem">{plain(plugin.error)}</p>}
+      {plugin.reload_error !== null && (
+        <p class="problem">Not reloaded, so the old version stays: {plain(plugin.reload_error)}</p>
+      )}
+      <Denials denials={plugin.denials} file={file} />
+      {plugin.state !== "off" && <More plugin={plugin} />}
+    </li>
+  );
+}
+
+function Denials({ denials, file }: { denials: Plugin["denials"]; file: string }) {
+  const [first] = denials;
+  if (first === undefined) return null;
+  const lines = [first.section, ...denials.map(({ line }) => line)];
+  return (
+    <div class="problem denial">
+      <p>
+        No permission for {plain(denials.map(({ what }) => what).join(", "))}. To grant it, write
+        this into {plain(file)}:
+      </p>
+      <Command>{lines.map((line) => plain(line)).join("\n")}</Command>
+      <small class="soft">If the file has this section already, change that section.</small>
+    </div>
+  );
+}
+
+function More({ plugin }: { plugin: Plugin }) {
+  const { kinds, file, interval_us, polls, late, poll_us, memory_bytes, log } = plugin;
   const memory = scaleOf("B", memory_bytes);
   const took = poll_us < 1_000 ? `${glance(poll_us)} µs` : `${glance(poll_us / 1_000)} ms`;
   return (
@@ -52,7 +93,8 @@ function More({ plugin: { kinds, polls, late, poll_us, memory_bytes, log } }: { 
       <p class="soft">
         {plain(kinds.join(", "))}: called {count(polls, "time")}
         {late > 0 && `, ${count(late, "time")} too late`}. The last call took {took}. It uses{" "}
-        {glance(memory_bytes / memory.size)} {memory.unit} of memory.
+        {glance(memory_bytes / memory.size)} {memory.unit} of memory. Its interval is{" "}
+        {count(interval_us / 1e6, "second")}.{file !== null && ` Its file is ${plain(file)}.`}
       </p>
       {log.length === 0 ? (
         <p class="soft">It has logged nothing.</p>

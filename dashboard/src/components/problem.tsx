@@ -24,6 +24,7 @@ const GRANTS: Record<string, string> = {
   "actor/spawn": "make an actor of this name",
   "actor/state": "see the state of this actor",
   "node/board_fault": "let a device fail",
+  "sys/alarm": "set, try or remove this alarm",
   "sys/delete": "remove this",
   "sys/gc": "free unused space",
   "sys/get": "read this",

@@ -1,17 +1,23 @@
-import { useAnswer } from "../answer.ts";
+import { useAsked } from "../answer.ts";
+import { call } from "../api.ts";
 import { useCell } from "../cell.ts";
 import { Leds, Screen } from "../components/board.tsx";
+import { BoardCommands } from "../components/board-commands.tsx";
+import { Broker } from "../components/broker.tsx";
 import { Command } from "../components/command.tsx";
 import { DeviceList } from "../components/device-list.tsx";
 import { PluginList } from "../components/plugin-list.tsx";
 import { Problem } from "../components/problem.tsx";
+import { Spokes } from "../components/spokes.tsx";
 import { Title } from "../components/title.tsx";
 import { house } from "../live.ts";
 import type { Devices } from "../types.ts";
 import { plain } from "../words.ts";
 
 export function DevicesPage() {
-  const { value, error } = useAnswer<Devices>("query:device.list.v1");
+  // Files of plugins change without an entry of the log.
+  const ask = () => call<Devices>("query:device.list.v1", {});
+  const { value, error } = useAsked("the devices", ask, { ages: true });
   const here = useCell(house)?.machines.find((machine) => machine.here);
   return (
     <>
@@ -20,19 +26,17 @@ export function DevicesPage() {
         What is at {here ? plain(here.name) : "this machine"}, the machine that answers.
       </p>
       <Problem error={error} />
+      <Spokes />
       {value && <Board value={value} />}
-      {value && value.plugins.length > 0 && (
-        <>
-          <h2>Plugins</h2>
-          <PluginList plugins={value.plugins} />
-        </>
-      )}
+      <BoardCommands here={value?.node} />
+      {value && <PluginList devices={value} />}
+      <Broker />
     </>
   );
 }
 
 function Board({ value: { board, leds, screen, devices } }: { value: Devices }) {
-  if (board === null) {
+  if (board === null || board === "machine") {
     return (
       <div class="empty">
         <p>

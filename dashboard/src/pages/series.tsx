@@ -47,6 +47,13 @@ export function SeriesPage({ series }: { series: string }) {
         </div>
       )}
       <PastCharts series={series} name={name} />
+      {reading && (
+        <p class="more">
+          <a class="button" href={to.newAlarm(series)}>
+            Set an alarm
+          </a>
+        </p>
+      )}
     </>
   );
 }

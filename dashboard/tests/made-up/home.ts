@@ -17,6 +17,7 @@ export class Home {
   readonly readings = new Map<string, Reading>();
   readonly keys = new Map<string, string>();
   readonly devices: Devices = {
+    node: "kitchen",
     board: "simulated",
     interval_us: INTERVAL_US,
     plugins: [
@@ -31,6 +32,9 @@ export class Home {
     ],
     leds: ["#20a040", "#d08010", "#000000", "#0040ff", "#000000", "#000000", "#000000"],
     screen: true,
+    permission_file: "/home/pi/althing/config/permission.toml",
+    permission_error: null,
+    notices: [],
   };
   readonly log = new Log();
 
@@ -113,6 +117,8 @@ function pluginOf(name: string, kinds: string[]): Plugin {
   const since = nowUs() - HOUR_US;
   return {
     ...{ name, kinds, state: "running", error: null, since_us: since },
+    ...{ file: `${name}.py`, reload_error: null, reloads: 0, denials: [] },
+    interval_us: INTERVAL_US,
     ...{ polls: 720, late: 0, poll_us: 18_200, memory_bytes: 14_000_000 },
     log: [{ time_us: since, level: "info", message: `${name} is ready` }],
   };

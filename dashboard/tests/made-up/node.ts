@@ -139,8 +139,14 @@ export class MadeUpNode {
           Number(input.to_us),
           Number(input.points),
         );
+      case "query:mqtt.show.v1":
+        return { state: "off", inputs: {} };
       case "query:device.list.v1":
         return home.devices;
+      case "query:spoke.list.v1":
+        return { hub: null, spokes: [], refused: [] };
+      case "query:command.list.v1":
+        return { machines: [], commands: [] };
       case "action:board.fault.v1":
         return this.setFault(String(input.device), input.fault as string | null);
       case "action:plugin.page.v1":

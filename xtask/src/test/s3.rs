@@ -39,7 +39,7 @@ fn python_clients() -> Result<PathBuf> {
     Ok(dir.join("bin"))
 }
 
-fn lint(tests: &Path) -> Result<()> {
+pub(super) fn lint(tests: &Path) -> Result<()> {
     let bin = python_tools()?;
     for (tool, args) in
         [("mypy", &["."][..]), ("ruff", &["check"]), ("ruff", &["format", "--check"])]

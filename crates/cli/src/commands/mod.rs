@@ -1,11 +1,14 @@
 //! The commands, a file per group: their flags, the operations they call, how people see the answer.
 
 pub(crate) mod actor;
+pub(crate) mod alarm;
 mod arguments;
 pub(crate) mod board;
 pub(crate) mod build;
 pub(crate) mod capsule;
+pub(crate) mod command;
 pub(crate) mod completions;
+pub(crate) mod credentials;
 pub(crate) mod deploy;
 pub(crate) mod describe;
 pub(crate) mod entry;
@@ -29,6 +32,7 @@ pub(crate) mod log;
 pub(crate) mod members;
 mod migration;
 pub(crate) mod models;
+pub(crate) mod mqtt;
 mod names;
 pub(crate) mod new;
 pub(crate) mod observe;
@@ -52,6 +56,7 @@ pub(crate) mod settings;
 pub(crate) mod sidecar;
 pub(crate) mod sign;
 pub(crate) mod snapshot;
+pub(crate) mod spokes;
 pub(crate) mod status;
 pub(crate) mod test;
 pub(crate) mod token;

@@ -82,7 +82,8 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 
 pub(super) fn welcome(context: &Context, data: &Path, node: &Node) -> Outcome {
     let endpoint = Endpoint::discover(data)?;
-    let (status, page) = (node.realm().status()?, page::address(&endpoint)?);
+    let status = node.realm().status()?;
+    let page = node.has_page().then(|| page::address(&endpoint)).transpose()?;
     let document = json!({
         "realm": status.realm, "name": status.name, "address": endpoint.url, "page": page, "data": data,
     });
@@ -94,8 +95,10 @@ pub(super) fn welcome(context: &Context, data: &Path, node: &Node) -> Outcome {
             ("data", data.display().to_string()),
         ];
         pairs.extend(node.url().map(|url| ("elsewhere", url)));
+        let page = page.as_ref().map(|page| format!(" Open its page of the house:\n  {page}"));
+        let page = page.unwrap_or_default();
         format!(
-            "{}\n\nThis machine reads along, and changes nothing. Open its page of the house:\n  {page}\n\n\
+            "{}\n\nThis machine reads along, and changes nothing.{page}\n\n\
              Ctrl-C stops it. To start it again: {} up",
             fields(&pairs),
             up::command(context, data)

@@ -206,6 +206,21 @@ pub(super) async fn install_missing(context: &Context, remote: &Remote) -> Outco
     context.out.say("The samples are built. `althing programs` lists them.")
 }
 
+/// Deploys the sample `name`, unless a program of the realm has this name.
+pub(super) async fn install_if_missing(
+    context: &Context,
+    remote: &Remote,
+    name: &str,
+) -> Result<()> {
+    let active = active(remote).await?;
+    for package in chosen(shipped::all()?, &[name.to_owned()], false)? {
+        if !active.contains_key(name) {
+            bring(context, remote, &package).await?;
+        }
+    }
+    Ok(())
+}
+
 /// Builds a sample in the directory of the user's tools and deploys it.
 async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<Deployed> {
     let tools = tools()?.locked();

@@ -3,11 +3,13 @@
 use crate::{context::Context, exit::Outcome};
 use althing_client::Endpoint;
 use althing_node::outputs::node::Identity;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 
 /// The answer of `/v1/identity`, in bytes.
 const IDENTITY_BYTES_MAX: usize = 64 << 10;
+/// For the first byte of the page.
+const PAGE_WAIT: std::time::Duration = std::time::Duration::from_secs(5);
 
 /// Print the address that opens the node's page in a browser, signed in
 #[derive(Debug, clap::Args)]
@@ -27,6 +29,12 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     let mut endpoint = context.endpoint()?;
+    // The node says if its page is switched off. An address is of use even while the node is away.
+    if let Err(error) = endpoint.get_range("/", None, PAGE_WAIT).await
+        && error.kind == Kind::NotFound
+    {
+        return Err(error.into());
+    }
     // A token that every node takes may be for another machine.
     let is_for_others = endpoint.token.read()?.realm().is_some();
     if is_for_others

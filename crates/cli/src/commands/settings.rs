@@ -14,7 +14,8 @@ pub(crate) struct Settings {
     /// Address at which other nodes reach this node [default: the address of --peers]
     #[arg(long, value_name = "HOST:PORT")]
     advertise: Option<String>,
-    /// Sensors and lights of this machine: none, machine (this computer alone) or simulated [default: none]
+    /// Sensors and lights of this machine: none, machine (this computer alone), linux (its buses and
+    /// pins) or simulated [default: none]
     #[arg(long, value_name = "KIND")]
     board: Option<String>,
     /// Set a key of the configuration, like log.flush_wait_us=100; may be repeated

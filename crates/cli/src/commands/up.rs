@@ -202,11 +202,11 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
         }
     }
     let (status, peers) = (node.realm().status()?, node.realm().peer_address());
-    let page = page::address(&endpoint)?;
+    let page = node.has_page().then(|| page::address(&endpoint)).transpose()?;
     let document = json!({
         "realm": status.realm, "name": status.name, "member": status.member, "address": url,
         "page": page, "peers": peers, "data": data, "packages": deployed, "elsewhere": node.url(),
-        "s3": node.s3_url(),
+        "s3": node.s3_url(), "push": node.push_url(),
     });
     context.out.item(&document, || {
         let mut pairs = vec![
@@ -219,14 +219,16 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
             pairs.insert(3, ("peers", peers.clone()));
         }
         pairs.extend(node.url().map(|url| ("elsewhere", url)));
+        pairs.extend(node.push_url().map(|url| ("push", url)));
         pairs.extend(node.s3_url().map(|url| ("s3", url)));
         if !deployed.is_empty() {
             pairs.push(("packages", deployed.join(", ")));
         }
         let althing = command(context, data);
+        let open = "Open the page of this house. The address signs you in, so keep it to yourself:";
+        let page = page.as_ref().map_or_else(String::new, |page| format!("\n\n{open}\n  {page}"));
         format!(
-            "{}\n\nOpen the page of this house. The address signs you in, so keep it to yourself:\n  \
-             {page}\n\nTry, in another terminal:\n  {althing} kv put /notes/first hello\n  \
+            "{}{page}\n\nTry, in another terminal:\n  {althing} kv put /notes/first hello\n  \
              {althing} status\n\nCtrl-C stops the node.",
             fields(&pairs)
         )
@@ -264,7 +266,7 @@ fn tell_grants(context: &Context, node: &Node) -> Outcome {
     }
     let commands = missing.join("\n  ");
     context.out.say(format!(
-        "\nThis realm lacks grants that capsules or readings need. Run this once, on the machine \
+        "\nThis realm lacks grants that capsules, readings or commands need. Run this once, on the machine \
          that made the realm:\n  {commands}"
     ))
 }

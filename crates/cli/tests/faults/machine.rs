@@ -272,7 +272,7 @@ impl Drop for Machine {
 }
 
 /// The same command, run by another.
-fn launched(launcher: &[String], command: Command) -> Command {
+pub(crate) fn launched(launcher: &[String], command: Command) -> Command {
     let Some((program, args)) = launcher.split_first() else { return command };
     let mut launched = Command::new(program);
     launched.args(args).arg(command.get_program()).args(command.get_args());

@@ -3,7 +3,7 @@
 //!
 //! Clients of a machine stay where they are. A thread in its namespace takes their connections on.
 
-use crate::machine::{HTTP_PORT, Machine};
+use crate::machine::{HTTP_PORT, Machine, launched};
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 use std::{
     fs::File,
@@ -79,6 +79,24 @@ impl Network {
         machines.collect()
     }
 
+    /// The same command, in the namespace of a machine.
+    #[allow(dead_code, reason = "the tests of spokes use it")]
+    pub(crate) fn inside(&self, place: usize, command: Command) -> Command {
+        launched(&["ip", "netns", "exec", &self.space(place)].map(str::to_owned), command)
+    }
+
+    /// Runs `work` on a thread in the namespace of a machine.
+    #[allow(dead_code, reason = "the tests of spokes use it")]
+    pub(crate) fn within(&self, place: usize, work: impl FnOnce() + Send) {
+        let space = File::open(format!("/run/netns/{}", self.space(place))).unwrap();
+        thread::scope(|scope| {
+            scope.spawn(|| {
+                move_into_link_name_space(space.as_fd(), Some(LinkNameSpaceType::Network)).unwrap();
+                work();
+            });
+        });
+    }
+
     /// Pulls the cable of a machine.
     pub(crate) fn cut(&self, place: usize) {
         ip(&format!("link set {} down", self.end(place))).unwrap();
@@ -110,7 +128,8 @@ impl Drop for Network {
     }
 }
 
-fn address(place: usize) -> Ipv4Addr {
+/// Where other machines reach the machine in `place`.
+pub(crate) fn address(place: usize) -> Ipv4Addr {
     Ipv4Addr::new(10, 61, 0, 1 + place as u8)
 }
 

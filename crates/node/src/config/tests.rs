@@ -24,7 +24,7 @@ fn the_commented_file_says_the_defaults() {
     let uncommented: String = DEFAULT_FILE
         .lines()
         .map(|line| match line.strip_prefix("# ") {
-            Some(setting) if setting.contains(" = ") || line == WORKER_OFF => setting,
+            Some(setting) if setting.contains(" = ") || section_off(line).is_some() => setting,
             _ => line,
         })
         .flat_map(|line| [line, "\n"])

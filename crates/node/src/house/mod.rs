@@ -3,13 +3,16 @@
 //! `House::of` makes the words of facts, and knows nothing else. So the page, `althing status` and
 //! every other client say the same. [`read`] collects the facts.
 
+mod alarms;
 mod along;
 mod capsules;
 mod extensions;
 mod jobs;
 mod machines;
+mod mqtt;
 mod needs;
 mod read;
+mod spokes;
 #[cfg(test)]
 mod tests;
 mod words;
@@ -150,6 +153,9 @@ pub(crate) struct Facts {
     pub(crate) capsules: althing_capsules::Report,
     pub(crate) extensions: Vec<althing_extensions::Extension>,
     pub(crate) jobs: althing_realm::JobTroubles,
+    pub(crate) spokes: spokes::Facts,
+    pub(crate) mqtt: althing_neighbours::mqtt::Status,
+    pub(crate) alarms: althing_alarms::AlarmList,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,

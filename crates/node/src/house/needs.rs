@@ -1,6 +1,8 @@
 //! Things that need a person. A fault that ends by itself is not on this list.
 
-use super::{Facts, MemberFacts, Need, Quorum, capsules, extensions, jobs, words};
+use super::{
+    Facts, MemberFacts, Need, Quorum, alarms, capsules, extensions, jobs, mqtt, spokes, words,
+};
 use althing_readings::Silence;
 
 /// An election takes a second or two, and nobody has to do anything about it.
@@ -18,12 +20,15 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
     }
     let mut needs = Vec::new();
     needs.extend(no_leader(facts, quorum));
+    needs.extend(alarms::needs(&facts.alarms, facts.now_us));
     needs.extend(facts.members.iter().filter_map(|member| away(facts, quorum, member)));
     needs.extend(facts.members.iter().filter_map(|member| unfit(facts, member)));
+    needs.extend(spokes::needs(&facts.spokes, facts.now_us));
     needs.extend(capsules::needs(&facts.capsules));
     needs.extend(facts.extensions.iter().filter_map(extensions::need));
     needs.extend(letters(facts.letters));
     needs.extend(jobs::needs(facts.jobs, facts.now_us));
+    needs.extend(mqtt::need(&facts.mqtt, facts.now_us));
     let by_node = facts.silences.chunk_by(|a, b| a.node == b.node);
     needs.extend(by_node.filter_map(|silences| silent(facts, silences)));
     needs.extend(facts.silences.iter().filter_map(|silence| failing(facts, silence)));
@@ -183,6 +188,9 @@ fn silent(facts: &Facts, silences: &[Silence]) -> Option<Need> {
     let silences = silences.iter().filter(is_silent).filter(lasts);
     let silences: Vec<_> = silences.filter(|silence| !is_away(silence)).collect();
     let first = silences.first()?;
+    if let Some(need) = spokes::away(&facts.spokes, &first.node, facts.now_us) {
+        return Some(need);
+    }
     let (node, since_us) = (&first.node, silences.iter().map(|silence| silence.since_us).max()?);
     let (title, below) = match &silences[..] {
         [only] => {
@@ -215,13 +223,20 @@ fn failing(facts: &Facts, silence: &Silence) -> Option<Need> {
         return None;
     }
     let since = words::time(*since_us, facts.now_us);
+    let (remedy, command) = match node == althing_neighbours::mqtt::NODE {
+        true => ("Compare the device's messages with the input.", "althing mqtt".into()),
+        false => (
+            "Look at the sensor and its wires. The log of the plugin may say more.",
+            format!("althing plugins log {plugin}"),
+        ),
+    };
     Some(Need {
         id: format!("failing-{node}/{plugin}"),
         title: format!("{plugin} at {node} has no values"),
         reason: format!("It says since {since}: {reason}."),
         since_us: Some(*since_us),
-        remedy: "Look at the sensor and its wires. The log of the plugin may say more.".into(),
-        command: Some(format!("althing plugins log {plugin}")),
+        remedy: remedy.into(),
+        command: Some(command),
     })
 }
 

@@ -1,10 +1,9 @@
 //! Collects the facts of the house, once for all readers.
 
 use super::{Facts, House, MemberFacts};
+use crate::features::Features;
 use crate::names;
 use crate::observer::Observer;
-use althing_capsules::Capsules;
-use althing_extensions::Extensions;
 use althing_operations::{Freshness, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Silence;
@@ -49,8 +48,7 @@ pub(crate) fn operations(reader: &Arc<Reader>) -> Vec<Operation> {
 /// Reads the house.
 pub(crate) struct Reader {
     realm: Arc<Realm>,
-    capsules: Arc<Capsules>,
-    extensions: Arc<Extensions>,
+    features: Features,
     /// If this node only reads along, it knows the machines by the word of others.
     observer: Option<Arc<Observer>>,
     last: Mutex<Last>,
@@ -77,11 +75,10 @@ pub(crate) struct Seen {
 impl Reader {
     pub(crate) fn new(
         realm: Arc<Realm>,
-        capsules: Arc<Capsules>,
-        extensions: Arc<Extensions>,
+        features: Features,
         observer: Option<Arc<Observer>>,
     ) -> Arc<Self> {
-        Arc::new(Self { realm, capsules, extensions, observer, last: Mutex::default() })
+        Arc::new(Self { realm, features, observer, last: Mutex::default() })
     }
 
     /// The house as it is.
@@ -126,11 +123,17 @@ impl Reader {
         let mut silences = althing_readings::silences(&self.realm).await.unwrap_or_default();
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
-        let capsules = self.capsules.report().await.unwrap_or_default();
-        let extensions = self.extensions.list(Freshness::Local, None).await.unwrap_or_default();
-        let jobs = self.realm.job_troubles().await.unwrap_or_default();
-        let facts = last.facts(status, members, has_diverged);
-        Ok(Facts { silences, capsules, extensions, jobs, ..facts })
+        let Features { capsules, extensions, spokes, neighbours, alarms, .. } = &self.features;
+        Ok(Facts {
+            silences,
+            capsules: capsules.report().await.unwrap_or_default(),
+            extensions: extensions.list(Freshness::Local, None).await.unwrap_or_default(),
+            jobs: self.realm.job_troubles().await.unwrap_or_default(),
+            spokes: super::spokes::Facts::of(spokes).await,
+            mqtt: neighbours.mqtt(Freshness::Local).await.unwrap_or_default(),
+            alarms: alarms.list(Freshness::Local).await.unwrap_or_default(),
+            ..last.facts(status, members, has_diverged)
+        })
     }
 }
 
@@ -184,6 +187,9 @@ impl Last {
             capsules: Default::default(),
             extensions: Vec::new(),
             jobs: Default::default(),
+            spokes: Default::default(),
+            mqtt: Default::default(),
+            alarms: Default::default(),
         }
     }
 }

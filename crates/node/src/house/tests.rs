@@ -41,7 +41,10 @@ fn well(voters: u64) -> Facts {
         silences: Vec::new(),
         capsules: Default::default(),
         extensions: Vec::new(),
+        spokes: Default::default(),
         jobs: Default::default(),
+        mqtt: Default::default(),
+        alarms: Default::default(),
         leader: Some(1),
         leaderless_since_us: None,
         members: shown.into_iter().map(facts).collect(),
@@ -287,6 +290,17 @@ fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
     let two = vec![quiet("bme680", 3, 2 * MINUTE_US), quiet("dht22", 3, 3 * MINUTE_US)];
     let many = told(|facts| facts.silences = two.clone(), 3);
     assert!(many[2].starts_with("silent-attic: Two sensors at attic are silent. "), "{many:?}");
+    for (unheard_us, words) in [(0, "Two sensors at attic"), (MINUTE_US, "The spoke attic is away")]
+    {
+        let spoke = althing_spokes::SpokeShown {
+            name: "attic".into(),
+            key: String::new(),
+            heard_us: NOW_US - unheard_us,
+        };
+        let needs =
+            told(|facts| (facts.silences, facts.spokes.spokes) = (two.clone(), vec![spoke]), 3);
+        assert!(needs.len() == 3 && needs[2].contains(words), "{needs:?}");
+    }
     let away = told(
         |facts| {
             silence(facts, 3, MINUTE_US);

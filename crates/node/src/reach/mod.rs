@@ -1,7 +1,7 @@
 //! Where clients reach this node, and how they know that it is this one.
 //!
 //! One port takes plain and encrypted connections. Plain ones are for this machine alone: the node never
-//! reads a token that crossed a network in the clear.
+//! reads a token that crossed a network in the clear. A hub's `/push` takes no token, so it is open to all.
 
 mod own;
 mod tls;

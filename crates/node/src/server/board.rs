@@ -113,7 +113,7 @@ pub(super) async fn screen(
     Extension(caller): Extension<Caller>,
 ) -> Result<Response, Refusal> {
     host.allow(&caller, &need())?;
-    let picture = host.drivers.as_ref().and_then(|drivers| drivers.screen());
+    let picture = host.features.drivers.as_ref().and_then(|drivers| drivers.screen());
     let picture = picture
         .ok_or_else(|| Error::not_found("screen: this machine's board has none, or it is dark"))?;
     Ok(([(header::CONTENT_TYPE, "image/png")], picture).into_response())

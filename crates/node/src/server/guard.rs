@@ -4,7 +4,7 @@
 //! ours; and a name that somebody else lets resolve to this machine (rebinding) is not a Host of ours.
 
 use super::refusal::Refusal;
-use super::{board, identity, page};
+use super::{board, identity, page, push};
 use crate::host::Host;
 use crate::reach::{Reach, Way};
 use althing_operations::Caller;
@@ -17,7 +17,7 @@ use axum::response::{IntoResponse, Response};
 use std::sync::Arc;
 
 /// Served without a token, beside the page's assets and what a ticket opens: the page, whether the process
-/// lives and takes requests, and what shows that this node is the right one. Nothing else.
+/// lives and takes requests, and what shows that this node is the right one. Only a hub's `/push` besides.
 const OPEN_PATHS: [&str; 5] =
     ["/", "/healthz", "/readyz", identity::IDENTITY, identity::CERTIFICATE];
 const GRPC: &str = "application/grpc";
@@ -55,12 +55,25 @@ fn with_caller(caller: Caller) -> axum::http::Extensions {
 fn admit(host: &Host, request: &Request) -> Result<Option<Caller>, Refusal> {
     let way = request.extensions().get::<Way>();
     let way = way.ok_or_else(|| Error::internal("request: it is not known how it came"))?;
+    let path = request.uri().path();
+    // A push has no secret, and its signature names the realm. So any name of this machine will do.
+    if path == althing_spokes::PUSH {
+        push::hub(host)?;
+        check_origin(request.headers(), &host.reach, way)?;
+        return Ok(None);
+    }
     let authority = request.uri().authority().map(|authority| authority.as_str());
     check_host(request.headers(), authority, &host.reach, way)?;
     check_encrypted(&host.reach, way)?;
     check_origin(request.headers(), &host.reach, way)?;
-    let path = request.uri().path();
     let is_open = [page::ASSETS, board::PAGES].iter().any(|open| path.starts_with(open));
+    if (is_open || path == "/") && !host.settings.has_page() {
+        return Err(Error::not_found(
+            "page: this node serves none; open the page of another node, or remove `enabled = false` from \
+             [plugins.dashboard] of its configuration",
+        )
+        .into());
+    }
     if is_open || OPEN_PATHS.contains(&path) {
         return Ok(None);
     }

@@ -8,7 +8,7 @@ use super::watch::watch;
 use super::{board, page};
 use crate::host::{Host, head};
 use crate::metrics;
-use althing_operations::{Caller, Descriptors, Freshness, text::decode_base64};
+use althing_operations::{Authority, Caller, Descriptors, Freshness, text::decode_base64};
 use althing_protocol::{Batch, Error, Result, decode, json, v1};
 use althing_realm::show_outcome;
 use axum::body::{Body, Bytes, to_bytes};
@@ -162,10 +162,18 @@ async fn operations(
     Ok(Json(listed))
 }
 
-async fn metrics(State(host): State<Arc<Host>>) -> Reply<Response> {
-    let capsules = host.capsules.report().await.unwrap_or_default();
+async fn metrics(
+    State(host): State<Arc<Host>>,
+    Extension(caller): Extension<Caller>,
+) -> Reply<Response> {
+    let capsules = host.features.capsules.report().await.unwrap_or_default();
     let jobs = host.realm.jobs_overview().await.ok();
-    let text = off_reactor(move || metrics::render(&host, &capsules, jobs.as_ref())).await??;
+    let mut readings = althing_readings::current(&host.realm).await.unwrap_or_default();
+    let text = off_reactor(move || {
+        readings.retain(|one| host.allow(&caller, &althing_readings::need(&one.series)).is_ok());
+        metrics::render(&host, &capsules, jobs.as_ref(), &readings)
+    });
+    let text = text.await??;
     Ok(([(header::CONTENT_TYPE, METRICS)], text).into_response())
 }
 

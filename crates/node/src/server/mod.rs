@@ -13,6 +13,7 @@ mod live;
 mod log;
 mod openapi;
 mod page;
+mod push;
 mod refusal;
 mod s3;
 mod source;
@@ -107,6 +108,7 @@ async fn accept(listener: TcpListener, router: Router, host: &Arc<Host>) {
 fn router(host: &Arc<Host>) -> Router {
     let router = http::routes(Arc::clone(host))
         .merge(identity::routes(Arc::clone(host)))
+        .merge(push::routes(Arc::clone(host)))
         .merge(capsules::routes(Arc::clone(host)))
         .merge(source::routes(Arc::clone(host)))
         .merge(openapi::routes(Arc::clone(host)))

@@ -16,7 +16,7 @@ use tokio::net::TcpListener;
 
 /// Serves until the node stops.
 pub(super) async fn run(listener: TcpListener, host: &Arc<Host>) {
-    let service = Service::new(Arc::clone(&host.capsules), Arc::<Host>::clone(host));
+    let service = Service::new(Arc::clone(&host.features.capsules), Arc::<Host>::clone(host));
     let router = Router::new().fallback(answer).with_state(service.clone());
     tokio::select! {
         () = super::accept(listener, router, host) => {}

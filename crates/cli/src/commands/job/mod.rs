@@ -15,7 +15,7 @@ mod sources;
 mod submit;
 mod watch;
 mod work;
-mod zone;
+pub(super) mod zone;
 
 use crate::{context::Context, exit::Outcome, output::printable, values};
 use change::Change;

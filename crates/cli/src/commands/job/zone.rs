@@ -16,7 +16,7 @@ const REMEDY: &str =
     "give --zone a name like Europe/Berlin, or a POSIX rule like CET-1CEST,M3.5.0,M10.5.0/3";
 
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Zone {
+pub(crate) struct Zone {
     pub rule: String,
     pub name: Option<String>,
     /// Whether the zone plans changes that the rule lacks, as Morocco does for Ramadan.
@@ -25,7 +25,7 @@ pub(super) struct Zone {
 
 impl Zone {
     /// The zone that `TZ` names, else the zone of the system.
-    pub(super) fn of_machine() -> Result<Self> {
+    pub(crate) fn of_machine() -> Result<Self> {
         match env::var("TZ") {
             Ok(text) if text.is_empty() => Self::find("UTC"),
             Ok(text) => Self::find(text.trim_start_matches(':')),

@@ -34,7 +34,7 @@ pub(super) async fn get(
 ) -> Result<Response> {
     let Parameters { raw, read } = parameters(&head.uri)?;
     context.read = read.map_or(Ok(context.read), |read| read.parse())?;
-    let found = host.capsules.open(&context, path, raw).await?;
+    let found = host.features.capsules.open(&context, path, raw).await?;
     let (capsule, etag) = (found.show(&context), format!("\"{}\"", found.version()));
     let text = |name| head.headers.get(name).and_then(|value| value.to_str().ok());
     if text(header::IF_NONE_MATCH).is_some_and(|known| known.contains(&etag)) {
@@ -46,7 +46,7 @@ pub(super) async fn get(
     let needs_size =
         wanted.is_some() || head.method == Method::HEAD || head.version == Version::HTTP_10;
     let size = match found.size() {
-        None if needs_size => Some(host.capsules.measure(&found).await?.size),
+        None if needs_size => Some(host.features.capsules.measure(&found).await?.size),
         size => size,
     };
     let range = wanted.zip(size).and_then(|(wanted, size)| range(wanted, size));
@@ -70,7 +70,10 @@ pub(super) async fn get(
     };
     let body = match head.method {
         Method::HEAD => Body::empty(),
-        _ => streamed(host.capsules.read(&context, &found, range.unwrap_or(WHOLE)).await?, place),
+        _ => streamed(
+            host.features.capsules.read(&context, &found, range.unwrap_or(WHOLE)).await?,
+            place,
+        ),
     };
     answer.body(body).map_err(|error| Error::internal(format!("answer for {path}: {error}")))
 }

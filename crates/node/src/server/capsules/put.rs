@@ -32,7 +32,7 @@ pub(super) async fn put(
     head: &Parts,
     body: Body,
 ) -> Result<Response> {
-    let (capsules, body) = (&host.capsules, Lingering::of(body));
+    let (capsules, body) = (&host.features.capsules, Lingering::of(body));
     check_headers(head)?;
     match parameters(&head.uri)? {
         Parameters { raw, upload: Some(name), offset, if_revision: None } => {

@@ -1,0 +1,209 @@
+//! `althing command`: the buzzer, the fan and the LEDs of a member or a spoke.
+
+use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{self, or_blank, printable, table},
+    values,
+};
+use althing_node::outputs::spokes::{CommandShown, CommandState, Commands, Sent};
+use althing_protocol::{Error, Result};
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+const LIST: &str = "query:command.list.v1";
+/// Between two questions for the result.
+const LOOK: Duration = Duration::from_millis(100);
+/// This long after the time of a command, a realm that works has a result for it.
+const GRACE: Duration = Duration::from_secs(45);
+/// Gives a device back to the plugins.
+const AUTO: &str = "auto";
+
+/// Sound the buzzer, or set the fan or an LED, of a member or a spoke
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Each command waits for its result. If the machine did not do it, the exit code is 1.
+The fan and an LED stay as they were set until `auto`, or until the machine's node starts again.
+
+Examples:
+  althing command list
+  althing command beep kitchen --hz 440 --for 1s
+  althing command fan kitchen 60%
+  althing command led kitchen 3 ff8000
+  althing command led kitchen 3 auto")]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// List the machines that take commands, and the last commands
+    List {
+        /// Only this machine
+        node: Option<String>,
+    },
+    /// Sound the buzzer
+    Beep {
+        #[command(flatten)]
+        to: To,
+        /// The pitch [default: 880]
+        #[arg(long)]
+        hz: Option<u32>,
+        /// The length, up to 10s [default: 200ms]
+        #[arg(long = "for", value_name = "DURATION", value_parser = values::duration)]
+        length: Option<Duration>,
+    },
+    /// Set the fan
+    Fan {
+        #[command(flatten)]
+        to: To,
+        /// Like 60% or 0.6; off; or auto, which gives the fan back to the plugins
+        #[arg(value_parser = speed)]
+        speed: Value,
+    },
+    /// Set one LED
+    Led {
+        #[command(flatten)]
+        to: To,
+        /// The place of the LED in its row, from 0
+        index: u8,
+        /// Like ff8000; off; or auto, which gives the LED back to the plugins
+        colour: String,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+struct To {
+    /// The machine, by the name with which its series begin
+    node: String,
+    /// The machine drops the command if it comes later; up to 1h
+    #[arg(long, value_name = "DURATION", default_value = "30s", value_parser = values::duration)]
+    within: Duration,
+    /// End once the realm has the command, without its result
+    #[arg(long)]
+    no_wait: bool,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let remote = context.remote().await?;
+    let (to, kind, device, mut input) = match args.command {
+        Command::List { node } => {
+            let listed: Answer<Commands> = remote.ask(LIST, json!({ "node": node })).await?;
+            return context.out.show(&listed, || list(&listed));
+        }
+        Command::Beep { to, hz, length } => (
+            to,
+            "beep",
+            "buzzer".into(),
+            json!({ "frequency_hz": hz, "duration_ms": length.map(ms) }),
+        ),
+        Command::Fan { to, speed } => (to, "fan", "fan".into(), json!({ "speed": speed })),
+        Command::Led { to, index, colour } => {
+            let colour = match colour.to_lowercase().as_str() {
+                AUTO => None,
+                "off" => Some("#000000".into()),
+                _ => Some(colour),
+            };
+            (to, "led", format!("led/{index}"), json!({ "index": index, "colour": colour }))
+        }
+    };
+    check_machine(&remote, &to.node).await?;
+    (input["node"], input["within_ms"]) = (json!(to.node), json!(ms(to.within)));
+    let sent: Answer<Sent> = remote.ask(&format!("action:command.{kind}.v1"), input).await?;
+    if to.no_wait {
+        return context.out.show(&sent, || format!("command {} waits for {}", sent.id, to.node));
+    }
+    let asked = json!({ "node": to.node, "device": device, "id": sent.id });
+    let shown = result(&remote, asked, to.within + GRACE).await?;
+    context.out.show(&shown, || {
+        let parts = [shown.node.clone(), shown.says.clone(), state(&shown)];
+        let parts: Vec<_> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+        printable(&parts.join(": ")).into_owned()
+    })?;
+    if shown.state == CommandState::Done { Ok(()) } else { Err(Stop::Refuted) }
+}
+
+/// A command for a mistyped name would only come back as late. A caller that may not list gets no such help.
+async fn check_machine(remote: &Remote, node: &str) -> Result<()> {
+    let Some(Commands { machines, .. }) = remote.ask_if_offered(LIST).await? else { return Ok(()) };
+    if machines.iter().any(|machine| machine.name == node) {
+        return Ok(());
+    }
+    let names: Vec<_> = machines.into_iter().map(|machine| machine.name).collect();
+    let known = match names.is_empty() {
+        true => "no member has a board, and no spoke is admitted".to_owned(),
+        false => format!("these do: {}", names.join(", ")),
+    };
+    Err(Error::not_found(format!("machine {node:?}: takes no commands; {known}")))
+}
+
+async fn result(remote: &Remote, asked: Value, patience: Duration) -> Result<Answer<CommandShown>> {
+    let begun = Instant::now();
+    loop {
+        let shown: Answer<CommandShown> =
+            remote.ask("query:command.show.v1", asked.clone()).await?;
+        let passes = matches!(shown.state, CommandState::Waiting | CommandState::Taken);
+        if !passes || shown.reason.is_some() || begun.elapsed() > patience {
+            return Ok(shown);
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+}
+
+fn list(listed: &Commands) -> String {
+    let machines = listed.machines.iter();
+    let machines = machines
+        .map(|it| vec![it.name.clone(), if it.is_spoke { "spoke" } else { "member" }.into()]);
+    let row = |shown: &CommandShown| {
+        let sent = or_blank(shown.sent_us.map(output::time));
+        vec![shown.id.to_string(), sent, shown.node.clone(), shown.says.clone(), state(shown)]
+    };
+    format!(
+        "{}\n\n{}",
+        table(&["MACHINE", "IS"], machines, "no member has a board, and no spoke is admitted"),
+        table(
+            &["ID", "SENT", "MACHINE", "COMMAND", "RESULT"],
+            listed.commands.iter().map(row),
+            "no commands"
+        )
+    )
+}
+
+fn state(shown: &CommandShown) -> String {
+    let state = format!("{:?}", shown.state).to_lowercase();
+    shown.reason.as_ref().map_or(state.clone(), |reason| format!("{state}: {reason}"))
+}
+
+fn ms(duration: Duration) -> u64 {
+    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
+}
+
+/// A share from 0 to 1, or null for `auto`.
+fn speed(text: &str) -> Result<Value, String> {
+    let text = text.trim().to_lowercase();
+    let number = |digits: &str| digits.trim().replace(',', ".").parse::<f64>().ok();
+    let share = match (text.as_str(), text.strip_suffix('%')) {
+        (AUTO, _) => return Ok(Value::Null),
+        ("off", _) => Some(0.0),
+        (_, Some(percent)) => number(percent).map(|percent| percent / 100.0),
+        (share, None) => number(share),
+    };
+    let share = share.filter(|share| (0.0..=1.0).contains(share));
+    share.map(Value::from).ok_or_else(|| "write 0% to 100%, 0 to 1, off or auto".into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn speeds_as_people_write_them() {
+        for text in ["60%", "60 %", "0.6", "0,6"] {
+            assert_eq!(speed(text), Ok(json!(0.6)), "{text}");
+        }
+        assert_eq!((speed("Auto"), speed("off")), (Ok(Value::Null), Ok(json!(0.0))));
+        assert!(["60", "-1%", "nan", "", "fast"].iter().all(|text| speed(text).is_err()));
+    }
+}

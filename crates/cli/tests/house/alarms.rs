@@ -1,0 +1,195 @@
+//! Alarms by the command line, and with real nodes that are killed.
+
+use crate::{
+    cluster::Cluster,
+    common::{self, User},
+    machine::until,
+};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    io::{BufRead as _, BufReader, Read as _, Write as _},
+    net::{TcpListener, TcpStream},
+    os::unix::fs::symlink,
+    sync::mpsc::{self, Receiver},
+    thread,
+};
+
+const SERIES: &str = "cellar/freezer/temperature";
+
+/// A webhook. The test decides when it answers.
+struct Webhook {
+    url: String,
+    requests: Receiver<Request>,
+}
+
+struct Request {
+    body: Value,
+    stream: TcpStream,
+}
+
+impl Webhook {
+    fn stored_by(user: &User) -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}/hook", listener.local_addr().unwrap());
+        let (sender, requests) = mpsc::channel();
+        thread::spawn(move || {
+            let mut all = listener.incoming().filter_map(|stream| Request::read(stream.ok()?));
+            all.try_for_each(|request| sender.send(request).ok())
+        });
+        let stored = user.run_with(&["credentials", "store", "phone"], url.as_bytes());
+        assert_eq!(stored.code, 0, "{stored:?}");
+        Self { url, requests }
+    }
+
+    fn next(&self) -> Request {
+        self.requests.recv_timeout(common::PATIENCE).expect("no notice came")
+    }
+}
+
+impl Request {
+    fn read(stream: TcpStream) -> Option<Self> {
+        let mut reader = BufReader::new(&stream);
+        let lines = reader.by_ref().lines().map_while(Result::ok);
+        let head: Vec<_> =
+            lines.take_while(|line| !line.is_empty()).map(|line| line.to_lowercase()).collect();
+        let header = |name: &str| head.iter().find_map(|line| line.strip_prefix(name));
+        let mut body = vec![0; header("content-length: ")?.parse().ok()?];
+        reader.read_exact(&mut body).ok()?;
+        let body: Value = serde_json::from_slice(&body).unwrap();
+        assert_eq!(header("idempotency-key: ").map(|id| id.trim_matches('"')), body["id"].as_str());
+        Some(Self { body, stream })
+    }
+
+    fn answer(mut self, status: &str) -> Value {
+        write!(self.stream, "HTTP/1.1 {status}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n")
+            .unwrap();
+        self.body
+    }
+}
+
+/// Compiling the actor takes seconds, so all nodes of all tests share the result.
+fn share_compiled(user: &User) {
+    let shared = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests/compiled");
+    fs::create_dir_all(shared).unwrap();
+    fs::remove_dir_all(user.path("data/realm/cache")).unwrap();
+    symlink(shared, user.path("data/realm/cache")).unwrap();
+}
+
+fn says(user: &User, line: &str) -> String {
+    user.says(&line.split(' ').collect::<Vec<_>>())
+}
+
+/// The reading is stale after three times `interval_ms`.
+fn measure(user: &User, series: &str, value: f64, interval_ms: u64) {
+    let time_us = std::time::UNIX_EPOCH.elapsed().unwrap().as_micros() as u64;
+    let reading = json!({
+        "value": value, "unit": "°C", "quality": "good", "time_us": time_us, "interval_us": interval_ms * 1_000,
+    });
+    user.says(&["kv", "put", &format!("/readings/{series}"), &reading.to_string()]);
+}
+
+fn freezer_is(user: &User, value: f64) {
+    measure(user, SERIES, value, 3_600_000);
+}
+
+async fn shows(user: &User, text: &str) {
+    until(text, async || user.run(&["alarm", "show", "freezer"]).out.contains(text)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
+    let mut cluster = Cluster::of(3).await;
+    cluster.machines.iter().for_each(|machine| share_compiled(&machine.user));
+    let user = &cluster.running().user;
+    user.deploy("alarm");
+    let webhook = Webhook::stored_by(user);
+    freezer_is(user, -18.0);
+    says(
+        user,
+        &format!(
+            "alarm set freezer {SERIES} --above -15 --silent --for 6s --calm 1s --webhook phone"
+        ),
+    );
+
+    // During the wait.
+    let leader = cluster.leader().await;
+    let user = &cluster.running().user;
+    freezer_is(user, -9.0);
+    shows(user, "°C since").await;
+    let since_us = user.json(&["alarm", "show", "freezer"])["alarm"]["since_us"].clone();
+    cluster.machines[leader].kill();
+    cluster.leader().await;
+    cluster.machines[leader].start().await;
+
+    // Between sending and recording: the receiver has the notice, and never answers.
+    let first = webhook.next();
+    let leader = cluster.leader().await;
+    cluster.machines[leader].kill();
+    // On a busy machine, the dead leader has tried more than once.
+    assert!(webhook.requests.try_iter().all(|request| request.body == first.body));
+    let again = webhook.next().answer("200 OK");
+    assert_eq!((&again, &again["event"]), (&first.body, &json!("on")));
+    let user = &cluster.running().user;
+    shows(user, "webhook:phone: sent").await;
+    assert_eq!(user.json(&["alarm", "show", "freezer"])["alarm"]["since_us"], since_us);
+    assert!(user.run(&["status"]).out.contains("The alarm freezer is on"));
+
+    // A power cut. This sensor is stale at the start, and must raise no alarm.
+    measure(user, "cellar/door/open", 0.0, 100);
+    says(user, "alarm set door cellar/door/open --silent --webhook phone");
+    for machine in cluster.machines.iter_mut().filter(|machine| machine.runs()) {
+        machine.kill();
+    }
+    for machine in &mut cluster.machines {
+        machine.start().await;
+    }
+    cluster.agree_on_leader().await;
+    let user = &cluster.running().user;
+    freezer_is(user, -18.0);
+    let end = webhook.next().answer("200 OK");
+    assert_eq!((&end["event"], &end["firing"]), (&json!("off"), &again["firing"]));
+    until("the end is recorded", async || {
+        says(user, "alarm show freezer").matches(": sent").count() == 2
+    })
+    .await;
+    assert_eq!(user.json(&["alarm", "show", "door"])["history"], json!([]));
+    assert!(webhook.requests.try_recv().is_err());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn mistakes_are_named_and_a_failing_webhook_needs_a_person() {
+    let user = User::new();
+    let _node = user.up();
+    share_compiled(&user);
+    user.deploy("alarm");
+    let webhook = Webhook::stored_by(&user);
+    freezer_is(&user, -9.0);
+    for (line, code, text) in [
+        ("cellar/frezer/temperature --silent", 3, "did you mean cellar/freezer/temperature"),
+        ("SERIES", 2, "--above"),
+        ("SERIES --above -15°C", 2, "without a unit"),
+        ("SERIES --above -15 --for 10", 2, "like 90s"),
+        ("SERIES --above -15 --for 1500ms", 2, "whole seconds"),
+        ("SERIES --above -15 --webhook fone", 3, "althing credentials store"),
+        ("SERIES --above -15 --mqtt", 3, "althing mqtt set"),
+    ] {
+        let line = format!("alarm set freezer {}", line.replace("SERIES", SERIES));
+        let ran = user.run(&line.split(' ').collect::<Vec<_>>());
+        assert!(ran.code == code && ran.err.contains(text), "{line}: {ran:?}");
+    }
+    let set = says(&user, &format!("alarm set freezer {SERIES} --above -15,5 --webhook phone"));
+    assert!(set.contains("is above -15.5 °C"), "{set}");
+    for _ in 0..3 {
+        webhook.next().answer("503 Service Unavailable");
+    }
+    until("a person is told", async || {
+        user.run(&["status"]).out.contains("do not reach webhook:phone")
+    })
+    .await;
+    let shown = says(&user, "alarm show freezer");
+    assert!(shown.contains("503") && !shown.contains(&webhook.url), "{shown}");
+    webhook.next().answer("200 OK");
+    shows(&user, "webhook:phone: sent").await;
+    assert!(!user.run(&["status"]).out.contains("do not reach"));
+}

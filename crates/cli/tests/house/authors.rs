@@ -1,0 +1,174 @@
+//! A driver's way from `althing new driver` to a node, and through a reload, in each language.
+
+use crate::common::{Running, User, until};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+    thread,
+    time::{Duration, Instant},
+};
+
+/// A node compiles an interpreter the first time that it sees the interpreter.
+const PATIENCE: Duration = Duration::from_secs(400);
+const SHIPPED: &str = "[plugins.aht20]\nallow_i2c = [0x38]";
+
+fn checkout() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
+}
+
+/// Makes `link` a link to a folder of the checkout, which all runs share.
+fn share(folder: &str, link: &Path) {
+    fs::create_dir_all(checkout().join(folder)).unwrap();
+    fs::create_dir_all(link.parent().unwrap()).unwrap();
+    symlink(checkout().join(folder), link).unwrap();
+}
+
+struct Author {
+    user: User,
+    project: String,
+}
+
+impl Author {
+    fn new(language: &str) -> Self {
+        let user = User::new();
+        let project = user.path("my-cellar").to_str().unwrap().to_owned();
+        user.json(&["new", "driver", "my-cellar", "--lang", language, "--dir", &project]);
+        share("target/guests/authors", &user.path("my-cellar/build/cargo"));
+        Self { user, project }
+    }
+
+    fn edit(&self, file: &str, from: &str, to: &str) {
+        let path = Path::new(&self.project).join(file);
+        let text = fs::read_to_string(&path).unwrap();
+        assert!(text.contains(from), "{file}: {from}");
+        fs::write(path, text.replace(from, to)).unwrap();
+    }
+
+    /// A node with a simulated board, the interpreter for Python, and no plugin.
+    fn node(&self, permissions: &str) -> Running {
+        let path = |name: &str| self.user.path("data").join(name);
+        self.user.json(&["init"]);
+        self.user.write("data/config/permission.toml", permissions);
+        share("target/plugins/compiled", &path("compiled-plugins"));
+        fs::create_dir_all(path("plugins/interpreters")).unwrap();
+        let interpreter = checkout().join("target/plugins/python.wasm");
+        symlink(interpreter, path("plugins/interpreters/python.wasm")).unwrap();
+        let shipped = fs::read_dir(checkout().join("plugins")).unwrap();
+        let names = shipped
+            .map(|file| format!("{}\n", file.unwrap().path().file_stem().unwrap().display()));
+        fs::write(path("plugins/installed-once"), names.collect::<String>()).unwrap();
+        self.user.up_with(&["--board", "simulated", "--set", "polling.interval_seconds=1"]).0
+    }
+
+    /// Waits until the newest reading of `series` fits, and gives all readings of that moment.
+    fn until(&self, series: &str, fits: impl Fn(&Value) -> bool) -> Value {
+        let begun = Instant::now();
+        loop {
+            let listed = self.user.json(&["readings", "list"]);
+            let named = listed["readings"].as_array().unwrap().iter().map(|reading| {
+                let (_node, series) = reading["series"].as_str().unwrap().split_once('/').unwrap();
+                (series.to_owned(), reading.clone())
+            });
+            let all = Value::Object(named.collect());
+            if fits(&all[series]) {
+                return all;
+            }
+            assert!(
+                begun.elapsed() < PATIENCE,
+                "{series}: {all}\n{}",
+                self.user.says(&["plugins"])
+            );
+            thread::sleep(Duration::from_millis(300));
+        }
+    }
+}
+
+/// Tests the new driver, starts it with a saved state, and reloads it. Gives the node and the author.
+fn check(language: &str) -> (Running, Author) {
+    let author = Author::new(language);
+    let user = &author.user;
+    assert_eq!(user.json(&["test", &author.project])["passed"], true);
+    let built = user.json(&["build", &author.project]);
+    let file = Path::new(built["file"].as_str().unwrap());
+    let drop_in = || fs::copy(file, user.path("data/plugins").join(file.file_name().unwrap()));
+
+    let section = built["permission"].as_str().unwrap();
+    let node = author.node(&format!("{section}\n{SHIPPED}"));
+    user.write("data/plugins/saved/my-cellar", r#"{"lowest": -40.5, "count": 1000}"#);
+    drop_in().unwrap();
+    let all = author.until("my-cellar/count", |it| it["value"].is_number());
+    assert_eq!(all["my-cellar/lowest"]["value"], -40.5, "{all}");
+    let count = all["my-cellar/count"]["value"].as_f64().unwrap();
+    assert!(count > 1000.0, "{all}");
+
+    drop_in().unwrap();
+    until("the reload", || (user.json(&["plugins"])["plugins"][0]["reloads"] == 1).then_some(()));
+    let saved = fs::read(user.path("data/plugins/saved/my-cellar")).unwrap();
+    let saved: Value = serde_json::from_slice(&saved).unwrap();
+    assert!(saved["count"].as_f64() >= Some(count) && saved["lowest"] == -40.5, "{saved}");
+    (node, author)
+}
+
+#[test]
+fn a_driver_in_python_keeps_its_state_and_shares_its_sensor() {
+    let running = check("python");
+    let author = &running.1;
+    let shipped = checkout().join("plugins/aht20.py");
+    fs::copy(shipped, author.user.path("data/plugins/aht20.py")).unwrap();
+    let all = author.until("aht20/temperature", |it| it["value"].is_number());
+    let value = |series: &str| all[series]["value"].as_f64().unwrap();
+    assert!((value("aht20/temperature") - value("my-cellar/temperature")).abs() < 1.0, "{all}");
+}
+
+#[test]
+fn a_driver_in_javascript_keeps_its_state() {
+    check("js");
+}
+
+#[test]
+fn a_driver_in_rust_keeps_its_state() {
+    check("rust");
+}
+
+#[test]
+fn a_build_says_where_the_file_goes_and_what_it_needs() {
+    let author = Author::new("python");
+    let said = author.user.says(&["build", &author.project]);
+    let data = author.user.path("data");
+    assert!(said.contains(&format!("build/my-cellar.py {}/plugins/\n", data.display())), "{said}");
+    let section = "config/permission.toml:\n  [plugins.my-cellar]\n  allow_i2c = [0x38]";
+    assert!(said.ends_with(section), "{said}");
+
+    author.edit("althing.toml", "my-cellar", "attic");
+    let (code, _, message) = author.user.fails(&["build", &author.project]);
+    assert!(code == 2 && message.contains("[plugins.attic]"), "{message}");
+    fs::remove_file(author.user.path("my-cellar/permission.toml")).unwrap();
+    assert_eq!(author.user.json(&["build", &author.project])["permission"], json!(null));
+}
+
+#[test]
+fn a_module_that_no_node_has_fails_the_build_and_the_test() {
+    let author = Author::new("python");
+    author.edit("plugin.py", "from typing", "import socket\nfrom typing");
+    for command in ["build", "test"] {
+        let ran = author.user.run(&[command, &author.project]);
+        assert!(
+            ran.code == 2 && ran.err.contains("line 3: a node has no module socket"),
+            "{ran:?}"
+        );
+    }
+    assert!(!author.user.path("my-cellar/build/my-cellar.py").exists());
+}
+
+#[test]
+fn a_source_in_utf_16_is_built_as_utf_8() {
+    let author = Author::new("python");
+    let source = author.user.path("my-cellar/plugin.py");
+    let text = fs::read_to_string(&source).unwrap();
+    let units = [0xFEFF].into_iter().chain(text.encode_utf16());
+    fs::write(&source, units.flat_map(u16::to_le_bytes).collect::<Vec<_>>()).unwrap();
+    author.user.json(&["build", &author.project]);
+    assert_eq!(fs::read_to_string(author.user.path("my-cellar/build/my-cellar.py")).unwrap(), text);
+}

@@ -1,0 +1,157 @@
+//! `althing readings import`, from the file to the history and back.
+
+use crate::common::User;
+use serde_json::{Value, json};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+/// The first of January 2026, and the time up to the third.
+const BEGIN_S: u64 = 1_767_225_600;
+const SPAN: [&str; 4] = ["--from", "2026-01-01", "--to", "2026-01-03T00:00:00Z"];
+
+fn import(user: &User, name: &str, text: &str, flags: &[&str]) -> Value {
+    user.write(name, text);
+    user.json(&[&["readings", "import", user.path(name).to_str().unwrap()], flags].concat())
+}
+
+fn export(user: &User, args: &[&str]) -> String {
+    user.says(&[&["readings", "export", "--csv"], &SPAN[..], args].concat())
+}
+
+/// A series that one request does not hold, and a short one whose unit looks like a formula.
+fn two_series() -> String {
+    let row = |n: u64| {
+        let sum = if n < 3 { "7" } else { "" };
+        format!("{},{},{sum}\n", BEGIN_S + n * 10, (n % 97) as f64 / 8.0 - 3.0)
+    };
+    format!("time,air (°C),sum (=1+1)\n{}", (0..10_080).map(row).collect::<String>())
+}
+
+#[test]
+fn a_file_with_a_mark_semicolons_and_decimal_commas_becomes_series() {
+    let user = User::new();
+    let text =
+        "\u{feff}Zeit;Temperatur (°C)\r\n01.01.2026 13:00;-18,5\r\n01.01.2026 13:10;-18,25\r\n";
+    let flags = ["--zone", "Europe/Berlin"];
+    // A trial needs no node.
+    let tried = import(&user, "Kühl Truhe.csv", text, &[&flags[..], &["--dry-run"]].concat());
+    assert_eq!(
+        (&tried["zone"], &tried["imported"]),
+        (&json!("Europe/Berlin, from --zone"), &Value::Null)
+    );
+    assert_eq!(tried["series"][0]["unit"], "°C");
+
+    let _node = user.up();
+    assert_eq!(import(&user, "Kühl Truhe.csv", text, &flags)["imported"]["added"], 2);
+    let series = "import/kuhl-truhe/temperatur";
+    let line = format!("2026-01-01 12:10:00.000,{series},-18.25,-18.25,-18.25,°C");
+    assert_eq!(export(&user, &[series]).lines().nth(2).unwrap().trim_end(), line);
+    assert!(user.says(&["readings", "get", series]).starts_with("-18.25 °C"));
+    let today = user.run(&["readings", "export", series]);
+    assert!(
+        today.out.is_empty() && today.err.contains("newest is of 2026-01-01T12:10"),
+        "{today:?}"
+    );
+    let needs = user.json(&["status"])["house"]["needs"].to_string();
+    assert!(!needs.contains("kuhl-truhe"), "a file is no sensor that fell silent: {needs}");
+}
+
+#[test]
+fn an_exported_file_comes_back_equal() {
+    let (first, second) = (User::new(), User::new());
+    let _nodes = (first.up(), second.up());
+    let imported = import(&first, "log.csv", &two_series(), &["--as", "shed/log"]);
+    assert_eq!(imported["imported"], json!({"added": 10_083, "known": 0}));
+
+    let measured = export(&first, &["shed/log/air", "shed/log/sum"]);
+    assert_eq!(measured.lines().count(), 10_084);
+    import(&second, "measured.csv", &measured, &[]);
+    assert!(export(&second, &["shed/log/air", "shed/log/sum"]) == measured);
+
+    // Means with their least and greatest values, as an export has them once measured values have expired.
+    let means = export(&first, &["shed/log/air", "--every", "10m"]);
+    import(&second, "means.csv", &means, &["--as", "shed/old"]);
+    assert_eq!(export(&second, &["shed/old/air"]).replace("/old/", "/log/"), means);
+
+    let late = format!("time,air\n{},99\n", BEGIN_S + 5);
+    let imported = import(&second, "late.csv", &late, &["--as", "shed/old"]);
+    assert_eq!(
+        imported["imported"],
+        json!({"added": 0, "known": 1}),
+        "it would replace the means of its hour"
+    );
+}
+
+#[test]
+fn an_import_changes_no_value_that_is_there() {
+    let user = User::new();
+    let _node = user.up();
+    let now_us = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_micros() as u64;
+    let live =
+        json!({"value": 7, "unit": "", "quality": "good", "time_us": now_us, "interval_us": 1});
+    user.says(&["kv", "put", "/readings/a/b/c", &live.to_string()]);
+    let exact = json!({"series": "a/b/c", "interval_us": 1, "times_us": [BEGIN_S * 1_000_000 + 123], "values": [1]});
+    user.says(&["ops", "call", "action:readings.import.v1", &exact.to_string()]);
+
+    let text = format!("time,c\n{BEGIN_S},5\n{},2\n", BEGIN_S + 60);
+    assert_eq!(
+        import(&user, "c.csv", &text, &["--as", "a/b"])["imported"],
+        json!({"added": 1, "known": 1})
+    );
+    let index = user.json(&["status"])["index"].clone();
+    assert_eq!(
+        import(&user, "c.csv", &text, &["--as", "a/b"])["imported"],
+        json!({"added": 0, "known": 2})
+    );
+    assert_eq!(user.json(&["status"])["index"], index, "a repeated import writes nothing");
+    let exported = export(&user, &["a/b/c"]);
+    assert!(
+        exported.contains("00:00:00.000,a/b/c,1,") && exported.contains("00:01:00.000,a/b/c,2,"),
+        "{exported}"
+    );
+    assert_eq!(user.json(&["readings", "get", "a/b/c"])["value"], 7.0);
+}
+
+#[test]
+fn the_operation_refuses_bad_values_and_callers_without_grants() {
+    let user = User::new();
+    let _node = user.up();
+    let begin_us = BEGIN_S * 1_000_000;
+    let every =
+        |count: u64, step_us: u64| Vec::from_iter((0..count).map(|n| begin_us + n * step_us));
+    for (times_us, ranges, words) in [
+        (vec![begin_us, begin_us], None, "do not rise"),
+        (vec![u64::MAX], None, "ahead"),
+        (every(36_001, 1_000), None, "at most 36000"),
+        (every(201, 3_600_000_000), None, "200 hours"),
+        (vec![begin_us], Some(vec![]), "differ in length"),
+        (vec![begin_us + 1], Some(vec![[1, 1]]), "whole minute"),
+        (vec![begin_us], Some(vec![[2, 3]]), "outside its range"),
+    ] {
+        let values = vec![1; times_us.len()];
+        let input = json!({"series": "a/b/c", "interval_us": 1, "times_us": times_us, "values": values, "ranges": ranges});
+        user.write("input.json", &input.to_string());
+        let file = format!("@{}", user.path("input.json").display());
+        let (_, kind, message) = user.fails(&["ops", "call", "action:readings.import.v1", &file]);
+        assert!(kind == "invalid" && message.contains(words), "{message}");
+    }
+
+    let (token, file) = (user.path("half.token"), user.path("c.csv"));
+    let (token, file) = (token.to_str().unwrap(), file.to_str().unwrap());
+    user.says(&[
+        "token",
+        "new",
+        "half",
+        "--grant",
+        "sys/get|put",
+        "--prefix",
+        "/readings-history",
+        "--out",
+        token,
+    ]);
+    user.write("c.csv", &format!("time,c\n{BEGIN_S},5\n"));
+    assert_eq!(user.fails(&["--token-file", token, "readings", "import", file]).1, "denied");
+    assert!(
+        !user.says(&["kv", "list", "/readings-history"]).contains("import/"),
+        "it is not half done"
+    );
+}

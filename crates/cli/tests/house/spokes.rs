@@ -1,0 +1,249 @@
+//! A hub and a spoke, each with the three lines of `[cluster]` and no other address.
+
+use crate::common::{PATIENCE, Ran, User, until};
+use crate::network::{Network, address};
+use serde_json::Value;
+use std::{
+    fs::{self, File},
+    io::{Read as _, Write as _},
+    net::TcpStream,
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+    process::{Child, Command},
+};
+
+const HUB: &str = r#"[cluster]
+role = "hub"
+hub_url = ""
+node_id = "revpi-hub"
+
+[plugins.dht22]
+enabled = false  # No sensors on hub
+"#;
+
+const SPOKE: &str = r#"[cluster]
+role = "spoke"
+hub_url = "http://192.168.40.9:3000/push"
+node_id = "pi4-node-1"
+
+[plugins.dashboard]
+enabled = false  # Spokes don't serve UI
+"#;
+
+const SERIES: &str = "pi4-node-1/bme280/temperature";
+
+/// A machine, in a network namespace or on loopback.
+struct Host<'a> {
+    user: User,
+    place: Option<(&'a Network, usize)>,
+    node: Option<Child>,
+}
+
+impl<'a> Host<'a> {
+    fn new(place: Option<(&'a Network, usize)>, config: &str) -> Self {
+        let user = User::new();
+        user.write("config.toml", config);
+        Self { user, place, node: None }
+    }
+
+    fn command(&self, args: &[&str]) -> Command {
+        let command = self.user.command(args);
+        match self.place {
+            Some((network, place)) => network.inside(place, command),
+            None => command,
+        }
+    }
+
+    /// Starts the node, and waits until it has greeted its owner.
+    fn up(&mut self, board: &str, more: &[&str]) {
+        let config = self.user.path("config.toml");
+        let mut up = self.command(&[&["up", "--config", config.to_str().unwrap()], more].concat());
+        let said = File::create(self.user.path("said")).unwrap();
+        up.env("ALTHING_BOARD_KIND", board).env("ALTHING_POLLING_INTERVAL_SECONDS", "1");
+        self.node = Some(up.stdout(said.try_clone().unwrap()).stderr(said).spawn().unwrap());
+        until("the node runs", || self.said().contains("Ctrl-C").then_some(()));
+    }
+
+    fn kill(&mut self) {
+        if let Some(mut node) = self.node.take() {
+            node.kill().unwrap();
+            node.wait().unwrap();
+        }
+    }
+
+    /// The node's greeting and its log.
+    fn said(&self) -> String {
+        fs::read_to_string(self.user.path("said")).unwrap_or_default()
+    }
+
+    fn run(&self, args: &[&str]) -> Ran {
+        Ran::from(self.command(args).output().unwrap())
+    }
+
+    fn says(&self, args: &[&str]) -> String {
+        let ran = self.run(args);
+        assert_eq!(ran.code, 0, "{args:?}: {ran:?}");
+        ran.out
+    }
+
+    fn json(&self, args: &[&str]) -> Value {
+        serde_json::from_str(&self.says(&[args, &["--json"]].concat())).unwrap()
+    }
+
+    fn until_it_says(&self, args: &[&str], words: &str) {
+        until(words, || self.run(args).out.contains(words).then_some(()));
+    }
+
+    /// Installs one shipped plugin as `cargo xtask guests` built it. The node would take minutes to build all.
+    fn give_plugin(&self) {
+        self.user.says(&["init"]);
+        let shipped =
+            fs::read_dir(root().join("plugins")).unwrap().map(|entry| entry.unwrap().path());
+        let names = shipped.map(|path| format!("{}\n", path.file_stem().unwrap().display()));
+        self.user.write("data/plugins/installed-once", &names.collect::<String>());
+        let built = root().join("target/plugins");
+        fs::copy(built.join("bme280.wasm"), self.user.path("data/plugins/bme280.wasm")).unwrap();
+        fs::create_dir_all(built.join("compiled")).unwrap();
+        symlink(built.join("compiled"), self.user.path("data/compiled-plugins")).unwrap();
+    }
+
+    /// Runs the command that `althing status` of `spoke` names, and gives it.
+    fn admit(&self, spoke: &Self) -> String {
+        spoke.until_it_says(&["status"], "althing grant");
+        let grant =
+            spoke.json(&["status"])["house"]["needs"][0]["command"].as_str().unwrap().to_owned();
+        assert!(self.says(&["status"]).contains(&grant));
+        self.says(&grant.split(' ').skip(1).collect::<Vec<_>>());
+        grant
+    }
+
+    /// The times of the measurements of [`SERIES`] between two times, which are seconds apart.
+    fn measured(&self, from_us: u64, to_us: u64) -> Value {
+        let input = format!(
+            r#"{{"series": "{SERIES}", "from_us": {from_us}, "to_us": {to_us}, "points": 5000}}"#
+        );
+        self.json(&["ops", "call", "query:readings.history.v1", &input])["times_us"].clone()
+    }
+
+    fn newest_us(&self) -> u64 {
+        self.json(&["readings", "get", SERIES])["time_us"].as_u64().unwrap()
+    }
+}
+
+impl Drop for Host<'_> {
+    fn drop(&mut self) {
+        self.kill();
+        if std::thread::panicking() {
+            eprintln!("a node said:\n{}", self.said());
+        }
+    }
+}
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
+}
+
+/// The whole answer to a plain request. `head` is its first line and more headers.
+fn ask(at: &str, head: &str, body: &[u8]) -> String {
+    let mut stream = TcpStream::connect(at).unwrap();
+    stream.set_read_timeout(Some(PATIENCE)).unwrap();
+    let head = format!(
+        "{head}\r\nhost: {at}\r\nconnection: close\r\ncontent-length: {}\r\n\r\n",
+        body.len()
+    );
+    stream.write_all(&[head.as_bytes(), body].concat()).unwrap();
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).unwrap();
+    answer
+}
+
+#[test]
+fn two_hosts_need_one_grant() {
+    let Some(network) = Network::of(2) else { return };
+    let hub_at = format!("{}:3000", address(0));
+    let mut hub = Host::new(Some((&network, 0)), HUB);
+    let mut spoke = Host::new(Some((&network, 1)), &SPOKE.replace("192.168.40.9:3000", &hub_at));
+    spoke.give_plugin();
+    hub.up("none", &[]);
+    spoke.up("simulated", &[]);
+    assert!(
+        hub.said().contains(&format!("http://{hub_at}/push")) && hub.said().contains("#token=")
+    );
+    assert!(!spoke.said().contains("#token=") && !spoke.said().contains("127.0.0.1:3000\n"));
+    assert!(spoke.run(&["page"]).err.contains("serves none"));
+
+    let grant = hub.admit(&spoke);
+    assert!(spoke.said().contains(&grant));
+    hub.until_it_says(&["readings", "get", SERIES], "°C");
+    assert_eq!(hub.json(&["status"])["house"]["needs"], Value::Array(Vec::new()));
+
+    // From another host, only /push passes without TLS.
+    network.within(1, || {
+        assert!(ask(&hub_at, "GET /push HTTP/1.1", b"").starts_with("HTTP/1.1 200"));
+        for path in ["/", "/healthz", "/metrics", "/v1/identity", "/push/", "/push/../v1/log"] {
+            assert!(
+                ask(&hub_at, &format!("GET {path} HTTP/1.1"), b"").contains("is not encrypted"),
+                "{path}"
+            );
+        }
+        for (header, said) in [
+            ("content-encoding: gzip", "is compressed"),
+            ("origin: http://elsewhere.example", "pages from elsewhere"),
+            ("content-type: application/json", "no signed message"),
+        ] {
+            let answer =
+                ask(&hub_at, &format!("POST /push HTTP/1.1\r\n{header}"), b"{\"values\": [1, 2]}");
+            assert!(answer.contains(said), "{answer}");
+        }
+    });
+
+    assert!(hub.says(&["command", "led", "pi4-node-1", "5", "ff8000"]).contains("done"));
+    until("the LED shines", || (spoke.json(&["board"])["leds"][5] == "#ff8000").then_some(()));
+    assert!(spoke.says(&["command", "fan", "pi4-node-1", "60%"]).contains("done"));
+    assert_eq!(hub.run(&["command", "led", "pi4-node-1", "200", "off"]).code, 1);
+    assert!(hub.run(&["command", "beep", "pi4"]).err.contains("these do: pi4-node-1"));
+
+    // The spoke goes on measuring without its hub, and both lose their power.
+    network.cut(1);
+    let from_us = spoke.newest_us();
+    hub.says(&["command", "beep", "pi4-node-1", "--within", "1s", "--no-wait"]);
+    let to_us =
+        until("more readings", || Some(spoke.newest_us()).filter(|us| *us > from_us + 2_500_000));
+    hub.kill();
+    spoke.kill();
+    network.mend();
+    hub.up("none", &[]);
+    spoke.up("simulated", &[]);
+    let measured = spoke.measured(from_us, to_us + 1);
+    assert!(measured.as_array().unwrap().len() > 1, "{measured}");
+    until("the hub has all", || (hub.measured(from_us, to_us + 1) == measured).then_some(()));
+    hub.until_it_says(&["command", "list"], "late");
+}
+
+#[test]
+fn a_hub_that_goes_back_to_a_snapshot_gets_the_later_readings_again() {
+    let mut hub = Host::new(None, HUB);
+    hub.up("none", &["--listen", "127.0.0.1:0"]);
+    let url = fs::read_to_string(hub.user.path("data/address")).unwrap();
+    let hub_at = url.trim().trim_start_matches("http://");
+    let mut spoke = Host::new(None, &SPOKE.replace("192.168.40.9:3000", hub_at));
+    spoke.give_plugin();
+    spoke.up("simulated", &[]);
+    hub.admit(&spoke);
+    hub.until_it_says(&["readings", "get", SERIES], "°C");
+    let from_us = hub.newest_us();
+    let snapshot = hub.json(&["snapshot", "save"])["path"].take();
+    let saved_us = hub.newest_us();
+    let to_us =
+        until("more readings", || Some(hub.newest_us()).filter(|us| *us > saved_us + 1_500_000));
+    let measured = hub.measured(from_us, to_us + 1);
+    hub.kill();
+    hub.says(&["snapshot", "restore", snapshot.as_str().unwrap(), "--yes"]);
+    hub.up("none", &["--listen", hub_at]);
+    until("the hub has all again", || (hub.measured(from_us, to_us + 1) == measured).then_some(()));
+
+    let own = fs::read_to_string(spoke.user.path("data/address")).unwrap();
+    let own = own.trim().trim_start_matches("http://");
+    assert!(ask(own, "GET /push HTTP/1.1", b"").contains("is no hub"));
+    assert!(ask(own, "GET / HTTP/1.1", b"").starts_with("HTTP/1.1 404"));
+}

@@ -1,0 +1,93 @@
+//! The features above the realm: how they start and stop, and their operations.
+
+use crate::config::Settings;
+use crate::{job_types, plugins, spokes};
+use althing_alarms::Alarms;
+use althing_capsules::Capsules;
+use althing_drivers::Drivers;
+use althing_extensions::Extensions;
+use althing_neighbours::Neighbours;
+use althing_operations::Operation;
+use althing_protocol::{Error, Result, SecretKey};
+use althing_realm::Realm;
+use althing_spokes::Spokes;
+use std::path::Path;
+use std::sync::Arc;
+
+/// The features of one node.
+#[derive(Clone)]
+pub(crate) struct Features {
+    pub(crate) capsules: Arc<Capsules>,
+    pub(crate) extensions: Arc<Extensions>,
+    /// The plugins of this machine, if it has a board.
+    pub(crate) drivers: Option<Arc<Drivers>>,
+    pub(crate) spokes: Arc<Spokes>,
+    pub(crate) neighbours: Arc<Neighbours>,
+    pub(crate) alarms: Arc<Alarms>,
+}
+
+impl Features {
+    /// Starts the features of the node in `dir`. Extensions start later, because they call operations.
+    pub(crate) async fn start(
+        dir: &Path,
+        settings: &Settings,
+        realm: &Arc<Realm>,
+        secret: SecretKey,
+        observes: bool,
+    ) -> Result<Self> {
+        let capsules = Capsules::start(realm, secret.clone(), settings.for_capsules(dir)?)?;
+        let drivers = match observes {
+            true => None,
+            false => {
+                // A client that asks now finds this node among the members as it is.
+                realm.announced().await;
+                plugins::start(dir, settings, realm, secret.clone()).await?
+            }
+        };
+        let spokes = spokes::start(dir, settings, realm, secret.clone(), drivers.as_ref())?;
+        let extensions = Extensions::new(&capsules, dir.join("extensions"));
+        let neighbours = Neighbours::start(realm, &capsules, secret.clone());
+        let alarms =
+            Alarms::start(Arc::clone(realm), secret, Arc::<Neighbours>::clone(&neighbours));
+        Ok(Self { capsules, extensions, drivers, spokes, neighbours, alarms })
+    }
+
+    pub(crate) fn operations(&self, realm: &Arc<Realm>) -> Vec<Operation> {
+        let mut all = althing_readings::operations(realm);
+        all.extend(althing_drivers::operations(self.drivers.as_ref()));
+        all.extend(althing_spokes::operations(&self.spokes));
+        all.extend(althing_neighbours::operations(&self.neighbours));
+        all.extend(althing_alarms::operations(&self.alarms));
+        all.extend(althing_capsules::operations::all(&self.capsules));
+        all.extend(althing_s3::operations(&self.capsules));
+        all.extend(althing_vdfs::operations(&self.capsules));
+        all.extend(althing_extensions::operations(&self.extensions));
+        all.extend(althing_ocr::operations(&self.capsules));
+        all.push(job_types::operation(&self.capsules));
+        all
+    }
+
+    /// Stops each feature before the features that it uses.
+    pub(crate) async fn stop(&self) -> Result<()> {
+        self.alarms.stop().await;
+        self.spokes.stop().await;
+        if let Some(drivers) = self.drivers.clone() {
+            // It waits until the plugins have saved their state.
+            let stopped = tokio::task::spawn_blocking(move || drivers.stop()).await;
+            stopped.map_err(|error| Error::internal(format!("stopping the plugins: {error}")))?;
+        }
+        self.neighbours.stop().await;
+        self.extensions.stop().await;
+        self.capsules.stop().await;
+        Ok(())
+    }
+
+    /// Tells the features to stop, and does not wait.
+    pub(crate) fn abandon(&self) {
+        drop(self.alarms.stop());
+        drop(self.spokes.stop());
+        drop(self.neighbours.stop());
+        drop(self.extensions.stop());
+        drop(self.capsules.stop());
+    }
+}

@@ -1,0 +1,49 @@
+//! `/push`: the one path that takes no token and no TLS. Spokes sign each push, and the hub signs each answer.
+
+use super::lingering::Lingering;
+use super::refusal::Refusal;
+use crate::host::Host;
+use althing_protocol::{Error, Result};
+use althing_spokes::{Greeting, Hub, PUSH};
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode, header};
+use axum::routing::get;
+use axum::{Json, Router};
+use std::sync::Arc;
+use std::time::Duration;
+
+pub(super) fn routes(host: Arc<Host>) -> Router {
+    Router::new().route(PUSH, get(greet).post(push)).with_state(host)
+}
+
+/// The hub of this node.
+///
+/// # Errors
+/// `not-found` when the owner has not made this node a hub.
+pub(super) fn hub(host: &Host) -> Result<&Arc<Hub>> {
+    host.features.spokes.hub().ok_or_else(|| {
+        Error::not_found(
+            "node: is no hub; set cluster.role = \"hub\" there, or correct cluster.hub_url of the spoke",
+        )
+    })
+}
+
+async fn greet(State(host): State<Arc<Host>>) -> Result<Json<Greeting>, Refusal> {
+    Ok(Json(hub(&host)?.greeting()))
+}
+
+async fn push(
+    State(host): State<Arc<Host>>,
+    headers: HeaderMap,
+    body: Body,
+) -> Result<Vec<u8>, Refusal> {
+    let body = Lingering::of(body);
+    if headers.contains_key(header::CONTENT_ENCODING) {
+        let error =
+            Error::invalid("push: is compressed; a hub unpacks nothing, so send it as it is");
+        return Err(Refusal::with_status(error, StatusCode::UNSUPPORTED_MEDIA_TYPE));
+    }
+    let patience = Duration::from_millis(host.settings.http.body_timeout_ms);
+    Ok(host.metrics.observe("push", hub(&host)?.receive(body, patience)).await?)
+}

@@ -1,0 +1,39 @@
+//! Connects hub, spoke and commands with this node's settings and board.
+
+use crate::config::Settings;
+use crate::names;
+use althing_drivers::{self as drivers, Drivers};
+use althing_protocol::{Result, SecretKey};
+use althing_realm::Realm;
+use althing_spokes::{Command, Obey, Options, Spokes};
+use std::path::Path;
+use std::sync::Arc;
+
+/// Starts the part that the settings give the node in `dir`.
+///
+/// # Errors
+/// `invalid` when `[cluster]` does not hold together.
+pub(crate) fn start(
+    dir: &Path,
+    settings: &Settings,
+    realm: &Arc<Realm>,
+    secret: SecretKey,
+    drivers: Option<&Arc<Drivers>>,
+) -> Result<Arc<Spokes>> {
+    let obey = drivers.map(Arc::clone).map(|drivers| -> Obey {
+        Arc::new(move |command: &Command| drivers.obey(&for_board(command)))
+    });
+    let (role, name) = (settings.cluster.role(dir)?, names::wish(&settings.node.labels));
+    Ok(Spokes::start(realm, Options { role, name, secret, obey }))
+}
+
+fn for_board(command: &Command) -> drivers::Command {
+    match *command {
+        Command::Beep { frequency_hz, duration_ms } => {
+            drivers::Command::Beep { frequency_hz, duration_ms }
+        }
+        Command::Fan { speed: Some(speed) } => drivers::Command::Fan { speed },
+        Command::Fan { speed: None } => drivers::Command::FanAuto,
+        Command::Led { index, colour } => drivers::Command::Led { index, colour },
+    }
+}

@@ -1,0 +1,198 @@
+import { useState } from "preact/hooks";
+import { type Draft, inputOf, nameOf } from "../../alarms.ts";
+import { useAnswer } from "../../answer.ts";
+import { useReadings } from "../../readings.ts";
+import { useSender } from "../../send.ts";
+import { count, plain } from "../../words.ts";
+import { Failure } from "../failure.tsx";
+import { Problem } from "../problem.tsx";
+
+const WAITS_SECONDS = [0, 60, 300, 600, 1_800, 3_600, 21_600, 86_400];
+const CALMS_SECONDS = [10, 60, 600, 3_600];
+
+interface Props {
+  first: Draft;
+  /** For a new alarm: the names that are in use. Setting one of them would replace its rule. */
+  taken?: string[];
+  done: (name: string) => void;
+}
+
+interface Part {
+  draft: Draft;
+  change: (fields: Partial<Draft>) => void;
+}
+
+export function AlarmForm({ first, taken, done }: Props) {
+  const [draft, setDraft] = useState(first);
+  const { sending, send, forget } = useSender();
+  const change = (fields: Partial<Draft>) => {
+    setDraft((last) => ({ ...last, ...fields }));
+    forget();
+  };
+  const isWaiting = sending.state === "waiting";
+  const isTaken = !isWaiting && (taken?.includes(nameOf(draft)) ?? false);
+  const submit = async (event: SubmitEvent) => {
+    event.preventDefault();
+    if (await send("action:alarm.set.v1", inputOf(draft))) done(nameOf(draft));
+  };
+  return (
+    <form class="card" onSubmit={submit}>
+      {taken && <Text label="Name" value={draft.name} set={(name) => change({ name })} required />}
+      <Condition draft={draft} change={change} />
+      <div class="pair">
+        <Span
+          label="It must last for"
+          among={WAITS_SECONDS}
+          seconds={draft.for_seconds}
+          set={(for_seconds) => change({ for_seconds })}
+        />
+        <Span
+          label="It is over when back for"
+          among={CALMS_SECONDS}
+          seconds={draft.calm_seconds}
+          set={(calm_seconds) => change({ calm_seconds })}
+        />
+      </div>
+      <Receivers draft={draft} change={change} />
+      <div aria-live="polite">
+        {isTaken && <p class="problem">Another alarm has this name.</p>}
+        <Failure sending={sending} />
+      </div>
+      <button type="submit" disabled={isWaiting || isTaken}>
+        Set the alarm
+      </button>
+    </form>
+  );
+}
+
+function Condition({ draft, change }: Part) {
+  const { readings, error } = useReadings();
+  const now = readings?.find(({ series }) => series === draft.series);
+  const all = new Set([draft.series, ...(readings ?? []).map(({ series }) => series)]);
+  const unit = now?.unit ? ` (${plain(now.unit)})` : "";
+  return (
+    <>
+      <label class="field">
+        <span>Tell me when</span>
+        <select
+          required
+          value={draft.series}
+          onChange={(event) => change({ series: event.currentTarget.value })}
+        >
+          {[...all].map((series) => (
+            <option key={series} value={series}>
+              {plain(series) || "Choose a sensor"}
+            </option>
+          ))}
+        </select>
+        {now?.value != null && !now.stale && (
+          <small>
+            Now {now.value} {plain(now.unit)}
+          </small>
+        )}
+      </label>
+      <Problem error={error} />
+      <div class="pair">
+        <Text label={`is above${unit}`} value={draft.above} set={(above) => change({ above })} />
+        <Text label={`or below${unit}`} value={draft.below} set={(below) => change({ below })} />
+      </div>
+      <Check label="or is silent" isOn={draft.silent} set={(silent) => change({ silent })} />
+    </>
+  );
+}
+
+interface Credentials {
+  credentials: { name: string; kind: string }[];
+}
+
+function Receivers({ draft, change }: Part) {
+  const stored = useAnswer<Credentials>("query:credentials.list.v1").value?.credentials ?? [];
+  const known = stored.filter(({ kind }) => kind === "webhook").map(({ name }) => name);
+  const all = [...new Set([...known, ...draft.webhooks])];
+  const choose = (name: string, isOn: boolean) =>
+    change({
+      webhooks: all.filter((each) => (each === name ? isOn : draft.webhooks.includes(each))),
+    });
+  return (
+    <fieldset>
+      <legend>The first page shows it. Tell me also by</legend>
+      {all.map((name) => (
+        <Check
+          key={name}
+          label={`the webhook ${plain(name)}`}
+          isOn={draft.webhooks.includes(name)}
+          set={(isOn) => choose(name, isOn)}
+        />
+      ))}
+      <Check label="MQTT" isOn={draft.mqtt} set={(mqtt) => change({ mqtt })} />
+      <small>
+        <code>althing credentials store NAME</code> adds a webhook.
+      </small>
+    </fieldset>
+  );
+}
+
+/** Limits are text fields too: the number pad of some phones has no minus sign. */
+function Text(props: {
+  label: string;
+  value: string;
+  set: (text: string) => void;
+  required?: true;
+}) {
+  return (
+    <label class="field">
+      <span>{props.label}</span>
+      <input
+        value={props.value}
+        required={props.required ?? false}
+        autocomplete="off"
+        autocapitalize="off"
+        onInput={(event) => props.set(event.currentTarget.value)}
+      />
+    </label>
+  );
+}
+
+function Check(props: { label: string; isOn: boolean; set: (isOn: boolean) => void }) {
+  return (
+    <label class="check">
+      <input
+        type="checkbox"
+        checked={props.isOn}
+        onChange={(event) => props.set(event.currentTarget.checked)}
+      />
+      {props.label}
+    </label>
+  );
+}
+
+function Span(props: {
+  label: string;
+  among: number[];
+  seconds: number;
+  set: (seconds: number) => void;
+}) {
+  // The command line may have set a time that the list lacks.
+  const all = [...new Set([...props.among, props.seconds])].sort((one, other) => one - other);
+  return (
+    <label class="field">
+      <span>{props.label}</span>
+      <select
+        value={props.seconds}
+        onChange={(event) => props.set(Number(event.currentTarget.value))}
+      >
+        {all.map((seconds) => (
+          <option key={seconds} value={seconds}>
+            {spanWords(seconds)}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
+
+function spanWords(seconds: number): string {
+  if (seconds === 0) return "no time";
+  if (seconds % 3_600 === 0) return count(seconds / 3_600, "hour");
+  return seconds % 60 === 0 ? count(seconds / 60, "minute") : count(seconds, "second");
+}

@@ -1,0 +1,47 @@
+import type { Alarm, AlarmList, Delivery } from "../../alarms.ts";
+import { capital, plain } from "../../words.ts";
+import { Command } from "../command.tsx";
+import { Time } from "../time.tsx";
+
+const STATES = { quiet: "Quiet", waiting: "Waiting", on: "On", removed: "Removed" };
+const FATES = { owed: "not sent yet", sent: "sent", failed: "failed" };
+
+export function AlarmState({ alarm }: { alarm: Alarm }) {
+  const { state, trouble, since_us } = alarm;
+  return (
+    <span class={state === "on" ? "attention" : "soft"}>
+      {STATES[state]}
+      {trouble !== null && since_us !== null && (
+        <>
+          : {plain(trouble)} since <Time ms={since_us / 1_000} />
+        </>
+      )}
+    </span>
+  );
+}
+
+export function Deliveries({ deliveries }: { deliveries: Delivery[] }) {
+  return (
+    <>
+      {deliveries.map(({ to, state, reason }) => (
+        <small key={to} class={reason === null ? "" : "attention"}>
+          {plain(to)}: {FATES[state]}
+          {reason !== null && `: ${plain(reason)}`}
+        </small>
+      ))}
+    </>
+  );
+}
+
+/** The page cannot build a program, so it names the command. */
+export function Hindered({ list }: { list: AlarmList | null }) {
+  if (!list?.hindrance) return null;
+  return (
+    <div class="card asking">
+      <p>
+        <b>Alarms need one command first.</b> {capital(plain(list.hindrance.reason))}.
+      </p>
+      <Command>{plain(list.hindrance.command)}</Command>
+    </div>
+  );
+}

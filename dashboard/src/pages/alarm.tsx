@@ -1,0 +1,136 @@
+import { useState } from "preact/hooks";
+import { type Alarm, type AlarmDetails, type Delivery, draftOf, useAlarms } from "../alarms.ts";
+import { useAnswer } from "../answer.ts";
+import { AlarmForm } from "../components/alarms/form.tsx";
+import { AlarmState, Deliveries, Hindered } from "../components/alarms/parts.tsx";
+import { Failure } from "../components/failure.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Time } from "../components/time.tsx";
+import { Title } from "../components/title.tsx";
+import { go, to } from "../route.ts";
+import { useSender } from "../send.ts";
+import { count, plain } from "../words.ts";
+
+export function AlarmPage({ name }: { name: string }) {
+  const { value, error } = useAlarms();
+  const alarm = value?.alarms.find((each) => each.name === name);
+  // Not in the part that goes with the alarm: the list may lose the alarm before the answer comes.
+  const removal = useSender();
+  const remove = async () => {
+    if (await removal.send("action:alarm.remove.v1", { name })) go(to.alarms);
+  };
+  return (
+    <div class="alarms">
+      <p class="path">
+        <a href={to.alarms}>Alarms</a>
+      </p>
+      <Title tab={plain(name)}>{plain(name)}</Title>
+      <Problem error={error} />
+      <Hindered list={value} />
+      {value && !alarm && <p class="lead">No alarm that you may see has this name.</p>}
+      {alarm && <Facts alarm={alarm} />}
+      {alarm && (
+        <Actions alarm={alarm} remove={remove} isRemoving={removal.sending.state === "waiting"} />
+      )}
+      <div aria-live="polite">
+        <Failure sending={removal.sending} />
+      </div>
+      {alarm && <History name={name} />}
+    </div>
+  );
+}
+
+function Facts({ alarm }: { alarm: Alarm }) {
+  const webhooks = alarm.webhooks.map((name) => `the webhook ${name}`);
+  const receivers = ["the first page", ...webhooks, ...(alarm.mqtt ? ["MQTT"] : [])];
+  return (
+    <>
+      <p class="lead">
+        <AlarmState alarm={alarm} />
+      </p>
+      <dl class="facts">
+        <dt>Comes when</dt>
+        <dd>
+          <a href={to.series(alarm.series)}>{plain(alarm.rule)}</a>
+        </dd>
+        <dt>Told by</dt>
+        <dd>{plain(receivers.join(", "))}</dd>
+        <dt>Set by</dt>
+        <dd>{plain(alarm.set_by)}</dd>
+      </dl>
+    </>
+  );
+}
+
+function Actions(props: { alarm: Alarm; remove: () => void; isRemoving: boolean }) {
+  const { alarm } = props;
+  const [open, setOpen] = useState<"Change" | "Remove" | null>(null);
+  const { sending, send } = useSender<{ deliveries: Delivery[] }>();
+  return (
+    <>
+      <div class="buttons">
+        {(alarm.mqtt || alarm.webhooks.length > 0) && (
+          <button
+            type="button"
+            disabled={sending.state === "waiting"}
+            onClick={() => send("action:alarm.try.v1", { name: alarm.name })}
+          >
+            Send a trial
+          </button>
+        )}
+        {(["Change", "Remove"] as const).map((each) => (
+          <button
+            key={each}
+            type="button"
+            aria-expanded={open === each}
+            onClick={() => setOpen(open === each ? null : each)}
+          >
+            {each}…
+          </button>
+        ))}
+      </div>
+      <div class="trial" aria-live="polite">
+        {sending.state === "done" && <Deliveries deliveries={sending.answer.deliveries} />}
+        <Failure sending={sending} />
+      </div>
+      {open === "Change" && <AlarmForm first={draftOf(alarm)} done={() => setOpen(null)} />}
+      {open === "Remove" && (
+        <div class="card">
+          <p role="alert">
+            {alarm.state === "removed"
+              ? "Drop the notices that are not sent yet?"
+              : "Remove this alarm and its history?"}
+          </p>
+          <button type="button" class="problem" disabled={props.isRemoving} onClick={props.remove}>
+            Remove it
+          </button>
+        </div>
+      )}
+    </>
+  );
+}
+
+function History({ name }: { name: string }) {
+  const { value, error } = useAnswer<AlarmDetails>("query:alarm.show.v1", { name });
+  return (
+    <section aria-label="History">
+      <h2>History</h2>
+      <Problem error={error} />
+      {value?.history.length === 0 && <p class="soft">This alarm has never been on.</p>}
+      <ul class="list padded">
+        {value?.history.map(({ id, time_us, text, deliveries }) => (
+          <li key={id}>
+            <small>
+              <Time ms={time_us / 1_000} />
+            </small>
+            {plain(text)}
+            <Deliveries deliveries={deliveries} />
+          </li>
+        ))}
+      </ul>
+      {value && value.lost > 0 && (
+        <p class="attention">Never sent: {count(value.lost, "older notice")}.</p>
+      )}
+    </section>
+  );
+}

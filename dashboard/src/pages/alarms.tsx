@@ -1,0 +1,61 @@
+import { type Alarm, newDraft, useAlarms } from "../alarms.ts";
+import { AlarmForm } from "../components/alarms/form.tsx";
+import { AlarmState, Deliveries, Hindered } from "../components/alarms/parts.tsx";
+import { Problem } from "../components/problem.tsx";
+import { Title } from "../components/title.tsx";
+import { go, to } from "../route.ts";
+import { plain } from "../words.ts";
+
+const ORDER: Alarm["state"][] = ["on", "waiting", "quiet", "removed"];
+
+export function AlarmsPage() {
+  const { value, error } = useAlarms();
+  const alarms = ORDER.flatMap((state) => value?.alarms.filter((it) => it.state === state) ?? []);
+  return (
+    <div class="alarms">
+      <Title tab="Alarms">Alarms</Title>
+      <p class="lead">
+        An alarm tells you once when a sensor leaves its limits or stops, and once when that is
+        over.
+      </p>
+      <Problem error={error} />
+      <Hindered list={value} />
+      <p class="more">
+        <a class="button" href={to.newAlarm()}>
+          Set an alarm
+        </a>
+      </p>
+      <ul class="list padded">
+        {alarms.map((alarm) => (
+          <li key={alarm.name}>
+            <div class="apart wraps">
+              <a href={to.alarm(alarm.name)}>{plain(alarm.name)}</a>
+              <AlarmState alarm={alarm} />
+            </div>
+            <small>When {plain(alarm.rule)}.</small>
+            <Deliveries deliveries={alarm.failing} />
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
+
+export function NewAlarmPage({ series }: { series: string }) {
+  const { value } = useAlarms();
+  const live = value?.alarms.filter(({ state }) => state !== "removed") ?? [];
+  return (
+    <div class="alarms">
+      <p class="path">
+        <a href={to.alarms}>Alarms</a>
+      </p>
+      <Title tab="New alarm">New alarm</Title>
+      <Hindered list={value} />
+      <AlarmForm
+        first={newDraft(series)}
+        taken={live.map(({ name }) => name)}
+        done={(name) => go(to.alarm(name))}
+      />
+    </div>
+  );
+}

@@ -106,7 +106,7 @@ fn run(
     call: Call<'_>,
 ) -> Result<Result<Vec<u8>, String>, Stop> {
     let Exports::Contract { apply, query, migrate } = &linked.exports else {
-        return Err(Stop::Node(Halt::new("an actor was called like a contract: a defect")));
+        return Err(Stop::Node(Halt::new("another kind was called like a contract: a defect")));
     };
     let function = match (call.export, migrate) {
         (Export::Apply, _) => apply,

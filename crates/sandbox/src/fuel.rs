@@ -55,6 +55,25 @@ pub(crate) const COPY_PER_BYTE: u64 = 1;
 /// A byte that is written to the state: copied, hashed and flushed.
 pub(crate) const WRITE_PER_BYTE: u64 = 4;
 
+/// Finding a capsule: the grant, the record and the hold are looked up.
+pub(crate) const CAPSULE_FIND: u64 = 3 * DB_READ;
+/// Finding a capsule, and changing its hold and the sums.
+pub(crate) const CAPSULE_HOLD: u64 = CAPSULE_FIND + 3 * DB_WRITE;
+/// A byte of a capsule's record: hashed for the id, and perhaps written to a hold.
+pub(crate) const RECORD_PER_BYTE: u64 = BLAKE3_PER_BYTE + WRITE_PER_BYTE;
+/// A step of a reader or a writer, beside its bytes.
+pub(crate) const CAPSULE_STEP: u64 = 500;
+/// Finding a chunk on an SD card, with the lists that lead to the chunk.
+pub(crate) const CHUNK_LOAD: u64 = 1_000_000;
+/// A byte of a chunk that is loaded. We reckon 25 ns for an SD card, and 17 ns for hash, cipher and
+/// decompression on the slowest board. So all the fuel of a call loads 21 MB, in 0.9 s.
+pub(crate) const CHUNK_LOAD_PER_BYTE: u64 = 24;
+/// A byte that is written to a capsule. We reckon 70 ns for an SD card with its flushes, and 16 ns for hashes
+/// and cipher. So all the fuel of a call stores 10 MB, in 0.9 s.
+pub(crate) const CHUNK_STORE_PER_BYTE: u64 = 48;
+/// Finishing a capsule: its last chunk is flushed to an SD card, and its record is sealed and held.
+pub(crate) const CAPSULE_FINISH: u64 = 10_000_000;
+
 /// What each operator costs.
 ///
 /// Most cost 1, and those that generate no code nothing. The exceptions are below. The whole table is

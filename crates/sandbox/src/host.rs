@@ -69,6 +69,105 @@ pub trait Host: Any + Send {
         not_offered()
     }
 
+    /// Describes `capsule`, which is a path or the id of a capsule that the program holds.
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_stat(
+        &mut self,
+        _capsule: &str,
+        _effort: &mut Effort,
+    ) -> Result<CapsuleInfo, HostError> {
+        not_offered()
+    }
+
+    /// Adds one hold of `capsule` by the program.
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_hold(
+        &mut self,
+        _capsule: &str,
+        _effort: &mut Effort,
+    ) -> Result<CapsuleInfo, HostError> {
+        not_offered()
+    }
+
+    /// Ends one hold of the capsule `id`.
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_release(&mut self, _id: &str, _effort: &mut Effort) -> Result<(), HostError> {
+        not_offered()
+    }
+
+    /// Gives a reader at the first byte of `capsule`. The host limits the open readers and writers.
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_open(&mut self, _capsule: &str, _effort: &mut Effort) -> Result<u32, HostError> {
+        not_offered()
+    }
+
+    /// The next `length` bytes of a reader, or fewer at the end. `length` is at most
+    /// [`CAPSULE_BLOCK_BYTES_MAX`](crate::limits::CAPSULE_BLOCK_BYTES_MAX).
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_read(
+        &mut self,
+        _reader: u32,
+        _length: usize,
+        _effort: &mut Effort,
+    ) -> Result<Vec<u8>, HostError> {
+        not_offered()
+    }
+
+    /// Moves a reader. Loads nothing.
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_seek(&mut self, _reader: u32, _offset: u64) -> Result<(), HostError> {
+        not_offered()
+    }
+
+    /// Ends a reader, or drops a writer.
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_close(&mut self, _handle: u32) -> Result<(), HostError> {
+        not_offered()
+    }
+
+    /// Gives a writer.
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_create(&mut self) -> Result<u32, HostError> {
+        not_offered()
+    }
+
+    /// Appends at most [`CAPSULE_BLOCK_BYTES_MAX`](crate::limits::CAPSULE_BLOCK_BYTES_MAX) bytes. The guest
+    /// has paid for storing them.
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_write(&mut self, _writer: u32, _bytes: &[u8]) -> Result<(), HostError> {
+        not_offered()
+    }
+
+    /// Ends a writer. The program holds the new capsule once.
+    ///
+    /// # Errors
+    /// [`HostError`].
+    fn capsule_finish(
+        &mut self,
+        _writer: u32,
+        _effort: &mut Effort,
+    ) -> Result<CapsuleInfo, HostError> {
+        not_offered()
+    }
+
     /// Who calls, and when.
     fn context(&self) -> &CallContext;
 
@@ -123,6 +222,37 @@ pub struct Callee<'a> {
     pub args: &'a [u8],
     /// Whether its `query` is asked, rather than its `apply` run.
     pub is_query: bool,
+}
+
+/// A capsule, as a contract sees it.
+#[derive(Clone, Debug, PartialEq, Eq, ComponentType, Lower)]
+#[component(record)]
+pub struct CapsuleInfo {
+    /// Names this version of the capsule, in 64 hexadecimal digits.
+    pub id: String,
+    /// Bytes of the content.
+    pub size: u64,
+    /// How often the program holds the capsule.
+    pub holds: u64,
+}
+
+/// The part of a host function's work whose size the guest can choose. The host adds to the counts, and the
+/// sandbox charges for them, even if the host refuses.
+///
+/// Fuel is part of an outcome. So the counts must follow from the state and from the earlier steps of this
+/// call, and never from a cache of the node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Effort {
+    /// Look-ups in the state beyond the three that the base price covers, like those for policies.
+    pub rows: u64,
+    /// Bytes of records that the host read, hashed or wrote.
+    pub record_bytes: u64,
+    /// Bytes of text that the host parsed, like policies.
+    pub parsed_bytes: u64,
+    /// Chunks that the reader had to load. A reader keeps only the chunk that it loaded last.
+    pub chunks: u64,
+    /// Bytes of plaintext in these chunks.
+    pub chunk_bytes: u64,
 }
 
 /// Keys of a scan: those that start with `prefix`, between two others.

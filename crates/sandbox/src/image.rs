@@ -5,7 +5,7 @@ use crate::{
     deadline::{BEYOND_REACH, Queries},
     fault::Stop,
     host::NoHost,
-    interfaces, limits,
+    imports, interfaces, limits,
     state::{Phase, State},
 };
 use althing_protocol::{Error, Hash, Kind as ErrorKind, limits::GUEST_MEMORY_BYTES_MAX};
@@ -14,6 +14,7 @@ use wasmtime::{
     Store, Trap,
     component::{
         Component, ComponentExportIndex, ComponentNamedList, Instance, InstancePre, Lift, Lower,
+        types::ComponentItem,
     },
 };
 
@@ -40,6 +41,9 @@ pub(crate) enum Exports {
         migrate: Option<ComponentExportIndex>,
     },
     Actor(ActorExports),
+    Placement {
+        decide: ComponentExportIndex,
+    },
 }
 
 /// Those of an actor.
@@ -63,14 +67,17 @@ impl Exports {
             let migrate = optional(interfaces::MIGRATION, "migrate");
             return Some(Self::Contract { apply, query, migrate });
         }
-        Some(Self::Actor(ActorExports {
-            init: export("init")?,
-            handle: export("handle")?,
-            message_contract: export("message-contract")?,
-            state_contract: export("state-contract")?,
-            migrate: optional(interfaces::ACTOR_MIGRATION, "migrate"),
-            describe: optional(interfaces::ACTOR_DESCRIPTION, "describe"),
-        }))
+        let actor = || {
+            Some(Self::Actor(ActorExports {
+                init: export("init")?,
+                handle: export("handle")?,
+                message_contract: export("message-contract")?,
+                state_contract: export("state-contract")?,
+                migrate: optional(interfaces::ACTOR_MIGRATION, "migrate"),
+                describe: optional(interfaces::ACTOR_DESCRIPTION, "describe"),
+            }))
+        };
+        actor().or_else(|| Some(Self::Placement { decide: export("decide")? }))
     }
 }
 
@@ -93,7 +100,19 @@ impl Image {
         match self.0.exports {
             Exports::Contract { .. } => Kind::Contract,
             Exports::Actor(_) => Kind::Actor,
+            Exports::Placement { .. } => Kind::Placement,
         }
+    }
+
+    /// The lowest number of the semantics that has the world and all imports of the image.
+    pub fn semantics_min(&self) -> u32 {
+        let engine = self.0.pre.engine();
+        let component = self.0.pre.component().component_type();
+        let is_new = |name: &str| imports::CONTRACT_SINCE_2.iter().any(|(new, _)| *new == name);
+        let has_new_import = component.imports(engine).any(|(name, import)| {
+            is_new(name) && matches!(import.ty, ComponentItem::ComponentInstance(_))
+        });
+        if has_new_import || self.kind() == Kind::Placement { 2 } else { 1 }
     }
 
     /// Linear memory that an instance starts with.
@@ -106,6 +125,7 @@ impl Image {
         match &self.0.exports {
             Exports::Contract { migrate, .. } => migrate.is_some(),
             Exports::Actor(exports) => exports.migrate.is_some(),
+            Exports::Placement { .. } => false,
         }
     }
 

@@ -7,7 +7,7 @@ use crate::{
     census::{Census, Made},
     config, interfaces,
 };
-use althing_protocol::{Error, limits::IMAGE_BYTES_MAX};
+use althing_protocol::{Error, SEMANTICS, limits::IMAGE_BYTES_MAX};
 use std::fmt;
 use wasmparser::{
     BinaryReaderError, ComponentExternalKind, ComponentImport, ComponentTypeRef, Parser, Payload,
@@ -22,6 +22,8 @@ pub enum Kind {
     /// Exports `init`, `handle`, `message-contract` and `state-contract`: a program that is the code of
     /// many actors, each with a state of its own.
     Actor,
+    /// Exports `decide`: a program that says where the bytes of capsules lie. Needs semantics 2.
+    Placement,
 }
 
 impl fmt::Display for Kind {
@@ -29,6 +31,7 @@ impl fmt::Display for Kind {
         f.write_str(match self {
             Self::Contract => "contract",
             Self::Actor => "actor",
+            Self::Placement => "placement",
         })
     }
 }
@@ -48,13 +51,21 @@ pub struct Inspection {
     pub memory_bytes_min: u64,
 }
 
-/// Reads the component `bytes`.
+/// Reads the component `bytes`, under the newest number of the semantics.
 ///
 /// Bodies of functions are not looked at: that happens when it is compiled.
 ///
 /// # Errors
 /// `invalid`, naming what the component has or lacks, and what to do about it.
 pub fn inspect(bytes: &[u8]) -> Result<Inspection, Error> {
+    inspect_under(SEMANTICS, bytes)
+}
+
+/// As [`inspect`], with the worlds and the words of the number `semantics`.
+///
+/// # Errors
+/// As [`inspect`].
+pub fn inspect_under(semantics: u32, bytes: &[u8]) -> Result<Inspection, Error> {
     check_header(bytes)?;
     let mut survey = Survey::default();
     let mut validator = Validator::new_with_features(config::features());
@@ -66,7 +77,7 @@ pub fn inspect(bytes: &[u8]) -> Result<Inspection, Error> {
         survey.visit(&payload).map_err(|e| malformed(&e))??;
         if let Some(made) = survey.census.total {
             let types = validator.types(0).ok_or_else(|| Error::invalid("component: empty"))?;
-            inspection = Some(survey.conclude(types, made)?);
+            inspection = Some(survey.conclude(semantics, types, made)?);
         }
         validator.payload(&payload).map_err(|e| malformed(&e))?;
     }
@@ -144,8 +155,13 @@ impl Survey {
     }
 
     /// The whole component is read: `types` are those of its imports and exports.
-    fn conclude(&self, types: TypesRef<'_>, made: Made) -> Result<Inspection, Error> {
-        let world = interfaces::world(&self.exports);
+    fn conclude(
+        &self,
+        semantics: u32,
+        types: TypesRef<'_>,
+        made: Made,
+    ) -> Result<Inspection, Error> {
+        let world = interfaces::world(semantics, &self.exports);
         for name in &self.imports {
             world.check_import(types, name)?;
         }

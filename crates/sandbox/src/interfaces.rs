@@ -4,7 +4,7 @@
 use crate::{
     Kind,
     imports::{self, Interface},
-    signature, wasi,
+    placement, signature, wasi,
 };
 use althing_protocol::Error;
 use wasmparser::{
@@ -24,7 +24,8 @@ pub(crate) struct World {
     pub(crate) kind: Kind,
     /// One of them, in a sentence.
     one: &'static str,
-    imports: &'static [Interface],
+    /// The interfaces that it may import, in a list for each number of the semantics that brought some.
+    imports: &'static [&'static [Interface]],
     /// Functions that it must export: the name, the type as [`signature`] writes it, and for people
     /// with the names of what is passed.
     exports: &'static [(&'static str, &'static str, &'static str)],
@@ -35,18 +36,30 @@ pub(crate) struct World {
 const CALL: &str = "func(string, list<u8>) -> result<list<u8>, string>";
 const CALL_NAMED: &str = "func(method: string, args: list<u8>) -> result<list<u8>, string>";
 
-static CONTRACT: World = World {
+/// Refusals list the imports, and a refusal can be an outcome. So semantics 1 keeps a world of its own.
+static CONTRACT_1: World = World {
     kind: Kind::Contract,
     one: "a contract",
-    imports: imports::CONTRACT,
+    imports: &[imports::CONTRACT],
     exports: &[("apply", CALL, CALL_NAMED), ("query", CALL, CALL_NAMED)],
     optional: &[(MIGRATION, "migrate", "func(string) -> result<_, string>")],
+};
+
+static CONTRACT: World =
+    World { imports: &[imports::CONTRACT, imports::CONTRACT_SINCE_2], ..CONTRACT_1 };
+
+static PLACEMENT: World = World {
+    kind: Kind::Placement,
+    one: "a placement program",
+    imports: &[],
+    exports: &[("decide", placement::DECIDE, "func(facts: facts) -> result<decision, string>")],
+    optional: &[],
 };
 
 static ACTOR: World = World {
     kind: Kind::Actor,
     one: "an actor",
-    imports: imports::ACTOR,
+    imports: &[imports::ACTOR],
     exports: &[
         ("init", "func() -> string", "func() -> string"),
         ("handle", "func(string, string) -> string", "func(msg: string, state: string) -> string"),
@@ -66,16 +79,23 @@ static ACTOR: World = World {
 /// Interfaces of ours that are exported are known here: one of a later version would never be called.
 const OURS: &str = "althing:";
 
-/// The world of a component that has these `exports`: the one that is whole, if one is. Otherwise an
-/// actor's functions make it an actor, if nothing says that it is a contract.
-pub(crate) fn world(exports: &[String]) -> &'static World {
-    match (CONTRACT.is_whole(exports), ACTOR.is_whole(exports)) {
-        (true, _) => return &CONTRACT,
-        (false, true) => return &ACTOR,
-        (false, false) => {}
+/// The world of a component that has these `exports`: the one that is whole, if one is. Otherwise, if no
+/// export is a contract's, `decide` makes it a placement program, and an actor's function makes it an actor.
+pub(crate) fn world(semantics: u32, exports: &[String]) -> &'static World {
+    let contract = if semantics >= 2 { &CONTRACT } else { &CONTRACT_1 };
+    if contract.is_whole(exports) {
+        return contract;
     }
-    let is_actor = ACTOR.first_of(exports).is_some() && CONTRACT.first_of(exports).is_none();
-    if is_actor { &ACTOR } else { &CONTRACT }
+    if ACTOR.is_whole(exports) {
+        return &ACTOR;
+    }
+    if contract.first_of(exports).is_some() {
+        return contract;
+    }
+    if semantics >= 2 && PLACEMENT.is_whole(exports) {
+        return &PLACEMENT;
+    }
+    if ACTOR.first_of(exports).is_some() { &ACTOR } else { contract }
 }
 
 impl World {
@@ -91,8 +111,15 @@ impl World {
 
     /// Refuses an import that is not offered, or that has another type.
     pub(crate) fn check_import(&self, types: TypesRef<'_>, name: &str) -> Result<(), Error> {
+        if self.kind == Kind::Placement {
+            return Err(Error::invalid(format!(
+                "component: imports `{name}`; a placement program imports nothing, so that its decision \
+                 depends only on the facts; build it without WASI, as `althing build` does for Rust"
+            )));
+        }
+        let interfaces = || self.imports.iter().copied().flatten();
         let refused = |what: String| {
-            let offered = || self.imports.iter().map(|(name, _)| *name).collect::<Vec<_>>();
+            let offered = || interfaces().map(|(name, _)| *name).collect::<Vec<_>>();
             let hint = match name.starts_with("wasi:") {
                 true => wasi::REFUSED.to_owned(),
                 false => format!("offered are {}", offered().join(", ")),
@@ -102,7 +129,7 @@ impl World {
                 self.kind
             ))
         };
-        let offered = match self.imports.iter().find(|(offered, _)| *offered == name) {
+        let offered = match interfaces().find(|(offered, _)| *offered == name) {
             Some((_, functions)) => Some(*functions),
             // Whatever else these interfaces have is one that is not there.
             None if wasi::offers(name) => None,
@@ -170,9 +197,12 @@ impl World {
                 self.optional.iter().find(|(known, ..)| known == name)
             else {
                 let known: Vec<_> = self.optional.iter().map(|(name, ..)| *name).collect();
+                let hint = match known.is_empty() {
+                    true => "leave it out".to_owned(),
+                    false => format!("optional exports are {}", known.join(", ")),
+                };
                 return Err(Error::invalid(format!(
-                    "component: exports `{name}`, which nobody calls; optional exports are {}",
-                    known.join(", ")
+                    "component: exports `{name}`, which nobody calls; {hint}"
                 )));
             };
             check_optional(types, name, function, wanted)

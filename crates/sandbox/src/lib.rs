@@ -7,6 +7,7 @@
 //!   Image     a component, linked once; each call gets a fresh instance of it
 //!   Call      one of a contract, to which the machine is the Host
 //!   Turn      one message of an actor, which is a function of it and of the actor's state
+//!   placement   where the bytes of a capsule lie, as a function of facts
 //! ```
 //!
 //! What a guest does wrong (a trap, an exhausted limit, a broken rule of the canonical ABI) is an
@@ -35,6 +36,7 @@ mod inspect;
 mod interfaces;
 mod meter;
 mod options;
+pub mod placement;
 mod report;
 mod signature;
 mod state;
@@ -48,11 +50,11 @@ pub use description::description;
 pub use engine::{Engine, LoadError};
 pub use functions::Progress;
 pub use host::{
-    CallContext, Callee, Caller, Deleted, Halt, Host, HostError, Level, Observed, Order, Page,
-    Pair, Range,
+    CallContext, Callee, Caller, CapsuleInfo, Deleted, Effort, Halt, Host, HostError, Level,
+    Observed, Order, Page, Pair, Range,
 };
 pub use image::Image;
-pub use inspect::{Inspection, Kind, inspect};
+pub use inspect::{Inspection, Kind, inspect, inspect_under};
 pub use options::{Allocation, Backend, EngineOptions, Reservation};
 pub use report::{Function, Import, Report, report};
 pub use wasi::{canonical as wasi_interface, refusal as wasi_refusal};
@@ -82,6 +84,8 @@ pub mod limits {
     pub const TRANSFER_BYTES_MAX: usize = 2 << 20;
     /// Handles to resources that a call may hold.
     pub const HANDLES_MAX: usize = 1_024;
+    /// Bytes of a capsule that one `read` gives, or one `write` takes.
+    pub const CAPSULE_BLOCK_BYTES_MAX: usize = 4 << 10;
     /// Functions that the core modules of a component define. Python's runtime has 13,385.
     pub const FUNCTIONS_MAX: u32 = 65_536;
     /// What one core module imports: Python's largest list has 918.

@@ -5,6 +5,7 @@ use crate::{
     inspect::{self, Kind},
     interfaces, meter,
 };
+use althing_protocol::SEMANTICS;
 use std::ops::Range;
 use wasmparser::{
     BinaryReaderError, ComponentExternalKind, Encoding, KnownCustom, Name, NameSectionReader,
@@ -71,7 +72,7 @@ pub fn report(bytes: &[u8]) -> Report {
     if let Err(error) = Walk::default().read(bytes, &mut report) {
         report.refuse(inspect::malformed(&error).message);
     }
-    let world = interfaces::world(&report.exports);
+    let world = interfaces::world(SEMANTICS, &report.exports);
     report.optional_exports = world.optional(&report.exports);
     match Validator::new_with_features(config::features()).validate_all(bytes) {
         Ok(types) => {

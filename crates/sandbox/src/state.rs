@@ -29,7 +29,7 @@ pub(crate) struct State {
     /// What all its memories have.
     memory_bytes: u64,
     /// Whether they were to have more than they may.
-    memory_refused: bool,
+    pub(crate) memory_refused: bool,
 }
 
 impl State {

@@ -162,8 +162,8 @@ impl Image {
     fn actor_exports(&self) -> Result<&ActorExports, Halt> {
         match &self.linked().exports {
             Exports::Actor(exports) => Ok(exports),
-            Exports::Contract { .. } => {
-                Err(Halt::new("a contract was called like an actor: a defect"))
+            Exports::Contract { .. } | Exports::Placement { .. } => {
+                Err(Halt::new("another kind was called like an actor: a defect"))
             }
         }
     }

@@ -5,6 +5,7 @@
 //! may not stops the call.
 
 mod actor;
+mod capsules;
 mod context;
 mod crypto;
 mod db;
@@ -33,7 +34,10 @@ pub(crate) type Interface = (&'static str, &'static [Function]);
 pub(crate) const ACTOR: &[Interface] =
     &[("althing:actor/types@0.1.0", &[]), (actor::NAME, actor::FUNCTIONS)];
 
-/// The interfaces that a contract may import.
+/// The interfaces that a contract may import from semantics 2 on.
+pub(crate) const CONTRACT_SINCE_2: &[Interface] = &[(capsules::NAME, capsules::FUNCTIONS)];
+
+/// The interfaces that a contract may import under every number of the semantics.
 pub(crate) const CONTRACT: &[Interface] = &[
     ("althing:contract/types@0.1.0", &[]),
     (db::NAME, db::FUNCTIONS),
@@ -44,7 +48,7 @@ pub(crate) const CONTRACT: &[Interface] = &[
     (programs::NAME, programs::FUNCTIONS),
 ];
 
-/// Everything in [`CONTRACT`] and [`ACTOR`]: what a guest may not import was refused before.
+/// Every interface of these lists: what a guest may not import was refused before.
 pub(crate) fn define(linker: &mut Linker<State>) -> Result<()> {
     linker.instance("althing:contract/types@0.1.0")?;
     db::define(&mut linker.instance(db::NAME)?)?;
@@ -53,6 +57,7 @@ pub(crate) fn define(linker: &mut Linker<State>) -> Result<()> {
     log::define(&mut linker.instance(log::NAME)?)?;
     crypto::define(&mut linker.instance(crypto::NAME)?)?;
     programs::define(&mut linker.instance(programs::NAME)?)?;
+    capsules::define(&mut linker.instance(capsules::NAME)?)?;
     linker.instance("althing:actor/types@0.1.0")?;
     actor::define(&mut linker.instance(actor::NAME)?)
 }

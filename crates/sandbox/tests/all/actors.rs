@@ -221,11 +221,11 @@ fn functions_of_another_kind_halt() {
     let actor = Guest::default().image();
     assert_eq!(actor.kind(), Kind::Actor);
     let (_, called) = actor.call(Memory::default(), apply(b""));
-    assert!(called.unwrap_err().to_string().contains("an actor was called like a contract"));
+    assert!(called.unwrap_err().to_string().contains("another kind was called like a contract"));
     let contract = image("", "(call $ok (i32.const 0) (i32.const 0))");
     assert_eq!(contract.kind(), Kind::Contract);
     let halt = contract.actor_init(ID, &LIMITS).unwrap_err();
-    assert!(halt.to_string().contains("a contract was called like an actor"), "{halt}");
+    assert!(halt.to_string().contains("another kind was called like an actor"), "{halt}");
 }
 
 #[test]

@@ -10,6 +10,7 @@ mod boards;
 mod bounds;
 mod cache;
 mod calls;
+mod capsules;
 #[path = "../common/mod.rs"]
 mod common;
 mod crypto;
@@ -28,6 +29,7 @@ mod migration;
 mod nested;
 mod nesting;
 mod observed;
+mod placement;
 mod report;
 mod wasi;
 mod wasi_faults;

@@ -163,10 +163,10 @@ impl Host for Memory {
     }
 }
 
-/// A world, as `wit/contract` or `wit/actor` says.
+/// A world, as its folder of `wit` says.
 pub fn world(name: &str) -> (wit_parser::Resolve, wit_parser::WorldId) {
     let mut resolve = wit_parser::Resolve::default();
-    let folder = if name.ends_with("actor") { "actor" } else { "contract" };
+    let folder = name.rsplit('-').next().unwrap();
     let wit = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../wit").join(folder);
     let (package, _) = resolve.push_dir(wit).unwrap();
     let world = resolve.select_world(&[package], Some(name)).unwrap();

@@ -1,0 +1,172 @@
+//! Capsules: holds, readers and writers. The host keeps all of them, and counts its effort for them.
+
+use super::{Bytes, Entered, Function, error::Tried};
+use crate::{
+    CapsuleInfo, Effort, Host, HostError, fuel, limits::CAPSULE_BLOCK_BYTES_MAX, state::State,
+};
+use althing_protocol::limits::KEY_BYTES_MAX;
+use wasmtime::{
+    Result,
+    component::{LinkerInstance, WasmStr},
+};
+
+pub(super) const NAME: &str = "althing:contract/capsules@0.1.0";
+
+const FIND: &str = "func(string) -> result<record { id: string, size: u64, holds: u64 }, error>";
+
+pub(super) const FUNCTIONS: &[Function] = &[
+    ("stat", FIND),
+    ("hold", FIND),
+    ("release", "func(string) -> result<_, error>"),
+    ("open", "func(string) -> result<u32, error>"),
+    ("read", "func(u32, u32) -> result<list<u8>, error>"),
+    ("seek", "func(u32, u64) -> result<_, error>"),
+    ("close", "func(u32) -> result<_, error>"),
+    ("create", "func() -> result<u32, error>"),
+    ("write", "func(u32, list<u8>) -> result<_, error>"),
+    ("finish", "func(u32) -> result<record { id: string, size: u64, holds: u64 }, error>"),
+];
+
+pub(super) fn define(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
+    define_holds(capsules)?;
+    define_readers(capsules)?;
+    define_writers(capsules)
+}
+
+fn define_holds(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
+    capsules.func_wrap("stat", |store, (capsule,): (WasmStr,)| {
+        let mut on = Entered::new(store, "capsules.stat", fuel::CAPSULE_FIND)?;
+        let info = named(&mut on, "capsule", &capsule, |host, name, effort| {
+            host.capsule_stat(name, effort)
+        });
+        on.answer(info, shown)
+    })?;
+    capsules.func_wrap("hold", |store, (capsule,): (WasmStr,)| {
+        let mut on = Entered::new(store, "capsules.hold", fuel::CAPSULE_HOLD)?;
+        let info = on.writes().and_then(|()| {
+            named(&mut on, "capsule", &capsule, |host, name, effort| {
+                host.capsule_hold(name, effort)
+            })
+        });
+        on.answer(info, shown)
+    })?;
+    capsules.func_wrap("release", |store, (id,): (WasmStr,)| {
+        let mut on = Entered::new(store, "capsules.release", fuel::CAPSULE_HOLD)?;
+        let released = on.writes().and_then(|()| {
+            named(&mut on, "id", &id, |host, id, effort| host.capsule_release(id, effort))
+        });
+        on.answer(released, |()| String::new())
+    })
+}
+
+fn define_readers(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
+    capsules.func_wrap("open", |store, (capsule,): (WasmStr,)| {
+        let mut on = Entered::new(store, "capsules.open", fuel::CAPSULE_FIND)?;
+        let reader = named(&mut on, "capsule", &capsule, |host, name, effort| {
+            host.capsule_open(name, effort)
+        });
+        on.answer(reader, |reader| format!("reader {reader}"))
+    })?;
+    capsules.func_wrap("read", |store, (reader, length): (u32, u32)| {
+        let mut on = Entered::new(store, "capsules.read", fuel::CAPSULE_STEP)?;
+        let bytes = read(&mut on, reader, length);
+        // Only the length: the reader of an explanation may lack the grant for the capsule.
+        on.answer(bytes, |bytes| format!("{} bytes", bytes.len()))
+    })?;
+    capsules.func_wrap("seek", |store, (reader, offset): (u32, u64)| {
+        let mut on = Entered::new(store, "capsules.seek", fuel::CAPSULE_STEP)?;
+        on.tell("reader", reader);
+        on.tell("offset", offset);
+        let moved = ask(&mut on, |host, _| host.capsule_seek(reader, offset));
+        on.answer(moved, |()| String::new())
+    })?;
+    capsules.func_wrap("close", |store, (handle,): (u32,)| {
+        let mut on = Entered::new(store, "capsules.close", fuel::CAPSULE_STEP)?;
+        on.tell("handle", handle);
+        let closed = ask(&mut on, |host, _| host.capsule_close(handle));
+        on.answer(closed, |()| String::new())
+    })
+}
+
+fn define_writers(capsules: &mut LinkerInstance<'_, State>) -> Result<()> {
+    capsules.func_wrap("create", |store, (): ()| {
+        let mut on = Entered::new(store, "capsules.create", fuel::CAPSULE_FIND)?;
+        let writer = on.writes().and_then(|()| ask(&mut on, |host, _| host.capsule_create()));
+        on.answer(writer, |writer| format!("writer {writer}"))
+    })?;
+    capsules.func_wrap("write", |store, (writer, bytes): (u32, Bytes)| {
+        let mut on = Entered::new(store, "capsules.write", fuel::CAPSULE_STEP)?;
+        let written = write(&mut on, writer, &bytes);
+        on.answer(written, |()| String::new())
+    })?;
+    capsules.func_wrap("finish", |store, (writer,): (u32,)| {
+        let mut on = Entered::new(store, "capsules.finish", fuel::CAPSULE_FINISH)?;
+        on.tell("writer", writer);
+        let finish = |host: &mut dyn Host, effort: &mut Effort| host.capsule_finish(writer, effort);
+        let info = on.writes().and_then(|()| ask(&mut on, finish));
+        on.answer(info, shown)
+    })
+}
+
+fn read(on: &mut Entered<'_>, reader: u32, length: u32) -> Tried<Vec<u8>> {
+    on.tell("reader", reader);
+    on.tell("length", length);
+    let length = (length as usize).min(CAPSULE_BLOCK_BYTES_MAX);
+    let bytes = ask(on, |host, effort| host.capsule_read(reader, length, effort))?;
+    assert!(bytes.len() <= length, "the host gave more bytes than asked for");
+    on.charge_bytes(bytes.len(), fuel::COPY_PER_BYTE)?;
+    Ok(bytes)
+}
+
+fn write(on: &mut Entered<'_>, writer: u32, bytes: &Bytes) -> Tried<()> {
+    on.writes()?;
+    on.tell("writer", writer);
+    // Only the length: see `read`.
+    on.tell("bytes", bytes.len());
+    on.check("bytes", bytes.len(), CAPSULE_BLOCK_BYTES_MAX)?;
+    on.charge_bytes(bytes.len(), fuel::CHUNK_STORE_PER_BYTE)?;
+    let bytes = bytes.as_le_slice(&on.store).to_vec();
+    ask(on, |host, _| host.capsule_write(writer, &bytes))
+}
+
+/// Asks the host about the capsule that the argument `what` names.
+fn named<T>(
+    on: &mut Entered<'_>,
+    what: &'static str,
+    name: &WasmStr,
+    function: impl FnOnce(&mut dyn Host, &str, &mut Effort) -> Result<T, HostError>,
+) -> Tried<T> {
+    let name = on.text_at_most(what, name, KEY_BYTES_MAX)?;
+    ask(on, |host, effort| function(host, &name, effort))
+}
+
+/// Asks the host, and charges for its effort. The effort is known only afterwards, so a call can get one step
+/// that it cannot pay for. That step ends the call.
+fn ask<T>(
+    on: &mut Entered<'_>,
+    function: impl FnOnce(&mut dyn Host, &mut Effort) -> Result<T, HostError>,
+) -> Tried<T> {
+    let mut effort = Effort::default();
+    let answer = function(&mut *on.store.data_mut().host, &mut effort);
+    // A lack of fuel is an outcome, and must not hide that this node failed.
+    if !matches!(answer, Err(HostError::Halt(_))) {
+        on.charge(price(effort))?;
+    }
+    Ok(answer?)
+}
+
+fn price(effort: Effort) -> u64 {
+    let Effort { rows, record_bytes, parsed_bytes, chunks, chunk_bytes } = effort;
+    let parts = [
+        (rows, fuel::DB_READ),
+        (record_bytes, fuel::RECORD_PER_BYTE),
+        (parsed_bytes, fuel::JSON_PER_BYTE),
+        (chunks, fuel::CHUNK_LOAD),
+        (chunk_bytes, fuel::CHUNK_LOAD_PER_BYTE),
+    ];
+    parts.iter().fold(0, |sum, (count, price)| sum.saturating_add(count.saturating_mul(*price)))
+}
+
+fn shown(info: &CapsuleInfo) -> String {
+    format!("capsule {}, {} bytes, {} holds", info.id, info.size, info.holds)
+}

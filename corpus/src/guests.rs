@@ -55,18 +55,14 @@ type Imports = &'static [(&'static str, &'static str, &'static str, &'static str
 
 /// What texts of one kind become components with.
 struct Shape {
-    /// The package of its worlds, in `wit`.
+    /// The package of its worlds, in `wit`. The name of each world ends with it.
     package: &'static str,
-    world: &'static str,
-    migrating_world: &'static str,
     imports: Imports,
     prelude: &'static str,
 }
 
 const CONTRACT: Shape = Shape {
     package: "contract",
-    world: "contract",
-    migrating_world: "migrating-contract",
     imports: &[
         ("$get", "db", "get", "(param i32 i32 i32)"),
         ("$put", "db", "put", "(param i32 i32 i32 i32 i32)"),
@@ -85,20 +81,30 @@ const CONTRACT: Shape = Shape {
         ("$verify", "crypto", "verify-signature", "(param i32 i32 i32 i32 i32 i32) (result i32)"),
         ("$call_program", "programs", "call", "(param i32 i32 i32 i32 i32 i32 i32)"),
         ("$query_program", "programs", "query", "(param i32 i32 i32 i32 i32 i32 i32)"),
+        ("$stat", "capsules", "stat", "(param i32 i32 i32)"),
+        ("$hold", "capsules", "hold", "(param i32 i32 i32)"),
+        ("$release", "capsules", "release", "(param i32 i32 i32)"),
+        ("$open", "capsules", "open", "(param i32 i32 i32)"),
+        ("$read", "capsules", "read", "(param i32 i32 i32)"),
+        ("$seek", "capsules", "seek", "(param i32 i64 i32)"),
+        ("$close", "capsules", "close", "(param i32 i32)"),
+        ("$create", "capsules", "create", "(param i32)"),
+        ("$write", "capsules", "write", "(param i32 i32 i32 i32)"),
+        ("$finish", "capsules", "finish", "(param i32 i32)"),
     ],
     prelude: include_str!("../guests/prelude-contract.wat"),
 };
 
 const ACTOR: Shape = Shape {
     package: "actor",
-    world: "actor",
-    migrating_world: "migrating-actor",
     imports: &[
         ("$log", "host", "log", "(param i32 i32)"),
         ("$send", "host", "send", "(param i32 i32 i32 i32)"),
     ],
     prelude: include_str!("../guests/prelude-actor.wat"),
 };
+
+const PLACEMENT: Shape = Shape { package: "placement", imports: &[], prelude: "" };
 
 /// What every text has besides its own functions. `$ret` is where imports leave what they return;
 /// memory below 1,024 is the prelude's, and 128 KiB and more are for what is passed in.
@@ -109,12 +115,17 @@ pub(crate) const PRELUDE_FILES: [&str; 3] =
     ["prelude.wat", "prelude-contract.wat", "prelude-actor.wat"];
 
 /// The component of a guest in text form: the fields of a core module that has a function
-/// `$run (param $method i32 i32) (param $args i32 i32) (result i32)`, or else those of an actor.
+/// `$run (param $method i32 i32) (param $args i32 i32) (result i32)`, or `$decide`, or else the functions
+/// of an actor.
 fn component(text: &str, corpus: &Corpus) -> Result<Vec<u8>> {
     let named = |name: &str| {
         text.split(|c: char| c.is_whitespace() || "()".contains(c)).any(|word| word == name)
     };
-    let shape = if named("$handle") { &ACTOR } else { &CONTRACT };
+    let shape = match (named("$handle"), named("$decide")) {
+        (true, _) => &ACTOR,
+        (false, true) => &PLACEMENT,
+        (false, false) => &CONTRACT,
+    };
     let package = shape.package;
     let imports: String = shape
         .imports
@@ -128,11 +139,10 @@ fn component(text: &str, corpus: &Corpus) -> Result<Vec<u8>> {
         })
         .collect();
     let module = wat::parse_str(format!("(module {imports} {PRELUDE} {} {text})", shape.prelude))?;
-    let world = match text.contains("/migration@") {
-        true => shape.migrating_world,
-        false => shape.world,
-    };
-    encode(module, world, &corpus.root.join("wit").join(package))
+    let migrating = if text.contains("/migration@") { "migrating-" } else { "" };
+    let with_capsules = if imports.contains("/capsules@") { "capsule-" } else { "" };
+    let world = format!("{migrating}{with_capsules}{package}");
+    encode(module, &world, &corpus.root.join("wit").join(package))
 }
 
 fn encode(mut module: Vec<u8>, world: &str, wit: &Path) -> Result<Vec<u8>> {

@@ -13,16 +13,20 @@
 //!   Line       what one entry gave, as a text that is the same everywhere
 //! ```
 
+mod capsules;
 mod compare;
+mod contents;
 mod generate;
 mod guests;
 mod jobs;
 mod log;
 mod making;
+mod placement;
 mod run;
 mod scenario;
 
 pub use compare::{Difference, first_difference};
+pub use contents::Chunks;
 pub use generate::generate;
 pub use log::{Log, LogBuilder, Step, key};
 pub use run::{Line, Outcome, Ran, Runner};

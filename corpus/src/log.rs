@@ -1,8 +1,10 @@
 //! Logs: entries with all that a realm would have put into them.
 
+use crate::Chunks;
 use althing_protocol::{
     Batch, FORMAT, Hash, PublicKey, RealmId, SecretKey, realm_id, sign, sys, v1,
 };
+use althing_sandbox::placement::Facts;
 use prost::Message;
 use std::collections::BTreeMap;
 
@@ -18,13 +20,15 @@ pub struct Log {
     pub genesis: Vec<u8>,
     /// Components, by the hash that entries name them with.
     pub images: BTreeMap<Hash, Vec<u8>>,
+    /// The chunks of the capsules that entries put.
+    pub chunks: Chunks,
     /// The entries, the first at index 1, and what is asked between them.
     pub steps: Vec<Step>,
 }
 
 /// A step of a log.
 #[derive(Clone, Debug)]
-#[allow(missing_docs, reason = "fields are those of `Machine::query`")]
+#[allow(missing_docs, reason = "fields are those of `Machine::query` and `Image::decide`")]
 pub enum Step {
     /// The next entry.
     Entry(v1::Entry),
@@ -33,6 +37,9 @@ pub enum Step {
     Query { caller: PublicKey, program: String, method: String, args: Vec<u8> },
     /// The state of an actor after the last entry, which is not in the log either.
     Actor(String),
+    /// A decision of the placement program that is active after the last entry. A node decides alone, but
+    /// any other node must be able to repeat the decision.
+    Decide { program: String, facts: Facts },
 }
 
 /// The key of `name`: the same in every log.
@@ -147,12 +154,12 @@ impl LogBuilder {
 
     /// The next entry holds `envelope`.
     pub fn submit(&mut self, envelope: v1::Envelope) {
-        self.submit_with_field(envelope, 0);
+        self.submit_signed(v1::Signed { envelope: Some(envelope), ..v1::Signed::default() });
     }
 
-    /// The next entry holds `envelope`, and has the field `semantics` unless that is 0.
-    pub fn submit_with_field(&mut self, envelope: v1::Envelope, semantics: u32) {
-        self.entry(v1::entry::Kind::Signed(v1::Signed { envelope: Some(envelope), semantics }));
+    /// The next entry holds an envelope, and the fields that the door sets.
+    pub fn submit_signed(&mut self, signed: v1::Signed) {
+        self.entry(v1::entry::Kind::Signed(signed));
     }
 
     /// The next entry is a tick.
@@ -167,7 +174,8 @@ impl LogBuilder {
 
     /// The log.
     pub fn finish(self) -> Log {
-        Log { genesis: self.genesis, images: self.images, steps: self.steps }
+        let Self { genesis, images, steps, .. } = self;
+        Log { genesis, images, chunks: Chunks::default(), steps }
     }
 
     fn entry(&mut self, kind: v1::entry::Kind) {

@@ -2,6 +2,7 @@
 
 use crate::{
     Corpus,
+    capsules::Known,
     jobs::Fences,
     log::{Log, LogBuilder, Step, key},
     scenario::{
@@ -26,7 +27,7 @@ pub(crate) fn log(scenario: &Scenario, corpus: &Corpus, number: u32, name: &str)
     for (at, step) in (1..).zip(&scenario.steps) {
         making.step(step).with_context(|| format!("step {at} of {name}"))?;
     }
-    Ok(making.log.finish())
+    Ok(Log { chunks: making.capsules.chunks, ..making.log.finish() })
 }
 
 /// A log while its scenario is read.
@@ -36,6 +37,7 @@ struct Making {
     images: BTreeMap<String, Hash>,
     named: BTreeMap<String, v1::Envelope>,
     fences: Fences,
+    capsules: Known,
 }
 
 impl Making {
@@ -53,10 +55,14 @@ impl Making {
                     args: query.args.get()?,
                 }),
                 Text { read: Some(actor), .. } => self.log.push(Step::Actor(actor.clone())),
+                Text { decide: Some(decide), .. } => {
+                    let (program, facts) = (decide.program.clone(), decide.facts());
+                    self.log.push(Step::Decide { program, facts });
+                }
                 Text { replay: Some(name), .. } => {
                     let named = self.named.get(name);
                     let envelope = named.with_context(|| format!("no step is named {name}"))?;
-                    self.log.submit_with_field(envelope.clone(), step.field);
+                    self.submit(envelope.clone(), step);
                 }
                 _ => self.sign(step)?,
             }
@@ -70,7 +76,7 @@ impl Making {
             self.instructions(instruction, &step.author, &mut instructions)?;
         }
         if instructions.is_empty() {
-            bail!("wants one of run, replay, query, read and tick");
+            bail!("wants one of run, replay, query, read, decide and tick");
         }
         let (author, session) = (step.author.as_str(), step.session.as_str());
         let mut envelope = self.log.envelope(author, session, step.sequence, instructions);
@@ -85,8 +91,13 @@ impl Making {
             self.named.insert(name.clone(), envelope.clone());
             self.fences.insert(name.clone(), self.log.index() + 1);
         }
-        self.log.submit_with_field(envelope, step.field);
+        self.submit(envelope, step);
         Ok(())
+    }
+
+    fn submit(&mut self, envelope: v1::Envelope, step: &Text) {
+        let (envelope, prepared) = (Some(envelope), self.capsules.end_entry());
+        self.log.submit_signed(v1::Signed { envelope, semantics: step.field, prepared });
     }
 
     /// Adds what `instruction` stands for: one, or two for a deployment.
@@ -150,6 +161,7 @@ impl Making {
             I::Semantics { to } => sys::semantics(*to, false),
             I::Jobs(method) => method.get(&self.fences)?,
             I::Leases(method) => method.get(&self.fences)?,
+            I::Capsules(method) => self.capsules.instruction(method)?,
             of_actor => of_actor.of_actor()?,
         };
         into.push(made);
@@ -322,7 +334,7 @@ impl Op {
 }
 
 impl Bytes {
-    fn get(&self) -> Result<Vec<u8>> {
+    pub(crate) fn get(&self) -> Result<Vec<u8>> {
         Ok(match self {
             Self::Text(text) => with_keys(text)?.into_bytes(),
             Self::Hex { hex } => HEXLOWER_PERMISSIVE.decode(hex.as_bytes()).context(hex.clone())?,

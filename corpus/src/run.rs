@@ -1,10 +1,10 @@
 //! Running a log, and what is said about each entry.
 
-use crate::{Log, Step};
+use crate::{Log, Step, contents::InMemory, placement};
 use althing_machine::{EntryAt, Fault, Halt, Images, Machine, genesis_writes};
 use althing_protocol::{Error, Hash, next_entry_chain, next_result_chain, realm_id, v1};
 use althing_sandbox::{
-    Deadline, Engine, EngineOptions, Image, LoadError, limits::THREAD_STACK_BYTES,
+    Deadline, Engine, EngineOptions, Image, LoadError, limits::THREAD_STACK_BYTES, placement::Facts,
 };
 use althing_state::{Applied, Flusher, InMemoryBackend, Options, Store, Tip, View};
 use anyhow::{Context, Result, anyhow, bail};
@@ -22,7 +22,7 @@ const SHOWN_BYTES_MAX: usize = 72;
 /// What one step gave. Shown, it is one line of text that is the same on every machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// Which step: `entry INDEX`, `query PROGRAM/METHOD`, `actor ID`, or `end`.
+    /// Which step: `entry INDEX`, `query PROGRAM/METHOD`, `actor ID`, `decide PROGRAM`, or `end`.
     pub at: String,
     /// One for each instruction, or for what was asked.
     pub outcomes: Vec<Outcome>,
@@ -112,7 +112,8 @@ impl Node {
         let (memory, defaults) = (InMemoryBackend::new(), Options::default());
         let store = Store::create_with_backend(memory, &log.genesis, writes, &defaults)?;
         let images = Compiled { runner: runner.clone(), components: log.images.clone() };
-        let machine = Machine::new(realm_id(&log.genesis), Arc::new(images), Vec::new());
+        let machine = Machine::new(realm_id(&log.genesis), Arc::new(images), Vec::new())
+            .with_contents(Arc::new(InMemory::new(log.chunks.clone())));
         Ok(Self { machine, tip: store.tip(), flusher: store.flusher() })
     }
 
@@ -126,6 +127,7 @@ impl Node {
                     self.query(asked)
                 }
                 Step::Actor(actor) => self.actor(actor),
+                Step::Decide { program, facts } => self.decide(program, facts),
             };
             lines.push(line.with_context(|| format!("after {} lines", lines.len()))?);
             if self.tip.applied().index.is_multiple_of(flush_entries) && self.tip.freeze() {
@@ -179,6 +181,21 @@ impl Node {
         Ok(Line { at, outcomes: vec![outcome], digests: Vec::new() })
     }
 
+    fn decide(&self, program: &str, facts: &Facts) -> Result<Line> {
+        let decided = match self.machine.placement(&self.tip.view(), program)? {
+            Ok(image) => image.decide(facts)?,
+            Err(error) => Err(error),
+        };
+        let outcome = match decided {
+            Ok(decision) => {
+                let bytes = placement::shown(&decision).into_bytes();
+                Outcome { kind: "ok", fuel: 0, bytes, topics: Vec::new() }
+            }
+            Err(error) => Outcome::failed(&error, 0),
+        };
+        Ok(Line { at: format!("decide {program}"), outcomes: vec![outcome], digests: Vec::new() })
+    }
+
     /// The state of an actor, and the chain of all that happened to it.
     fn actor(&self, actor: &str) -> Result<Line> {
         let at = format!("actor {actor}");
@@ -210,8 +227,7 @@ impl Images for Compiled {
         if let Some(image) = images.get(hash) {
             return Ok(Ok(Arc::clone(image)));
         }
-        let component = self.components.get(hash);
-        let component = component.ok_or_else(|| Halt::new(format!("image {hash}: is missing")))?;
+        let component = &self.component(hash)?;
         // An image of a text goes by the hash of the text, in what is said of it as well.
         let own = Hash::of(component);
         match self.runner.engine.load(&own, component) {
@@ -226,6 +242,11 @@ impl Images for Compiled {
             }
             Err(LoadError::Halt(halt)) => Err(halt.into()),
         }
+    }
+
+    fn component(&self, hash: &Hash) -> Result<Vec<u8>, Halt> {
+        let component = self.components.get(hash).cloned();
+        component.ok_or_else(|| Halt::new(format!("image {hash}: is missing")))
     }
 }
 

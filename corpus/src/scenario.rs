@@ -2,9 +2,11 @@
 
 use crate::{
     Corpus, Log,
+    capsules::Capsules,
     guests::Guest,
     jobs::{Jobs, Leases},
     making,
+    placement::Decide,
 };
 use anyhow::Result;
 use serde::Deserialize;
@@ -29,7 +31,7 @@ pub struct Scenario {
     pub(crate) steps: Vec<Text>,
 }
 
-/// A step: one of `run`, `replay`, `query`, `read` and `tick`.
+/// A step: one of `run`, `replay`, `query`, `read`, `decide` and `tick`.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Text {
@@ -57,6 +59,8 @@ pub(crate) struct Text {
     pub(crate) query: Option<Query>,
     /// Reads the state of an actor.
     pub(crate) read: Option<String>,
+    /// Asks a placement program.
+    pub(crate) decide: Option<Decide>,
     /// An entry in which only time passes.
     #[serde(default)]
     pub(crate) tick: bool,
@@ -211,6 +215,7 @@ pub(crate) enum Instruction {
     },
     Jobs(Jobs),
     Leases(Leases),
+    Capsules(Capsules),
     Spawn {
         actor: String,
         program: String,

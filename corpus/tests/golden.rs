@@ -3,7 +3,7 @@
 
 mod common;
 
-use althing_corpus::{NUMBERS, Runner, first_difference};
+use althing_corpus::{NUMBERS, Outcome, Runner, first_difference};
 use althing_protocol::SEMANTICS;
 use althing_sandbox::EngineOptions;
 use common::corpus;
@@ -58,4 +58,27 @@ fn the_lines_on_record_come_out() {
         "on record, and found now, differ; corpus/README.md says what to do\n{}",
         differences.join("\n")
     );
+}
+
+/// The lines of the newest number can be put on record anew, but these words belong to the released binary.
+#[test]
+fn number_1_refuses_new_worlds_in_its_own_words() {
+    const NO_IMPORT: &str = "component: imports `althing:contract/capsules@0.1.0`, which is not offered \
+        to contracts; offered are althing:contract/types@0.1.0, althing:contract/db@0.1.0, \
+        althing:contract/context@0.1.0, althing:contract/events@0.1.0, althing:contract/log@0.1.0, \
+        althing:contract/crypto@0.1.0, althing:contract/programs@0.1.0";
+    const NO_WORLD: &str = "component: has no export `apply`; a contract exports `apply: func(method: \
+        string, args: list<u8>) -> result<list<u8>, string>`";
+    let (corpus, runner) = (corpus(), Runner::new(&EngineOptions::default()).unwrap());
+    let log = corpus.scenarios(2).unwrap()["new-worlds"].log(&corpus, 2, "new-worlds").unwrap();
+    let lines = runner.run(&log).unwrap().lines;
+    let reason = |outcome: &Outcome| {
+        let text = String::from_utf8_lossy(&outcome.bytes);
+        (outcome.kind, text.split_once(": ").unwrap().1.to_owned())
+    };
+    let before: Vec<_> = lines[1].outcomes.iter().map(reason).collect();
+    assert_eq!(before, [NO_IMPORT, NO_WORLD, NO_WORLD].map(|text| ("invalid", text.to_owned())));
+    let after = &lines[3].outcomes;
+    assert_eq!((after[0].kind, after[1].kind), ("ok", "ok"));
+    assert!(reason(&after[2]).1.contains("does not start"), "{:?}", reason(&after[2]));
 }

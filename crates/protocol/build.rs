@@ -7,8 +7,10 @@ const AS_JSON: &str = "#[derive(serde::Serialize, serde::Deserialize, schemars::
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=proto");
-    let files = ["actor", "entry", "genesis", "job", "lease", "member", "outcome", "state", "sys"]
-        .map(|name| format!("proto/althing/v1/{name}.proto"));
+    let files = [
+        "actor", "capsule", "entry", "genesis", "job", "lease", "member", "outcome", "state", "sys",
+    ]
+    .map(|name| format!("proto/althing/v1/{name}.proto"));
     prost_build::Config::new()
         .message_attribute(".althing.v1.Manifest", AS_JSON)
         .compile_fds(protox::compile(files, ["proto"])?)?;

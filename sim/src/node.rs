@@ -235,7 +235,7 @@ async fn serve_client(
         Admission::Decided(outcomes) => outcomes,
         Admission::Propose => {
             let semantics = node.replica.machine.semantics_field(&batch);
-            let signed = v1::Signed { envelope: Some(envelope), semantics };
+            let signed = v1::Signed { envelope: Some(envelope), semantics, prepared: None };
             let bytes = entry(world.clock_us(machine), v1::entry::Kind::Signed(signed));
             node.log.propose(bytes).await?.1.outcomes
         }

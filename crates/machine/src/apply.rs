@@ -68,6 +68,7 @@ pub(crate) struct EntryRun<'a> {
     table: Arc<GrantTable>,
     /// Whether the entry has the field `semantics`.
     may_switch: bool,
+    prepared: Option<&'a v1::Prepared>,
     scope: Option<Scope>,
     /// Sessions and decided outcomes: apart from the scope, so that no instruction's use of its
     /// budget keeps its verdict from being recorded.
@@ -100,6 +101,10 @@ impl<'a> EntryRun<'a> {
             semantics: table.semantics(),
             table,
             may_switch: false,
+            prepared: match &at.entry.kind {
+                Some(v1::entry::Kind::Signed(signed)) => signed.prepared.as_ref(),
+                _ => None,
+            },
             scope: Some(Scope::new(view)),
             books: Writes::new(),
             logs: Vec::new(),
@@ -271,7 +276,8 @@ impl<'a> EntryRun<'a> {
         };
         let mut fuel = 0;
         let Work { scope, events, logs, nested, trace } = &mut work;
-        let guests = Guests { contracts, logs, nested, trace, fuel: &mut fuel };
+        let prepared = self.prepared;
+        let guests = Guests { contracts, logs, nested, trace, fuel: &mut fuel, prepared };
         let mut call = Call { scope, context, events, program, guests };
         let result = native.apply(&mut call, &instruction.method, &instruction.args);
         Ok((work, fuel, Fault::outcome(result)?))

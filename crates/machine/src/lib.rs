@@ -17,6 +17,7 @@
 //!     |-- actor    another one: actors, their mail and their history
 //!     |-- jobs     a family: the queue, workers, schedules; `calendar` finds their firings
 //!     |-- leases   a family: names that one key holds for a time
+//!     |-- capsules a family: holds, mounts, and calls that open capsules through [`Contents`]
 //!     |-- contract a WASM program, its keyspace given by the scope of the instruction; it may call
 //!     |            others, each within its own part of that scope
 //!     `-- explain  the same run with notes: what each instruction asked, was granted and changed
@@ -29,6 +30,7 @@ mod actor;
 mod apply;
 mod cached;
 mod calendar;
+pub mod capsules;
 mod context;
 mod contract;
 mod explain;
@@ -54,6 +56,7 @@ mod upkeep;
 pub use actor::{ActorDifference, ActorLetters, ActorPage, ActorReplay, ActorState};
 pub use apply::{Applied, EntryAt, LogLine};
 pub use calendar::Calendar;
+pub use capsules::Contents;
 pub use context::Context;
 pub use explain::{
     CalleeExplained, DeliveryExplained, Explained, GrantUsed, HOST_CALLS_EXPLAINED_MAX, HostCall,

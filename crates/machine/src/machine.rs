@@ -1,10 +1,9 @@
 //! The dispatcher: who may, and where to.
 
 use crate::{
-    Halt, Native,
-    actor::TopicCache,
+    Contents, Halt, Native,
     contract::Contracts,
-    grants::{GrantCache, GrantTable, Read},
+    grants::{GrantTable, Read},
     natives::{self, Natives},
     programs,
     semantics::is_switch,
@@ -22,6 +21,15 @@ pub trait Images: Send + Sync {
     /// # Errors
     /// When the image is missing here, or cannot be read.
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>>, Halt>;
+
+    /// The bytes of the image `hash`. Only a stage that fails under an old number of the semantics needs
+    /// them, for the words of that number.
+    ///
+    /// # Errors
+    /// When the image is missing here, or cannot be read.
+    fn component(&self, hash: &Hash) -> Result<Vec<u8>, Halt> {
+        Err(Halt::new(format!("image {hash}: its bytes are not kept here")))
+    }
 }
 
 /// The deterministic core of one realm.
@@ -58,15 +66,22 @@ pub(crate) enum Verdict {
 }
 
 impl Machine {
-    /// A machine with `sys`, `actor`, jobs, leases, and the given further families of methods of `sys`.
+    /// A machine with `sys`, `actor`, capsules, jobs, leases, and the given further families of methods of `sys`.
     ///
     /// # Panics
     /// When the id of a family is taken or malformed, or a family claims the first number of the semantics.
     pub fn new(realm: RealmId, images: Arc<dyn Images>, families: Vec<Box<dyn Native>>) -> Self {
         let natives = Natives::new(realm, Arc::clone(&images), families);
-        let (grants, topics) = (GrantCache::default(), TopicCache::default());
-        let contracts = Contracts { images, grants, topics, natives: natives::PROGRAMS.into() };
-        Self { realm, natives, contracts: Arc::new(contracts), semantics_max: SEMANTICS }
+        let contracts = Arc::new(Contracts::new(images, None));
+        Self { realm, natives, contracts, semantics_max: SEMANTICS }
+    }
+
+    /// The same machine with the bytes of capsules. A machine without them halts at an entry that opens or
+    /// creates a capsule.
+    #[must_use]
+    pub fn with_contents(self, contents: Arc<dyn Contents>) -> Self {
+        let images = Arc::clone(&self.contracts.images);
+        Self { contracts: Arc::new(Contracts::new(images, Some(contents))), ..self }
     }
 
     /// Whether `program` is part of the binary.

@@ -133,6 +133,8 @@ pub(crate) struct Guests<'a> {
     pub(crate) trace: &'a mut Option<Box<Trace>>,
     /// What they used: it becomes the outcome's.
     pub(crate) fuel: &'a mut u64,
+    /// The field of the entry.
+    pub(crate) prepared: Option<&'a v1::Prepared>,
 }
 
 impl fmt::Debug for Call<'_> {

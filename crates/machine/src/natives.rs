@@ -1,6 +1,8 @@
 //! The native code of a machine, by number of the semantics.
 
-use crate::{Images, Native, actor::Actor, jobs::Jobs, leases::Leases, sys::Sys};
+use crate::{
+    Images, Native, actor::Actor, capsules::Capsules, jobs::Jobs, leases::Leases, sys::Sys,
+};
 use althing_protocol::{ACTOR, ProgramId, RealmId, SEMANTICS_FIRST, SYS, v1};
 use std::sync::Arc;
 
@@ -20,7 +22,7 @@ impl Natives {
         images: Arc<dyn Images>,
         mut families: Vec<Box<dyn Native>>,
     ) -> Self {
-        families.extend([Box::new(Jobs) as _, Box::new(Leases) as _]);
+        families.extend([Box::new(Capsules) as _, Box::new(Jobs) as _, Box::new(Leases) as _]);
         families.sort_by_key(|family| family.id());
         let mut taken = PROGRAMS.to_vec();
         for family in &families {

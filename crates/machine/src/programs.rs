@@ -1,13 +1,15 @@
 //! Which images run, and who may change that.
 
 use crate::{
-    Halt,
+    Halt, Machine,
     grants::{GrantTable, Read, decode_stored},
     keyspace,
 };
 use althing_protocol::{Error, Need, ProgramId, PublicKey, Result, SYS, limits, v1};
-use althing_state::Key;
+use althing_sandbox::Image;
+use althing_state::{Key, View};
 use data_encoding::HEXLOWER;
+use std::sync::Arc;
 use v1::image_info::Kind;
 
 /// Methods of `sys` that manage the program at the path of their need.
@@ -105,7 +107,42 @@ pub(crate) fn contract(state: &impl Read, program: &str) -> Result<Result<v1::Im
         Kind::Actor => Err(Error::invalid(format!(
             "program {program}: is an actor; send to one of its actors: althing actor send"
         ))),
+        Kind::Placement => Err(Error::invalid(format!(
+            "program {program}: is a placement program, and has no methods; name it in a policy: \
+             `placement: {program}`"
+        ))),
     }))
+}
+
+impl Machine {
+    /// The active image of the placement program `program`. The first use on a node may wait until the
+    /// image is fetched and compiled. The inner error says why the program cannot decide: it is unknown,
+    /// only staged, disabled, or of another kind.
+    ///
+    /// # Errors
+    /// When this node's disk fails, or the node cannot get the image.
+    pub fn placement(&self, view: &View, program: &str) -> Result<Result<Arc<Image>>, Halt> {
+        let image = match active(view, program)? {
+            Ok(image) => image,
+            Err(error) => return Ok(Err(error)),
+        };
+        if image.kind() != Kind::Placement {
+            return Ok(Err(Error::invalid(format!(
+                "program {program}: is {}; a policy's `placement` must name a placement program",
+                one_of(image.kind())
+            ))));
+        }
+        self.contracts.compiled(&image).map(Ok)
+    }
+}
+
+/// A program of `kind`, in a sentence.
+pub(crate) fn one_of(kind: Kind) -> &'static str {
+    match kind {
+        Kind::Contract => "a contract",
+        Kind::Actor => "an actor",
+        Kind::Placement => "a placement program",
+    }
 }
 
 pub(crate) fn not_active(program: &str) -> Error {

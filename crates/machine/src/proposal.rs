@@ -2,6 +2,7 @@
 
 use crate::{
     Fault, Halt, Machine, Native, actor,
+    capsules::{self, Capsule},
     machine::{Asked, Verdict},
     sessions,
 };
@@ -29,7 +30,7 @@ pub struct Handling {
 }
 
 /// A condition outside the state that the leader ensures before it proposes an instruction.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub enum Prerequisite {
     /// The leader has this image, verified and compiled.
     ImageHere(Hash),
@@ -39,6 +40,11 @@ pub enum Prerequisite {
     QuorumWithout(u64),
     /// The members can run the number of this switch.
     MembersRun(v1::Semantics),
+    /// A quorum of the voters has the newest realm key. The leader writes its id into [`v1::Prepared`].
+    RealmKeyOnQuorum,
+    /// The record has a valid seal, and a quorum of the voters has its chunks and keys. The leader writes the
+    /// id into [`v1::Prepared`].
+    CapsuleOnQuorum(Capsule),
 }
 
 impl Machine {
@@ -121,6 +127,9 @@ impl Machine {
         view: &View,
         batch: &Batch,
     ) -> Result<Result<Vec<Prerequisite>>, Halt> {
+        if let Err(error) = capsules::check_envelope(batch) {
+            return Ok(Err(error));
+        }
         let mut all = Vec::new();
         for instruction in &batch.instructions {
             let v1::Instruction { method, args, .. } = instruction;

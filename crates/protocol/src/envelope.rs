@@ -69,7 +69,7 @@ impl Batch {
 /// For an entry that does not switch the semantics.
 impl From<v1::Envelope> for v1::Signed {
     fn from(envelope: v1::Envelope) -> Self {
-        Self { envelope: Some(envelope), semantics: 0 }
+        Self { envelope: Some(envelope), ..Self::default() }
     }
 }
 

@@ -4,6 +4,7 @@
 
 mod access_token;
 pub mod actor;
+pub mod capsules;
 mod certificate;
 mod chain;
 mod checkpoint;

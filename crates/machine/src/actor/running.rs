@@ -89,7 +89,8 @@ pub(crate) fn check_actor(program: &str, image: &v1::ImageInfo) -> Result<()> {
         return Ok(());
     }
     Err(Error::invalid(format!(
-        "program {program}: is a contract; actors are made of programs that are actors"
+        "program {program}: is {}; actors are made of programs that are actors",
+        programs::one_of(image.kind())
     )))
 }
 

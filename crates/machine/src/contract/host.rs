@@ -1,11 +1,11 @@
-//! What a contract reaches: its own keyspace, in the scope of its instruction.
+//! What a contract reaches: its own keyspace and capsules, in the scope of its instruction.
 
-use super::{Contracts, Run, Work};
-use crate::{Context, LogLine};
+use super::{Contracts, Run, Work, streams::Streams};
+use crate::{Context, LogLine, capsules::Brought};
 use althing_protocol::{Error, Result, limits};
 use althing_sandbox::{
-    self as sandbox, CallContext, Callee, Deadline, Deleted, Export, HostError, Level, Observed,
-    Order, Page, Pair, Range,
+    self as sandbox, CallContext, Callee, CapsuleInfo, Deadline, Deleted, Effort, Export,
+    HostError, Level, Observed, Order, Page, Pair, Range,
 };
 use althing_state::{self as state, Key};
 use std::{ops::Bound, sync::Arc};
@@ -20,6 +20,8 @@ pub(super) struct ContractHost {
     /// Programs that wait for this one, the outermost first.
     pub(super) waiting: Vec<String>,
     pub(super) deadline: Option<Deadline>,
+    pub(super) brought: Option<Arc<Brought>>,
+    pub(super) streams: Streams,
 }
 
 impl ContractHost {
@@ -37,8 +39,9 @@ impl ContractHost {
             seed: context.seed,
             program: run.program.to_owned(),
         };
-        let Run { export, waiting, deadline, .. } = run;
-        Self { contracts, work, context, call, export, waiting, deadline }
+        let Run { export, waiting, deadline, brought, .. } = run;
+        let streams = Streams::default();
+        Self { contracts, work, context, call, export, waiting, deadline, brought, streams }
     }
 
     pub(super) fn into_work(self) -> Work {
@@ -147,6 +150,59 @@ impl sandbox::Host for ContractHost {
         fuel: u64,
     ) -> Result<(Result<Vec<u8>>, u64), HostError> {
         self.nested(callee, fuel)
+    }
+
+    fn capsule_stat(&mut self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
+        Ok(self.stat(name, effort)?)
+    }
+
+    fn capsule_hold(&mut self, name: &str, effort: &mut Effort) -> Result<CapsuleInfo, HostError> {
+        self.check_writable("hold")?;
+        let capsule = self.reach(name, effort)?;
+        Ok(self.hold(&capsule, effort)?)
+    }
+
+    fn capsule_release(&mut self, id: &str, effort: &mut Effort) -> Result<(), HostError> {
+        self.check_writable("release")?;
+        Ok(self.release(id, effort)?)
+    }
+
+    fn capsule_open(&mut self, name: &str, effort: &mut Effort) -> Result<u32, HostError> {
+        Ok(self.open(name, effort)?)
+    }
+
+    fn capsule_read(
+        &mut self,
+        reader: u32,
+        length: usize,
+        effort: &mut Effort,
+    ) -> Result<Vec<u8>, HostError> {
+        Ok(self.read(reader, length, effort)?)
+    }
+
+    fn capsule_seek(&mut self, reader: u32, offset: u64) -> Result<(), HostError> {
+        Ok(self.streams.seek(reader, offset)?)
+    }
+
+    fn capsule_close(&mut self, handle: u32) -> Result<(), HostError> {
+        Ok(self.streams.close(handle)?)
+    }
+
+    fn capsule_create(&mut self) -> Result<u32, HostError> {
+        self.check_writable("create")?;
+        Ok(self.create()?)
+    }
+
+    fn capsule_write(&mut self, writer: u32, bytes: &[u8]) -> Result<(), HostError> {
+        Ok(self.streams.write(writer, bytes)?)
+    }
+
+    fn capsule_finish(
+        &mut self,
+        writer: u32,
+        effort: &mut Effort,
+    ) -> Result<CapsuleInfo, HostError> {
+        Ok(self.finish(writer, effort)?)
     }
 
     fn context(&self) -> &CallContext {

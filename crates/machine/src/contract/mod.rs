@@ -1,16 +1,19 @@
 //! Contracts: WASM programs. What an instruction has done so far travels into the sandbox, from one
 //! program to the next, and back.
 
+mod capsules;
 mod host;
 mod nested;
+mod streams;
 
 use crate::{
-    Context, Fault, Halt, Images,
+    Contents, Context, Fault, Halt, Images,
     actor::TopicCache,
+    capsules::Brought,
     context::{Events, Logs},
     explain::Trace,
     grants::GrantCache,
-    native, programs,
+    native, natives, programs,
 };
 use althing_protocol::{Error, Hash, Result, limits, v1};
 use althing_sandbox::{self as sandbox, Call, Caller, Deadline, Export, Finished};
@@ -21,6 +24,7 @@ use std::{collections::BTreeSet, mem, sync::Arc};
 /// What it takes to run contracts. Calls in flight share it.
 pub(crate) struct Contracts {
     pub(crate) images: Arc<dyn Images>,
+    contents: Option<Arc<dyn Contents>>,
     pub(crate) grants: GrantCache,
     pub(crate) topics: TopicCache,
     /// Programs that are part of the binary: no contract can call them.
@@ -63,10 +67,41 @@ struct Run<'a> {
     waiting: Vec<String>,
     /// What it may use, if that is less than what its manifest allows.
     fuel_max: u64,
+    /// Only in a query that no entry asks.
     deadline: Option<Deadline>,
+    brought: Option<Arc<Brought>>,
+}
+
+impl<'a> Run<'a> {
+    /// The run of an author's instruction.
+    fn of(
+        instruction: &'a v1::Instruction,
+        context: &Context,
+        image: &'a v1::ImageInfo,
+        compiled: &'a sandbox::Image,
+    ) -> Self {
+        Self {
+            program: &instruction.program_id,
+            image,
+            compiled,
+            export: Export::Apply,
+            method: &instruction.method,
+            args: &instruction.args,
+            caller: Caller::Key(context.author.0),
+            waiting: Vec::new(),
+            fuel_max: u64::MAX,
+            deadline: None,
+            brought: None,
+        }
+    }
 }
 
 impl Contracts {
+    pub(crate) fn new(images: Arc<dyn Images>, contents: Option<Arc<dyn Contents>>) -> Self {
+        let (grants, topics) = (GrantCache::default(), TopicCache::default());
+        Self { images, contents, grants, topics, natives: natives::PROGRAMS.into() }
+    }
+
     /// Runs a contract's `apply`. The caller undoes the writes when it failed.
     pub(crate) fn apply(
         self: &Arc<Self>,
@@ -75,18 +110,8 @@ impl Contracts {
         instruction: &v1::Instruction,
         image: &v1::ImageInfo,
     ) -> Result<(Work, Finished), Halt> {
-        let run = Run {
-            program: &instruction.program_id,
-            image,
-            compiled: &*self.compiled(image)?,
-            export: Export::Apply,
-            method: &instruction.method,
-            args: &instruction.args,
-            caller: Caller::Key(context.author.0),
-            waiting: Vec::new(),
-            fuel_max: u64::MAX,
-            deadline: None,
-        };
+        let compiled = self.compiled(image)?;
+        let run = Run::of(instruction, context, image, &compiled);
         self.run(work, context.clone(), run)
     }
 
@@ -119,6 +144,7 @@ impl Contracts {
             waiting: Vec::new(),
             fuel_max: u64::MAX,
             deadline: Some(deadline),
+            brought: None,
         };
         Ok(self.run(Work::new(Scope::new(view)), context, run)?)
     }
@@ -183,7 +209,25 @@ pub(crate) fn migrate(
         waiting: Vec::new(),
         fuel_max: u64::MAX,
         deadline: None,
+        brought: None,
     };
+    run_within(call, run).map(drop)
+}
+
+/// Runs `instruction` for a native program, as if the author had sent it. Asks for no grant.
+pub(crate) fn call(
+    call: &mut native::Call<'_>,
+    instruction: &v1::Instruction,
+    brought: Brought,
+) -> Result<Vec<u8>, Fault> {
+    let image = programs::contract(&*call.scope, &instruction.program_id)??;
+    let compiled = call.guests.contracts.compiled(&image)?;
+    let run = Run::of(instruction, call.context, &image, &compiled);
+    run_within(call, Run { brought: Some(Arc::new(brought)), ..run })
+}
+
+/// Lends the work of a native program to a contract.
+fn run_within(call: &mut native::Call<'_>, run: Run<'_>) -> Result<Vec<u8>, Fault> {
     let empty = Scope::new(call.scope.view().clone());
     let work = Work {
         scope: mem::replace(call.scope, empty),
@@ -192,13 +236,12 @@ pub(crate) fn migrate(
         nested: *call.guests.nested,
         trace: call.guests.trace.take(),
     };
-    let (work, finished) = contracts.run(work, call.context.clone(), run)?;
+    let (work, finished) = call.guests.contracts.run(work, call.context.clone(), run)?;
     *call.scope = work.scope;
     *call.events = work.events;
     *call.guests.logs = work.logs;
     *call.guests.nested = work.nested;
     *call.guests.trace = work.trace;
     *call.guests.fuel = call.guests.fuel.saturating_add(finished.fuel_used);
-    finished.output?;
-    Ok(())
+    Ok(finished.output?)
 }

@@ -55,6 +55,7 @@ impl ContractHost {
             waiting,
             fuel_max,
             deadline: self.deadline,
+            brought: self.brought.clone(),
         };
         let context = Context { seed: self.nested_seed(), ..self.context.clone() };
 

@@ -3,7 +3,7 @@
 //! A stored value is create revision (8 bytes, big-endian) ‖ modify revision (8) ‖ value: raw, since
 //! it is the path that every file's metadata takes.
 
-use crate::{Fault, Halt, keyspace, native::Call};
+use crate::{Fault, Halt, capsules::mounts, keyspace, native::Call};
 use althing_protocol::{Error, Result, limits, v1};
 
 const HEADER: usize = 16;
@@ -84,6 +84,7 @@ fn check_value(key: &[u8], value: &[u8]) -> Result<()> {
 }
 
 pub(super) fn put(call: &mut Call<'_>, put: v1::Put) -> Result<v1::Written, Fault> {
+    mounts::check_plain_put(call, &put)?;
     let key = keyspace::kv(&put.key);
     let index = call.context.index;
     let create = match call.scope.get(&key)? {

@@ -5,6 +5,7 @@
 use super::programs::{existing, save};
 use crate::{
     Fault,
+    capsules::holds,
     grants::{Read, check_role, decode_stored, touch},
     keyspace,
     native::Call,
@@ -83,7 +84,7 @@ pub(super) fn enable(call: &mut Call<'_>, program: &str) -> Result<v1::ProgramIn
     Ok(info)
 }
 
-/// Deletes what one instruction may delete of a disabled program's keys. From the first of them on
+/// Deletes what one instruction may delete of a disabled program's keys and holds. From the first of them on
 /// it cannot be enabled again: nobody calls a program that lost half of its keys.
 pub(super) fn remove(call: &mut Call<'_>, program: &str) -> Result<v1::Removed, Fault> {
     let mut info =
@@ -100,8 +101,9 @@ pub(super) fn remove(call: &mut Call<'_>, program: &str) -> Result<v1::Removed, 
     for (key, _) in &page.pairs {
         call.scope.delete(Key::new(program, key))?;
     }
-    let mut removed = v1::Removed { keys: page.pairs.len() as u64, more: page.more, grants: 0 };
-    if page.more {
+    let more = holds::release_some(call.scope, program)? || page.more;
+    let mut removed = v1::Removed { keys: page.pairs.len() as u64, more, grants: 0 };
+    if more {
         disabled.removing = true;
         save(call, &info)?;
     } else {

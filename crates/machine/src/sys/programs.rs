@@ -3,11 +3,14 @@
 //! A rollback is an activation: the image that returns has its `migrate` called, with the version that it
 //! replaces. That version becomes the first of those that are kept.
 
-use crate::{Fault, Images, contract, grants::Read, keyspace, native::Call, programs};
-use althing_protocol::{ACTOR, Error, Hash, ImageClaim, ProgramId, Result, SYS, limits, v1};
+use crate::{Fault, Halt, Images, contract, grants::Read, keyspace, native::Call, programs};
+use althing_protocol::{
+    ACTOR, Error, Hash, ImageClaim, ProgramId, Result, SEMANTICS, SYS, limits, v1,
+};
 use althing_sandbox as sandbox;
 use data_encoding::HEXLOWER;
 use prost::Message;
+use std::sync::Arc;
 use v1::image_info::Kind;
 
 /// A signature that is there must be good, whether or not the program asks for one.
@@ -54,13 +57,14 @@ pub(super) fn stage(
     };
     check_publisher(&info, stage.signature.as_ref())?;
     let hash = Hash::try_from(stage.image.as_slice())?;
-    let compiled = images.image(&hash)?.map_err(|e| Error {
+    let compiled = accepted(images, &hash, call.context.semantics)?.map_err(|e| Error {
         message: format!("image {hash} of program {}: {}", stage.program, e.message),
         ..e
     })?;
     let kind = match compiled.kind() {
         sandbox::Kind::Contract => Kind::Contract,
         sandbox::Kind::Actor => Kind::Actor,
+        sandbox::Kind::Placement => Kind::Placement,
     };
     check_kind(&info, kind)?;
     info.staged = Some(v1::ImageInfo {
@@ -76,18 +80,31 @@ pub(super) fn stage(
     Ok(info)
 }
 
-/// What was made of the states of one kind means nothing to the other.
+/// The compiled image, or its refusal under the number `semantics`.
+///
+/// A node compiles an image once, under the newest number. An older number has fewer worlds and imports,
+/// and its refusals list them. So if the two numbers can disagree, the component is read again.
+fn accepted(
+    images: &dyn Images,
+    hash: &Hash,
+    semantics: u32,
+) -> Result<Result<Arc<sandbox::Image>>, Halt> {
+    let newest = images.image(hash)?;
+    let runs_here = newest.as_ref().is_ok_and(|image| image.semantics_min() <= semantics);
+    if runs_here || semantics == SEMANTICS {
+        return Ok(newest);
+    }
+    Ok(sandbox::inspect_under(semantics, &images.component(hash)?).and(newest))
+}
+
+/// What was made of the states of one kind means nothing to another.
 fn check_kind(info: &v1::ProgramInfo, kind: Kind) -> Result<()> {
-    let of = |kind| match kind {
-        Kind::Contract => "a contract",
-        Kind::Actor => "an actor",
-    };
     match info.active.as_ref().map(v1::ImageInfo::kind) {
         Some(active) if active != kind => Err(Error::invalid(format!(
             "program {}: is {}, and the image is {}; choose another program id",
             info.program,
-            of(active),
-            of(kind)
+            programs::one_of(active),
+            programs::one_of(kind)
         ))),
         _ => Ok(()),
     }

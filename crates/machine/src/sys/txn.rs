@@ -60,21 +60,30 @@ pub(crate) fn run(call: &mut Call<'_>, txn: v1::Txn) -> Result<v1::TxnResult, Fa
     for condition in &txn.conditions {
         succeeded &= holds(call, condition)?;
     }
+    branch(call, txn, succeeded)
+}
+
+/// Runs one branch. An empty operation has an empty result.
+pub(crate) fn branch(
+    call: &mut Call<'_>,
+    txn: v1::Txn,
+    succeeded: bool,
+) -> Result<v1::TxnResult, Fault> {
     let ops = if succeeded { txn.success } else { txn.failure };
     let mut results = Vec::with_capacity(ops.len());
     for op in ops {
         let result = match op.op {
-            Some(op::Op::Put(put)) => op_result::Result::Put(kv::put(call, put)?),
-            Some(op::Op::Delete(d)) => op_result::Result::Delete(kv::delete(call, &d.key)?),
-            Some(op::Op::Get(get)) => op_result::Result::Get(kv::get(call, &get.key)?),
-            None => continue,
+            Some(op::Op::Put(put)) => Some(op_result::Result::Put(kv::put(call, put)?)),
+            Some(op::Op::Delete(d)) => Some(op_result::Result::Delete(kv::delete(call, &d.key)?)),
+            Some(op::Op::Get(get)) => Some(op_result::Result::Get(kv::get(call, &get.key)?)),
+            None => None,
         };
-        results.push(v1::OpResult { result: Some(result) });
+        results.push(v1::OpResult { result });
     }
     Ok(v1::TxnResult { succeeded, results })
 }
 
-fn holds(call: &Call<'_>, condition: &v1::Condition) -> Result<bool, Fault> {
+pub(crate) fn holds(call: &Call<'_>, condition: &v1::Condition) -> Result<bool, Fault> {
     let stored = call.scope.get(&keyspace::kv(&condition.key))?;
     let pair = stored.as_deref().map(kv::decode_pair).transpose()?;
     let ordering = match (&condition.target, pair) {

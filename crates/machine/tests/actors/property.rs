@@ -303,7 +303,8 @@ impl<'a> Run<'a> {
     /// What would come of it if the other author signed it: a branch of history that is thrown away.
     fn explain(&self, who: usize, instructions: &[v1::Instruction]) {
         let envelope = Some(self.envelope(who, instructions));
-        let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0 }));
+        let kind =
+            Some(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0, prepared: None }));
         let timestamp_us = self.world.now_us + 1;
         let entry = v1::Entry { timestamp_us, seed: vec![5; 16], kind };
         let at = EntryAt { index: self.world.index + 1, entry: &entry, is_verified: false };

@@ -100,7 +100,7 @@ fn what_is_refused_did_not_run() {
     // A bad signature refuses the envelope, and there is nothing to tell.
     let signature = vec![0; 64];
     let envelope = Some(v1::Envelope { signature, ..envelope });
-    let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0 }));
+    let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0, prepared: None }));
     let entry = v1::Entry { kind, ..v1::Entry::default() };
     let at = EntryAt { index: 1_000, entry: &entry, is_verified: false };
     let explained = world.machine.explain(world.view(), at).unwrap();

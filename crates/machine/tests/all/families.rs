@@ -103,7 +103,7 @@ fn a_family_exists_from_the_entry_after_the_switch() {
     assert_eq!(noted(&world, "entry"), Some(world.index.to_string()));
     let unknown = failure(&world.run(&founder(), set("job", 0)));
     assert!(
-        unknown.message.ends_with("member_leave, semantics, clock.*, jobs.*, leases.*"),
+        unknown.message.ends_with("member_leave, semantics, capsules.*, clock.*, jobs.*, leases.*"),
         "{unknown}"
     );
     let own =

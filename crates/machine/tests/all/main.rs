@@ -10,6 +10,7 @@
 )]
 
 mod calendar;
+mod capsules;
 #[path = "../common/mod.rs"]
 mod common;
 mod contracts;

@@ -17,7 +17,7 @@ fn switch(world: &mut World, to: u32) -> v1::Envelope {
 }
 
 fn entry(envelope: v1::Envelope, semantics: u32) -> v1::Entry {
-    let signed = v1::Signed { envelope: Some(envelope), semantics };
+    let signed = v1::Signed { envelope: Some(envelope), semantics, prepared: None };
     v1::Entry { kind: Some(v1::entry::Kind::Signed(signed)), ..Default::default() }
 }
 

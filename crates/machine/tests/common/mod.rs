@@ -25,8 +25,7 @@ impl Images for TestImages {
         if let Some(image) = self.compiled.lock().unwrap().get(hash) {
             return Ok(Ok(Arc::clone(image)));
         }
-        let bytes = self.bytes.lock().unwrap().get(hash).cloned();
-        let bytes = bytes.ok_or_else(|| Halt::new("image is missing"))?;
+        let bytes = self.component(hash)?;
         match self.engine.load(hash, &bytes) {
             Ok(image) => {
                 let image = Arc::new(image);
@@ -36,6 +35,10 @@ impl Images for TestImages {
             Err(LoadError::Refused(error)) => Ok(Err(error)),
             Err(LoadError::Halt(halt)) => Err(halt.into()),
         }
+    }
+
+    fn component(&self, hash: &Hash) -> Result<Vec<u8>, Halt> {
+        self.bytes.lock().unwrap().get(hash).cloned().ok_or_else(|| Halt::new("image is missing"))
     }
 }
 
@@ -127,12 +130,12 @@ impl World {
     pub fn apply_all(&mut self, envelope: &v1::Envelope) -> Applied {
         self.now_us += 1;
         let envelope = Some(envelope.clone());
-        self.entry(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0 }))
+        self.entry(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0, prepared: None }))
     }
 
     /// Applies an entry with the field `semantics`, and gives its first outcome.
     pub fn apply_with_field(&mut self, envelope: &v1::Envelope, semantics: u32) -> v1::Outcome {
-        let signed = v1::Signed { envelope: Some(envelope.clone()), semantics };
+        let signed = v1::Signed { envelope: Some(envelope.clone()), semantics, prepared: None };
         self.entry(v1::entry::Kind::Signed(signed)).result.outcomes.remove(0)
     }
 
@@ -151,7 +154,7 @@ impl World {
         self.entry(v1::entry::Kind::Tick(v1::Tick {}))
     }
 
-    fn entry(&mut self, kind: v1::entry::Kind) -> Applied {
+    pub fn entry(&mut self, kind: v1::entry::Kind) -> Applied {
         self.index += 1;
         let entry = v1::Entry {
             timestamp_us: self.now_us,

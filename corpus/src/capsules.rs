@@ -1,0 +1,93 @@
+//! Capsules of scenarios, and the part of the leader: it vouches for the capsules that a call names.
+
+use crate::{contents::Chunks, scenario::Bytes};
+use althing_protocol::{Hash, capsules, sys, v1};
+use anyhow::{Context, Result};
+use serde::Deserialize;
+use std::collections::BTreeMap;
+
+/// An instruction about capsules.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub(crate) enum Capsules {
+    /// Writes a record with `sys/put`.
+    Put(Content),
+    /// Writes a record with `sys/capsules.write`, which reaches mounts.
+    Write(Content),
+    /// Calls `run` of a contract. The name `#PATH` is the id of the capsule that was last put at PATH.
+    Call {
+        program: String,
+        args: String,
+        #[serde(default)]
+        names: Vec<String>,
+    },
+}
+
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Content {
+    path: String,
+    chunks: Vec<Bytes>,
+    /// Another path makes the record a forgery.
+    sealed_for: Option<String>,
+}
+
+/// The capsules of a log while its scenario is read.
+#[derive(Default)]
+pub(crate) struct Known {
+    pub(crate) chunks: Chunks,
+    /// The id of the last capsule with a valid seal at each path.
+    ids: BTreeMap<String, Hash>,
+    /// The same before this entry: the leader sees no instruction of the entry that it prepares.
+    ids_before: BTreeMap<String, Hash>,
+    prepared: Option<v1::Prepared>,
+}
+
+impl Known {
+    pub(crate) fn instruction(&mut self, method: &Capsules) -> Result<v1::Instruction> {
+        Ok(match method {
+            Capsules::Put(content) => sys::put(content.path.as_bytes(), self.record(content)?),
+            Capsules::Write(content) => {
+                let put =
+                    v1::Put { key: content.path.clone().into(), value: self.record(content)? };
+                let success = vec![v1::Op { op: Some(v1::op::Op::Put(put)) }];
+                capsules::write(&v1::Txn { success, ..v1::Txn::default() })
+            }
+            Capsules::Call { program, args, names } => {
+                let inner = v1::Instruction::new(program, "run", args.clone().into_bytes());
+                capsules::call(inner, self.prepare(names)?)
+            }
+        })
+    }
+
+    /// Ends an entry, and gives its field `prepared`.
+    pub(crate) fn end_entry(&mut self) -> Option<v1::Prepared> {
+        self.ids_before.clone_from(&self.ids);
+        self.prepared.take()
+    }
+
+    fn record(&mut self, content: &Content) -> Result<Vec<u8>> {
+        let Content { path, chunks, sealed_for } = content;
+        let pieces = chunks.iter().map(Bytes::get).collect::<Result<Vec<_>>>()?;
+        let record = self.chunks.store(sealed_for.as_ref().unwrap_or(path), &[0; 32], pieces);
+        if sealed_for.is_none() {
+            self.ids.insert(path.clone(), capsules::id(path, &record));
+        }
+        Ok(record)
+    }
+
+    /// Vouches for the capsules of `names`, and gives the names as the instruction has them.
+    fn prepare(&mut self, names: &[String]) -> Result<Vec<String>> {
+        let nothing = || v1::Prepared { capsules: Vec::new(), key: b"corpus".to_vec() };
+        let prepared = self.prepared.get_or_insert_with(nothing);
+        let name = |name: &String| {
+            let id = self.ids_before.get(name.trim_start_matches('#'));
+            prepared.capsules.extend(id.map(|id| id.0.to_vec()));
+            match name.starts_with('#') {
+                true => id.map(Hash::to_string).with_context(|| format!("{name}: no such capsule")),
+                false => Ok(name.clone()),
+            }
+        };
+        names.iter().map(name).collect()
+    }
+}

@@ -1,0 +1,49 @@
+//! Questions to placement programs, and their answers as text.
+
+use althing_sandbox::placement::{Capsule, Decision, Facts, Label, Node, Scheme, Stripe};
+use serde::Deserialize;
+use std::collections::BTreeMap;
+
+/// The facts of a decision, as a scenario has them.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Decide {
+    pub(crate) program: String,
+    path: String,
+    #[serde(default)]
+    size: u64,
+    /// The nodes have the ids from 1 to this number.
+    #[serde(default)]
+    nodes: u64,
+    #[serde(default)]
+    absent: Vec<u64>,
+    #[serde(default)]
+    args: BTreeMap<String, String>,
+}
+
+impl Decide {
+    pub(crate) fn facts(&self) -> Facts {
+        let Self { path, size, nodes, absent, args, .. } = self.clone();
+        let node = |id| Node { id, is_absent: absent.contains(&id), ..Node::default() };
+        Facts {
+            capsule: Capsule { path, size, ..Capsule::default() },
+            nodes: (1..=nodes).map(node).collect(),
+            args: args.into_iter().map(|(name, value)| Label { name, value }).collect(),
+        }
+    }
+}
+
+/// All fields of `decision`, short enough for a line.
+pub(crate) fn shown(decision: &Decision) -> String {
+    let Decision { scheme, require, avoid, spread_by, compression, encryption } = decision;
+    let mut words = vec![match scheme {
+        Scheme::Replicate(copies) => format!("{copies} copies"),
+        Scheme::Erasure(Stripe { data, parity }) => format!("{data}+{parity}"),
+    }];
+    words.extend(require.iter().map(|Label { name, value }| format!("on {name}={value}")));
+    words.extend(avoid.iter().map(|Label { name, value }| format!("not on {name}={value}")));
+    words.extend(spread_by.iter().map(|name| format!("by {name}")));
+    words.extend(compression.map(|compression| format!("compression {compression:?}")));
+    words.extend(encryption.map(|encryption| format!("encryption {encryption:?}")));
+    words.join(", ")
+}

@@ -1,0 +1,208 @@
+//! Capsules as the replicated core sees them, and the methods `sys/capsules.*`.
+//!
+//! The core has no realm key and no chunk. So the core takes each value that looks like a record for a capsule,
+//! and asks [`Contents`] for bytes only where the leader vouches for the record in the entry.
+
+mod contents;
+pub(crate) mod holds;
+pub(crate) mod mounts;
+pub(crate) mod rules;
+
+pub use contents::{Contents, NewCapsule, Occasion, Piece, Reader, Writer};
+pub use holds::{
+    JOURNAL_CHANGES_MAX, RELEASED_AT_ONCE_MAX, changed_since, changes, find, held_by, held_in_row,
+    holdings, list,
+};
+pub use mounts::{Mount, mount_of, mounts};
+
+use crate::{
+    Call, Fault, Halt, Handling, Native, Prerequisite, contract,
+    family::{check_size, rows::Rows},
+    keyspace, natives, programs,
+    sys::{decode_pair, txn},
+};
+use althing_protocol::{
+    Batch, Error, Hash, Need, PublicKey, Result,
+    capsules::{self, CALL, CAPSULE_BYTES_MAX, ENVELOPE_NAMED_MAX, NAMED_MAX, WRITE},
+    decode, limits, v1,
+};
+use althing_state::View;
+use prost::Message;
+use std::collections::BTreeMap;
+
+/// One version of a capsule. Nobody has checked the seal of the record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Capsule {
+    /// The hash of path and record.
+    pub id: Hash,
+    /// The path that the seal must be bound to. A held capsule keeps its first path.
+    pub path: String,
+    /// The record.
+    pub record: Vec<u8>,
+    /// Bytes of the content, as the record claims.
+    pub size: u64,
+}
+
+impl Capsule {
+    /// None if `value` does not look like a record.
+    pub fn new(path: &str, value: &[u8]) -> Option<Self> {
+        let size = size_of_record(value)?;
+        Some(Self { id: capsules::id(path, value), path: path.into(), record: value.into(), size })
+    }
+}
+
+fn size_of_record(value: &[u8]) -> Option<u64> {
+    capsules::claimed_size(value).filter(|size| *size <= CAPSULE_BYTES_MAX)
+}
+
+/// The way in which an instruction or a contract names a capsule.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Name<'a> {
+    Path(&'a str),
+    Id(Hash),
+}
+
+impl<'a> Name<'a> {
+    pub(crate) fn parse(text: &'a str) -> Result<Self> {
+        check_size("name of a capsule", text.len(), "bytes", limits::KEY_BYTES_MAX)?;
+        if text.starts_with('/') {
+            return Ok(Self::Path(text));
+        }
+        text.parse().map(Self::Id).map_err(|_| {
+            Error::invalid(format!(
+                "capsule \"{}\": is neither a path like /photos/a.jpg nor an id of 64 hexadecimal digits",
+                text.as_bytes()[..text.len().min(80)].escape_ascii()
+            ))
+        })
+    }
+
+    pub(crate) fn means(self, capsule: &Capsule) -> bool {
+        self == Name::Id(capsule.id) || self == Name::Path(&capsule.path)
+    }
+}
+
+/// The capsules that an instruction brings to its contract.
+#[derive(Debug)]
+pub(crate) enum Brought {
+    /// By `sys/capsules.call`: the capsules that may be opened.
+    Named { names: Vec<String>, prepared: v1::Prepared },
+    /// By `sys/capsules.write`: records, by the paths in the mount that they are for.
+    Records(BTreeMap<String, Vec<u8>>),
+}
+
+/// The capsule at a path, or the held capsule with an id.
+///
+/// # Errors
+/// `invalid` for a name that is neither; or this node's disk fails.
+pub fn named(view: &View, name: &str) -> Result<Option<Capsule>, Fault> {
+    Ok(match Name::parse(name)? {
+        Name::Id(id) => find(view, &id)?,
+        Name::Path(path) => with_value(view, path, |value| Capsule::new(path, value))?.flatten(),
+    })
+}
+
+/// Looks at the value of a key of `sys`, without its revisions.
+pub(crate) fn with_value<T>(
+    rows: &dyn Rows,
+    key: &str,
+    look: impl FnOnce(&[u8]) -> T,
+) -> Result<Option<T>, Halt> {
+    let Some(stored) = rows.row(&keyspace::kv(key.as_bytes()))? else { return Ok(None) };
+    Ok(Some(look(decode_pair(&stored)?.value)))
+}
+
+/// At the door: the leader reads each named record, and writes each id into the entry.
+pub(crate) fn check_envelope(batch: &Batch) -> Result<()> {
+    let calls = batch.instructions.iter().filter_map(capsules::called);
+    let count = calls.map(|call| call.capsules.len()).sum();
+    check_size("envelope", count, "named capsules", ENVELOPE_NAMED_MAX)
+}
+
+enum Args {
+    Call { inner: v1::Instruction, names: Vec<String> },
+    Write(v1::Txn),
+}
+
+impl Args {
+    fn decode(method: &str, args: &[u8]) -> Result<Self> {
+        let what = "args of sys";
+        match method {
+            CALL => {
+                let v1::CapsulesCall { instruction, capsules } = decode(what, args)?;
+                Ok(Self::Call { inner: instruction.unwrap_or_default(), names: capsules })
+            }
+            WRITE => Ok(Self::Write(decode(what, args)?)),
+            _ => Err(Error::not_found(format!(
+                "method {method} of sys: does not exist; capsules have call, write"
+            ))),
+        }
+    }
+}
+
+fn check_call(inner: &v1::Instruction, names: &[String]) -> Result<()> {
+    inner.check()?;
+    if natives::PROGRAMS.contains(&inner.program_id.as_str()) {
+        return Err(Error::invalid(format!(
+            "program {}: is part of the node, and opens no capsules; name capsules only for a contract",
+            inner.program_id
+        )));
+    }
+    check_size("instruction", names.len(), "named capsules", NAMED_MAX)?;
+    names.iter().try_for_each(|name| Name::parse(name).map(drop))
+}
+
+pub(crate) struct Capsules;
+
+impl Native for Capsules {
+    fn id(&self) -> &'static str {
+        "capsules"
+    }
+
+    fn since(&self) -> u32 {
+        2
+    }
+
+    fn needs(&self, _: u32, method: &str, args: &[u8]) -> Result<Vec<Need>> {
+        match Args::decode(method, args)? {
+            Args::Call { inner, names } => {
+                check_call(&inner, &names)?;
+                programs::call_need(&inner.program_id, &inner.method)
+            }
+            Args::Write(txn) => txn::needs(&txn),
+        }
+    }
+
+    fn apply(&self, call: &mut Call<'_>, method: &str, args: &[u8]) -> Result<Vec<u8>, Fault> {
+        match Args::decode(method, args)? {
+            Args::Call { inner, names } => {
+                let prepared = call.guests.prepared.cloned().unwrap_or_default();
+                contract::call(call, &inner, Brought::Named { names, prepared })
+            }
+            Args::Write(txn) => Ok(mounts::write(call, txn)?.encode_to_vec()),
+        }
+    }
+
+    fn handling(&self, method: &str) -> Handling {
+        Handling { is_prepared: method == CALL, ..Handling::default() }
+    }
+
+    /// If a name has no capsule, the name has no prerequisite: the contract gets `not-found`.
+    fn prerequisites(
+        &self,
+        view: &View,
+        _: &PublicKey,
+        method: &str,
+        args: &[u8],
+    ) -> Result<Vec<Prerequisite>, Fault> {
+        let Args::Call { inner, names } = Args::decode(method, args)? else {
+            return Ok(Vec::new());
+        };
+        // No bytes move for a call that cannot run.
+        programs::contract(view, &inner.program_id)??;
+        let mut all = vec![Prerequisite::RealmKeyOnQuorum];
+        for name in &names {
+            all.extend(named(view, name)?.map(Prerequisite::CapsuleOnQuorum));
+        }
+        Ok(all)
+    }
+}

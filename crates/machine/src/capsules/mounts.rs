@@ -1,0 +1,230 @@
+//! Mounts: folders whose names a contract keeps.
+//!
+//! No record lies at a key in a mount. `sys/capsules.write` shows the records to the mount's contract for one
+//! call, and the contract holds them. So watchers and actors never see such a key.
+
+use super::{Brought, size_of_record, with_value};
+use crate::{
+    Call, Fault, Halt, Subject, contract,
+    family::rows::Rows,
+    sys::{decode_pair, txn},
+};
+use althing_protocol::{
+    Error, Need, ProgramId, Result, SYS,
+    capsules::{MOUNTS, attached},
+    limits, v1,
+};
+use althing_state::{Range, View};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+use v1::{
+    condition::{Comparison, Target},
+    op::Op,
+};
+
+/// The method of the mount's contract that gets the writes.
+const METHOD: &str = "write";
+
+/// A folder at the root whose tree a contract keeps.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Mount {
+    /// The folder, like `/zfs`.
+    pub path: String,
+    /// The id of the contract.
+    pub program: String,
+}
+
+impl Mount {
+    /// A key whose name or value is no program id mounts nothing. So nobody can mount `/.althing`.
+    fn new(name: &[u8], program: &[u8]) -> Option<Self> {
+        Some(Self { path: format!("/{}", as_id(name)?), program: as_id(program)?.to_owned() })
+    }
+}
+
+fn as_id(bytes: &[u8]) -> Option<&str> {
+    let text =
+        str::from_utf8(bytes).ok().filter(|_| bytes.len() <= limits::PROGRAM_ID_BYTES_MAX)?;
+    ProgramId::new(text).is_ok().then_some(text)
+}
+
+/// The mount that `path` lies below. An attached key lies in no mount.
+///
+/// # Errors
+/// When this node's disk fails.
+pub fn mount_of(view: &View, path: &str) -> Result<Option<Mount>, Halt> {
+    Ok(above(view, path.as_bytes())?.map(|(mount, _)| mount))
+}
+
+/// The mounts, by path.
+///
+/// # Errors
+/// When this node's disk fails.
+pub fn mounts(view: &View) -> Result<Vec<Mount>, Halt> {
+    let range = Range::of_prefix(MOUNTS.as_bytes());
+    let mut mounts = Vec::new();
+    for (key, stored) in view.range(SYS, range, limits::PROGRAMS_MAX, limits::SCAN_BYTES_MAX)?.pairs
+    {
+        mounts.extend(Mount::new(&key[MOUNTS.len()..], decode_pair(&stored)?.value));
+    }
+    Ok(mounts)
+}
+
+/// The mount above `key`, and the key as a path.
+pub(crate) fn above<'a>(rows: &dyn Rows, key: &'a [u8]) -> Result<Option<(Mount, &'a str)>, Halt> {
+    let path = str::from_utf8(key).ok().filter(|path| attached(path).is_none());
+    let parts = path.and_then(|path| Some((path, path.strip_prefix('/')?.split_once('/')?.0)));
+    let Some((path, name)) = parts else { return Ok(None) };
+    let read = |program: &[u8]| Mount::new(name.as_bytes(), program);
+    Ok(with_value(rows, &format!("{MOUNTS}{name}"), read)?.flatten().map(|mount| (mount, path)))
+}
+
+/// Refuses a record at a key in a mount, where no reader would find the capsule. Other values cost no look-up.
+pub(crate) fn check_plain_put(call: &Call<'_>, put: &v1::Put) -> Result<(), Fault> {
+    if call.context.semantics < 2 || size_of_record(&put.value).is_none() {
+        return Ok(());
+    }
+    let Some((Mount { path: folder, program }, path)) = above(&*call.scope, &put.key)? else {
+        return Ok(());
+    };
+    Err(Error::conflict(format!(
+        "path {path}: the program {program} keeps the capsules below {folder}; write the capsule \
+         elsewhere and copy it with `althing capsule`"
+    ))
+    .into())
+}
+
+/// The part of a transaction that lies in a mount.
+#[derive(Default)]
+struct Inside {
+    mount: Option<Mount>,
+    expected: Vec<Value>,
+    /// None deletes the path. The last operation on a path counts.
+    writes: BTreeMap<String, Option<Vec<u8>>>,
+}
+
+impl Inside {
+    /// The path of `key`, if the key lies in a mount.
+    fn path(&mut self, rows: &dyn Rows, key: &[u8]) -> Result<Option<String>, Fault> {
+        let Some((mount, path)) = above(rows, key)? else { return Ok(None) };
+        // With one mount, the instruction has the fuel of one call.
+        if *self.mount.get_or_insert_with(|| mount.clone()) != mount {
+            return Err(refusal(path, "lies in a second mount; use a transaction for each mount"));
+        }
+        Ok(Some(path.to_owned()))
+    }
+
+    /// Takes the conditions in a mount, and gives whether all other conditions hold.
+    fn take_conditions(&mut self, call: &Call<'_>, txn: &v1::Txn) -> Result<bool, Fault> {
+        let mut others_hold = true;
+        for condition in &txn.conditions {
+            let path = self.path(&*call.scope, &condition.key)?;
+            match (path, &condition.target, condition.comparison()) {
+                (None, ..) => others_hold &= txn::holds(call, condition)?,
+                (Some(path), Some(Target::Modify(revision)), Comparison::Equal) => {
+                    self.expected.push(json!({ "path": path, "revision": revision }));
+                }
+                (Some(path), ..) => {
+                    return Err(refusal(
+                        &path,
+                        "lies in a mount; ask only for an equal modify revision",
+                    ));
+                }
+            }
+        }
+        Ok(others_hold)
+    }
+
+    /// Takes the operations in a mount. An empty operation stays in the place of each.
+    fn take_ops(&mut self, rows: &dyn Rows, ops: &mut [v1::Op]) -> Result<(), Fault> {
+        for op in ops {
+            let Some(path) = self.path(rows, key_of(op))? else { continue };
+            let record = match op.op.take() {
+                Some(Op::Put(put)) if size_of_record(&put.value).is_some() => Some(put.value),
+                Some(Op::Delete(_)) => None,
+                _ => {
+                    return Err(refusal(
+                        &path,
+                        "lies in a mount; only put or delete a capsule there",
+                    ));
+                }
+            };
+            self.writes.insert(path, record);
+        }
+        Ok(())
+    }
+
+    /// Hands the part to the mount's contract. If the contract finds a condition false, its work is undone.
+    fn hand_over(self, call: &mut Call<'_>) -> Result<bool, Fault> {
+        let Some(Mount { path, program }) = self.mount else { return Ok(true) };
+        // Any writer of the mount's key could name any contract. The grant shows that the realm wants this one.
+        let table = call.guests.contracts.grants.get(&*call.scope)?;
+        let need = Need::new(SYS, "get").at(path.as_str());
+        table.allow(Subject::Program(&program), &need, call.context.timestamp_us)?;
+
+        let (mut records, mut deleted) = (BTreeMap::new(), Vec::new());
+        for (path, record) in self.writes {
+            match record {
+                Some(record) => drop(records.insert(path, record)),
+                None => deleted.push(path),
+            }
+        }
+        let put: Vec<_> = records.keys().collect();
+        // In the order of the alphabet, so the text is the same whether or not the library sorts.
+        let args = json!({ "delete": deleted, "expect": self.expected, "put": put }).to_string();
+        let instruction = v1::Instruction::new(program, METHOD, args.into_bytes());
+        instruction.check()?;
+
+        let (savepoint, events) = (call.scope.savepoint(), call.events.mark());
+        let output = contract::call(call, &instruction, Brought::Records(records));
+        let succeeded = output.and_then(|output| Ok(answer(&instruction.program_id, &output)?));
+        match succeeded {
+            Ok(true) => call.scope.release(savepoint),
+            // A halt leaves no scope to go back in.
+            Err(Fault::Halt(_)) => {}
+            Ok(false) | Err(Fault::Outcome(_)) => {
+                call.scope.rollback(savepoint);
+                call.events.rewind(events);
+            }
+        }
+        succeeded
+    }
+}
+
+/// Runs `sys/capsules.write`. The result of an operation in a mount is empty, because no key changes.
+pub(super) fn write(call: &mut Call<'_>, mut txn: v1::Txn) -> Result<v1::TxnResult, Fault> {
+    let mut inside = Inside::default();
+    let others_hold = inside.take_conditions(call, &txn)?;
+    inside.take_ops(&*call.scope, &mut txn.success)?;
+    for op in &txn.failure {
+        if let Some(path) = inside.path(&*call.scope, key_of(op))? {
+            return Err(refusal(&path, "lies in a mount; leave it out of the failure branch"));
+        }
+    }
+    let succeeded = others_hold && inside.hand_over(call)?;
+    txn::branch(call, txn, succeeded)
+}
+
+fn key_of(op: &v1::Op) -> &[u8] {
+    match &op.op {
+        Some(
+            Op::Put(v1::Put { key, .. })
+            | Op::Delete(v1::Delete { key })
+            | Op::Get(v1::Get { key }),
+        ) => key,
+        None => &[],
+    }
+}
+
+fn answer(program: &str, output: &[u8]) -> Result<bool> {
+    let answer = serde_json::from_slice::<Value>(output).unwrap_or_default();
+    answer["succeeded"].as_bool().ok_or_else(|| {
+        Error::invalid(format!(
+            "program {program}: keeps a mount, so its method {METHOD} must answer \
+             {{\"succeeded\": true}} or {{\"succeeded\": false}}"
+        ))
+    })
+}
+
+fn refusal(path: &str, reason: &str) -> Fault {
+    Error::invalid(format!("path {path}: {reason}")).into()
+}

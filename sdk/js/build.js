@@ -37,6 +37,7 @@ async function bundled(text, options) {
     stdin: { contents: text, resolveDir: app, sourcefile: "component.js" },
     absWorkingDir: app,
     alias: {
+      "althing/capsules": join(sdk, "src/capsules.js"),
       "althing/plugin": join(sdk, "src/plugin/index.js"),
       althing: join(sdk, "src/index.js"),
     },
@@ -57,13 +58,15 @@ async function checked() {
   const text = `import * as app from "./app.js";
     import { kindOf } from ${source("contract.js")};
     import { descriptionOf } from ${source("description.js")};
+    import { wanted } from ${source("host.js")};
     import { save } from ${source("plugin/state.js")};
     const { default: contract, poll, state } = app;
     const kind = kindOf(contract);
     const hasState = !kind.isContract && state !== undefined;
     if (hasState) save(state);
     const description = kind.isContract ? descriptionOf(contract) : null;
-    export default { ...kind, description, hasState, isDriver: typeof poll === "function" };`;
+    const isDriver = typeof poll === "function";
+    export default { ...kind, description, hasState, isDriver, usesCapsules: wanted.capsules };`;
   const dir = await mkdtemp(join(tmpdir(), "althing-"));
   try {
     const file = join(dir, "check.mjs");
@@ -75,13 +78,18 @@ async function checked() {
 }
 
 /** The world of `app.js`, the folder that has it, and the text that exports what it wants. */
-function target({ isContract, migrates, isDriver, hasState }) {
+function target({ isContract, migrates, isDriver, hasState, usesCapsules }) {
   if (isContract) {
     const guest = JSON.stringify(join(sdk, "src/guest.js"));
     const exports = migrates ? "apply, query, migration" : "apply, query";
-    const text = `import contract from "./app.js"; import { exported } from ${guest};
-      export const { ${exports} } = exported(contract);`;
-    return { folder: "contract", world: migrates ? "migrating-contract" : "contract", text };
+    // A realm at semantics 1 refuses the import, so only a contract that uses capsules gets it.
+    const capsules = usesCapsules
+      ? `import { capsules } from ${JSON.stringify(join(sdk, "src/capsule-guest.js"))};`
+      : "const capsules = undefined;";
+    const text = `import contract from "./app.js"; import { exported } from ${guest}; ${capsules}
+      export const { ${exports} } = exported(contract, capsules);`;
+    const world = `${migrates ? "migrating-" : ""}${usesCapsules ? "capsule-" : ""}contract`;
+    return { folder: "contract", world, text };
   }
   if (!isDriver) {
     throw new Error(

@@ -129,7 +129,8 @@ fn component_of(name: &str, module: &[u8]) -> Result<Vec<u8>> {
         .map_err(|e| {
             Error::invalid(format!(
                 "{name}: no component can be made of it: {e:#}; does it say `contract!(...)`, \
-                 `actor!(...)`, `driver!(...)`, `extension!(...)`, `task!(...)` or `transform!(...)`?"
+                 `actor!(...)`, `driver!(...)`, `extension!(...)`, `placement!(...)`, `task!(...)` or \
+                 `transform!(...)`?"
             ))
         })
 }

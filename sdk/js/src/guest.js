@@ -12,7 +12,7 @@ import { ContractError, Refused } from "./errors.js";
 import { enter } from "./host.js";
 
 /** A function of the host whose error, which comes as a payload, becomes a `ContractError`. */
-function asked(call) {
+export function asked(call) {
   return (...args) => {
     try {
       return call(...args);
@@ -52,9 +52,9 @@ function answered(run) {
 }
 
 /** The functions that the component exports. Called once, when it is built. */
-export function exported(contract) {
+export function exported(contract, capsules) {
   giveConsole();
-  enter(guest);
+  enter({ ...guest, capsules });
   return {
     apply: (method, args) => answered(() => contracts.run(contract, "apply", method, args)),
     query: (method, args) => answered(() => contracts.run(contract, "query", method, args)),

@@ -2,6 +2,9 @@
 
 let current;
 
+/** The optional interfaces whose modules the program has imported. A build picks the world by them. */
+export const wanted = { capsules: false };
+
 /** The host of the call that runs. */
 export function host() {
   if (current === undefined) {

@@ -35,8 +35,8 @@
  * and the log the stack (`althing logs PROGRAM`).
  *
  * What there is not: no clock but the realm's (`Date.now()` gives it too), no randomness but
- * `context.random()`, no files, no network, no timers, no promises: a call is over when its function
- * returns.
+ * `context.random()`, no files but those of `althing/capsules`, no network, no timers, no promises: a
+ * call is over when its function returns.
  *
  * @module
  */

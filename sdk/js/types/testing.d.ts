@@ -14,6 +14,24 @@ export interface Keyspace {
   entries(): [Uint8Array, Uint8Array][];
 }
 
+/** The capsules of a realm. A program reaches no path before it has a grant. */
+export interface Capsules {
+  /** Stores a new capsule at `path`, and gives its id. */
+  put(path: string, content: Bytes): string;
+  /** Deletes `path`; true if the path was there. A held capsule stays. */
+  delete(path: string): boolean;
+  /** Gives `program` the grant `sys/get` on `prefix`. */
+  grant(program: string, prefix: string): void;
+  /** Gives `program` the grant `sys/get_raw` on `prefix`. */
+  grantRaw(program: string, prefix: string): void;
+  /** Gives `prefix` a policy with `on-read` transforms, so that `open` needs `grantRaw` there. */
+  transformOnRead(prefix: string): void;
+  /** The content at a path, or of a held capsule with this id. */
+  content(capsule: string): Uint8Array | null;
+  /** The ids that `program` holds, each with its number of holds. */
+  held(program: string): Record<string, number>;
+}
+
 /** A realm in memory, in which a contract is the program `program` (`test`). */
 export class Realm {
   constructor(contract: Contract, program?: string);
@@ -23,6 +41,8 @@ export class Realm {
   events: { topic: string; data: Uint8Array; program: string }[];
   /** All lines so far. */
   logs: { level: "debug" | "info" | "warn" | "error"; text: string }[];
+  /** The files of the realm. */
+  readonly capsules: Capsules;
   /** The keyspace of the program. */
   readonly db: Keyspace;
   /** The keyspace of any program. */
@@ -31,6 +51,8 @@ export class Realm {
   install(program: string, contract: Contract): void;
   /** Runs an instruction, with JSON in and out; throws a `ContractError` when it fails. */
   call(method: string, args?: object): any;
+  /** As `call`, for an instruction that names `capsules`. Only such an instruction opens and creates. */
+  callWith(capsules: string[], method: string, args?: object): any;
   /** Asks a query, with JSON in and out; throws a `ContractError` when it fails. */
   query(method: string, args?: object): any;
   /** As `call`, with bytes in and out. */

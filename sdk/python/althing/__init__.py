@@ -34,8 +34,9 @@ outcome holds type and message, and the log the traceback (``althing logs PROGRA
 they become a part of the component, with the types and defaults of the arguments.
 
 **What there is not.** No clock but the realm's (``time.time()`` gives it too), no randomness but
-:func:`althing.context.random`, no files, no network, no threads. A set iterates in the same order
-on every node, but in no order that means anything: where order matters, sort.
+:func:`althing.context.random`, no files but :mod:`althing.capsules`, no network, no threads. A set
+iterates in the same order on every node, but in no order that means anything: where order matters,
+sort.
 
 **Time zones.** :mod:`zoneinfo` works. Its zones are those of the build, on every node.
 """

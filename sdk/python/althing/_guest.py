@@ -7,6 +7,7 @@ from componentize_py_types import Err
 from wit_world.imports import context, crypto, db, events, log, programs
 
 from althing import _contract
+from althing._capsules import CapsuleHost
 from althing._contract import APPLY, QUERY, Contract, Refused
 from althing._errors import Error, Kind
 from althing._host import Host, Pairs, enter
@@ -29,6 +30,8 @@ def _asked(function: Callable[..., _T], *args: Any) -> _T:
 
 class Guest(Host):
     """The imports of the world."""
+
+    capsules: CapsuleHost  # `_capsule_guest` provides it.
 
     def db_get(self, key: bytes) -> bytes | None:
         return _asked(db.get, key)

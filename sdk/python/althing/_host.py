@@ -2,11 +2,16 @@
 
 from typing import Protocol, cast
 
+from althing._capsules import CapsuleHost
+
 Pairs = list[tuple[bytes, bytes]]
 
 
 class Host(Protocol):
     """What the world ``contract`` imports. Refusals are :class:`althing.Error`."""
+
+    #: In a component, only the worlds with the import ``capsules`` have this attribute.
+    capsules: CapsuleHost
 
     def db_get(self, key: bytes) -> bytes | None: ...
     def db_put(self, key: bytes, value: bytes) -> None: ...

@@ -52,6 +52,12 @@ import althing._guest
 WitWorld, Migration = althing._guest.exports(app.{name})
 """
 
+_CAPSULES = """\
+import althing._capsule_guest
+
+althing._capsule_guest.provide()
+"""
+
 _ACTOR = """\
 import althing._actor_guest
 
@@ -149,20 +155,26 @@ def _target(program: type[Contract] | type[Actor] | type[Interpreter]) -> tuple[
         return _ACTOR, "migrating-actor" if _actor.migrates(program) else "described-actor"
     if issubclass(program, Interpreter):
         return _INTERPRETER, "python-plugin"
-    return _CONTRACT, "migrating-contract" if _contract.migrates(program) else "contract"
+    migrating = "migrating-" if _contract.migrates(program) else ""
+    # A realm at semantics 1 refuses the import, so only a contract that uses capsules gets it.
+    if "althing.capsules" in sys.modules:
+        return _CAPSULES + _CONTRACT, f"{migrating}capsule-contract"
+    return _CONTRACT, f"{migrating}contract"
 
 
 def files_of(directory: Path) -> dict[str, bytes]:
     """The files that become of the program in ``directory``, by name."""
     program = program_in(importlib.import_module("app"))
-    text, world = _target(program)
-    files = {"world": world.encode()}
+    files = {}
     if issubclass(program, Contract):
         files["description"] = description_of(program).encode()
     if issubclass(program, Interpreter):
         import_all(program)
-    text = _imports(directory) + text.format(name=program.__qualname__)
-    files[f"{MODULE}.py"] = text.encode()
+    # An import inside of a function counts for the world, too.
+    imports = _imports(directory)
+    text, world = _target(program)
+    files["world"] = world.encode()
+    files[f"{MODULE}.py"] = (imports + text.format(name=program.__qualname__)).encode()
     if "zoneinfo" in sys.modules:
         files.update(_tzdata())
     return files

@@ -57,6 +57,9 @@ class Build(unittest.TestCase):
             ("\ufeff" + ONE, "contract"),
             ("import althing\nclass One(althing.Contract):\n" + migrate, "migrating-contract"),
             (ONE + "class Two(One):\n" + migrate, "migrating-contract"),
+            (ONE + "import althing.testing\nfrom althing import *\n", "contract"),
+            (ONE + "def f():\n    from althing import capsules\n", "capsule-contract"),
+            (ONE + migrate + "import althing.capsules\n", "migrating-capsule-contract"),
         ]:
             built = build(app=text)
             self.assertEqual((built.code, built.files.get("world")), (0, world), built.said)

@@ -29,6 +29,25 @@ pub mod migrating {
     });
 }
 
+/// The further import of a contract, from semantics 2 on.
+pub mod capsules {
+    wit_bindgen::generate!({
+        path: "wit/contract",
+        inline: "
+            package althing:sdk;
+
+            world capsules {
+                import althing:contract/capsules@0.1.0;
+            }
+        ",
+        world: "althing:sdk/capsules",
+        with: {
+            "althing:contract/types@0.1.0": crate::bindings::althing::contract::types,
+            "althing:contract/capsules@0.1.0": generate,
+        },
+    });
+}
+
 /// What the world `described-actor` imports and exports. That world itself imports an interface of types
 /// by name: every component made with this crate would import it too, contracts as well.
 pub mod actor {

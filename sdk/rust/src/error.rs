@@ -1,4 +1,4 @@
-use std::fmt;
+use std::{fmt, io};
 
 /// `Result` with our [`Error`].
 pub type Result<T, E = Error> = std::result::Result<T, E>;
@@ -78,6 +78,25 @@ impl From<&str> for Error {
 impl From<String> for Error {
     fn from(message: String) -> Self {
         Self::new(message)
+    }
+}
+
+/// If the error comes from a reader or a writer of a capsule, the host's kind and text stay.
+impl From<io::Error> for Error {
+    fn from(error: io::Error) -> Self {
+        error.downcast().unwrap_or_else(|error| Self::new(error.to_string()))
+    }
+}
+
+impl From<Error> for io::Error {
+    fn from(error: Error) -> Self {
+        let kind = match error.kind {
+            Kind::Invalid => io::ErrorKind::InvalidInput,
+            Kind::NotFound => io::ErrorKind::NotFound,
+            Kind::Denied => io::ErrorKind::PermissionDenied,
+            _ => io::ErrorKind::Other,
+        };
+        Self::new(kind, error)
     }
 }
 

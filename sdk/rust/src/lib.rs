@@ -57,13 +57,14 @@
 //! limit, and its message is in the log (`althing logs PROGRAM`).
 //!
 //! **What there is not.** No clock but [`context::timestamp_us`], no randomness but
-//! [`context::seed`], no files, no network, no threads. A hash map iterates in the same order on
+//! [`context::seed`], no files but [`capsules`], no network, no threads. A hash map iterates in the same order on
 //! every node, but in no order that means anything: where order matters, use a `BTreeMap`.
 
 pub mod actor;
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
 pub mod bindings;
+pub mod capsules;
 #[cfg(any(target_arch = "wasm32", test))]
 mod compare;
 pub mod context;
@@ -78,6 +79,8 @@ pub mod log;
 #[cfg(target_arch = "wasm32")]
 mod memory;
 mod message;
+#[cfg(any(feature = "placement", not(target_arch = "wasm32")))]
+pub mod placement;
 #[cfg(any(feature = "plugin", not(target_arch = "wasm32")))]
 pub mod plugin;
 pub mod programs;

@@ -2,10 +2,12 @@
 //!
 //! The realm keeps the rules that a contract can notice: limits of keys and values, queries that cannot
 //! write, a failed call that leaves nothing behind, programs that call each other. It does not count
-//! fuel or memory, and it grants everything.
+//! fuel or memory, and it grants everything but [`Capsules`].
 
+mod capsules;
 mod stage;
 
+pub use capsules::Capsules;
 pub use stage::{Letter, Sent, Stage};
 
 use crate::{Contract, Migrate, log::Level};
@@ -56,7 +58,11 @@ pub struct Realm {
     pub events: Vec<(String, Vec<u8>)>,
     /// All lines logged so far.
     pub logs: Vec<(Level, String)>,
+    /// The files of the realm.
+    pub capsules: Capsules,
     mode: Mode,
+    /// Whether the running call is a part of an instruction or a migration.
+    is_entry: bool,
     others: BTreeMap<String, Other>,
     /// Programs that wait for the one that runs, the outermost first.
     waiting: Vec<String>,
@@ -104,6 +110,23 @@ impl Realm {
         self.all_or_nothing(Mode::Apply, || crate::__apply::<C>(method, args.as_bytes())).map(json)
     }
 
+    /// As [`Self::apply`], for an instruction that names `capsules` by path or id. Only such an instruction
+    /// opens these capsules, and creates new ones.
+    ///
+    /// # Errors
+    /// As [`Self::apply`], and if one of the capsules does not exist.
+    pub fn apply_with<C: Contract>(
+        &mut self,
+        method: &str,
+        args: &str,
+        capsules: &[&str],
+    ) -> Result<Value, String> {
+        self.capsules.named = Some(self.capsules.ids(capsules)?);
+        let output = self.apply::<C>(method, args);
+        self.capsules.named = None;
+        output
+    }
+
     /// Tells the contract that it takes over from `from_version`.
     ///
     /// # Errors
@@ -119,9 +142,11 @@ impl Realm {
         call: impl FnOnce() -> Result<T, String>,
     ) -> Result<T, String> {
         let before = (self.db.clone(), self.others.clone(), self.events.clone());
+        let holds = self.capsules.holds.clone();
         let output = self.enter(mode, call);
         if output.is_err() {
             (self.db, self.others, self.events) = before;
+            self.capsules.holds = holds;
         }
         output
     }
@@ -157,6 +182,8 @@ impl Realm {
     /// Runs `call` with this realm as the host of the thread.
     fn enter<T>(&mut self, mode: Mode, call: impl FnOnce() -> T) -> T {
         self.mode = mode;
+        self.is_entry = mode != Mode::Query;
+        self.capsules.handles = Default::default();
         CURRENT.with_borrow_mut(|current| {
             assert!(current.is_none(), "a call inside a call");
             *current = Some(std::mem::take(self));
@@ -173,6 +200,8 @@ fn json(output: Vec<u8>) -> Value {
 }
 
 pub(crate) mod host {
+    pub(crate) use super::capsules::host as capsules;
+
     use super::{CURRENT, Context, Mode, Realm};
     use crate::{
         Error, Kind, Result,
@@ -192,7 +221,7 @@ pub(crate) mod host {
     const CALL_DEPTH_MAX: usize = 8;
 
     #[allow(clippy::expect_used)]
-    fn with<T>(run: impl FnOnce(&mut Realm) -> T) -> T {
+    pub(super) fn with<T>(run: impl FnOnce(&mut Realm) -> T) -> T {
         CURRENT.with_borrow_mut(|current| {
             run(current.as_mut().expect("called through `testing::Realm` or `testing::Stage`"))
         })
@@ -213,7 +242,7 @@ pub(crate) mod host {
         check("key", key, KEY_BYTES_MAX)
     }
 
-    fn check_writes(realm: &Realm) -> Result<()> {
+    pub(super) fn check_writes(realm: &Realm) -> Result<()> {
         if realm.mode == Mode::Query {
             return Err(Error::of(Kind::Denied, "a query cannot change anything"));
         }
@@ -290,7 +319,7 @@ pub(crate) mod host {
         // What the callee may change and a failure gives back, and what is the caller's own.
         let (run, before, own) = with(|realm| {
             check_call(realm, program, mode)?;
-            let before = (realm.others.clone(), realm.events.len());
+            let before = (realm.others.clone(), realm.events.len(), realm.capsules.holds.clone());
             let Some(other) = realm.others.get_mut(program) else {
                 let text = format!("program {program}: not registered in this test realm");
                 return Err(Error::of(Kind::NotFound, text));
@@ -301,15 +330,17 @@ pub(crate) mod host {
             let callers_caller = realm.context.caller.replace(caller.clone());
             realm.waiting.push(caller.clone());
             let callers_mode = mem::replace(&mut realm.mode, mode);
-            Ok((run, before, (db, caller, callers_caller, callers_mode)))
+            let handles = mem::take(&mut realm.capsules.handles);
+            Ok((run, before, (db, caller, callers_caller, callers_mode, handles)))
         })?;
         let output = run(method, args);
         with(|realm| {
             let db;
-            (db, realm.context.program, realm.context.caller, realm.mode) = own;
+            let Realm { context, mode, capsules, .. } = realm;
+            (db, context.program, context.caller, *mode, capsules.handles) = own;
             let callee_db = mem::replace(&mut realm.db, db);
             realm.waiting.pop();
-            let (others, events) = before;
+            let (others, events, holds) = before;
             match &output {
                 Ok(_) => {
                     if let Some(other) = realm.others.get_mut(program) {
@@ -319,6 +350,7 @@ pub(crate) mod host {
                 Err(_) => {
                     realm.others = others;
                     realm.events.truncate(events);
+                    realm.capsules.holds = holds;
                 }
             }
         });

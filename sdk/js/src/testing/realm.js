@@ -7,6 +7,7 @@ import { enter } from "../host.js";
 import { encoded, parse } from "../json.js";
 import { decode, encode } from "../utf8.js";
 import { blake3 } from "./blake3.js";
+import { CallCapsules, Capsules } from "./capsules.js";
 import { Keyspace } from "./keyspace.js";
 
 const KEY_BYTES_MAX = 4 << 10;
@@ -30,6 +31,8 @@ export class Realm {
   events = [];
   /** All lines so far: `{ level, text }`. */
   logs = [];
+  /** The files of the realm. */
+  capsules = new Capsules();
   /** The programs by id, for the host: contract and keyspace of each. */
   programs = new Map();
   #program;
@@ -64,6 +67,17 @@ export class Realm {
     return parse(decode(this.callRaw(method, encoded(args, "args"))));
   }
 
+  /**
+   * As `call`, for an instruction that names `capsules` by path or id. Only such an instruction opens these
+   * capsules, and creates new ones.
+   */
+  callWith(capsules, method, args = {}) {
+    const named = capsules.map((capsule) => this.capsules.idOf(capsule));
+    this.context.index += 1;
+    const frame = this.#frame({ readOnly: false, named });
+    return parse(decode(frame.run("apply", method, encoded(args, "args"))));
+  }
+
   /** Asks a query, with JSON in and out. */
   query(method, args = {}) {
     return parse(decode(this.queryRaw(method, encoded(args, "args"))));
@@ -87,7 +101,8 @@ export class Realm {
   }
 
   #frame(rules) {
-    return new Frame(this, this.#program, this.context.author, { mayCall: true, ...rules }, []);
+    const all = { mayCall: true, isEntry: !rules.readOnly, ...rules };
+    return new Frame(this, this.#program, this.context.author, all, []);
   }
 }
 
@@ -106,6 +121,7 @@ class Frame {
     this.#caller = caller;
     this.#rules = rules;
     this.#above = above;
+    this.capsules = new CallCapsules(realm.capsules, program, rules);
   }
 
   run(side, method, args) {
@@ -118,6 +134,7 @@ class Frame {
 
   #undoneIfRefused(run) {
     const undo = [...this.#realm.programs.values()].map(({ db }) => db.saved());
+    undo.push(this.#realm.capsules.saved());
     const emitted = this.#realm.events.length;
     const outer = enter(this);
     try {

@@ -2,7 +2,7 @@
 
 import hashlib
 import json
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple, TypeVar
 
@@ -11,6 +11,7 @@ from althing._contract import APPLY, QUERY, Contract, Refused, encode
 from althing._errors import Error, Kind
 from althing._host import Host, Pairs, enter
 from althing.testing._blake3 import blake3
+from althing.testing._capsules import Access, CallCapsules, Capsules
 from althing.testing._ed25519 import verify
 
 _Output = TypeVar("_Output")
@@ -67,12 +68,14 @@ class Realm:
     """A realm in which ``contract`` is the program ``program``.
 
     ``context`` is what the next call sees; ``events`` and ``logs`` are all there were so far.
+    ``capsules`` has the files of the realm.
     """
 
     def __init__(self, contract: type[Contract], program: str = "test") -> None:
         self.context = Context()
         self.events: list[Event] = []
         self.logs: list[Line] = []
+        self.capsules = Capsules()
         self._program = program
         self._programs = {program: _Program(contract)}
 
@@ -97,6 +100,15 @@ class Realm:
         """
         return json.loads(self.call_raw(method, encode(args, "args")))
 
+    def call_with(self, capsules: Iterable[str], method: str, /, **args: Any) -> Any:
+        """As :meth:`call`, for an instruction that names ``capsules`` by path or id.
+
+        Only such an instruction opens these capsules, and creates new ones.
+        """
+        frame = self._frame(read_only=False, named=self.capsules._ids(capsules))
+        self.context.index += 1
+        return json.loads(frame.run(APPLY, method, encode(args, "args")))
+
     def query(self, method: str, /, **args: Any) -> Any:
         """Asks a query, with JSON in and out; :class:`Error` when it fails."""
         return json.loads(self.query_raw(method, encode(args, "args")))
@@ -115,8 +127,11 @@ class Realm:
         self.context.index += 1
         self._frame(read_only=False, may_call=False).migrate(from_version)
 
-    def _frame(self, *, read_only: bool, may_call: bool = True) -> "_Frame":
-        return _Frame(self, self._program, self.context.author, read_only, may_call, ())
+    def _frame(
+        self, *, read_only: bool, may_call: bool = True, named: frozenset[str] | None = None
+    ) -> "_Frame":
+        access = Access(not read_only, named)
+        return _Frame(self, self._program, self.context.author, read_only, may_call, (), access)
 
 
 class _Frame(Host):
@@ -130,6 +145,7 @@ class _Frame(Host):
         read_only: bool,
         may_call: bool,
         above: tuple[str, ...],
+        access: Access,
     ) -> None:
         self._realm = realm
         self._program = program
@@ -137,7 +153,9 @@ class _Frame(Host):
         self._read_only = read_only
         self._may_call = may_call
         self._above = above
+        self._access = access
         self._emitted = 0
+        self.capsules = CallCapsules(realm.capsules, program, read_only, access)
 
     def run(self, side: str, method: str, args: bytes) -> bytes:
         contract = self._realm._programs[self._program].contract
@@ -151,6 +169,7 @@ class _Frame(Host):
         programs = self._realm._programs
         before = {id: dict(program.db) for id, program in programs.items()}
         emitted = len(self._realm.events)
+        holds = self._realm.capsules._holds.copy()
         outer = enter(self)
         try:
             return run()
@@ -160,6 +179,7 @@ class _Frame(Host):
                 programs[id].db.clear()
                 programs[id].db.update(db)
             del self._realm.events[emitted:]
+            self._realm.capsules._holds = holds
             raise Error(str(refused)) from refused.__cause__
         finally:
             enter(outer)
@@ -270,7 +290,9 @@ class _Frame(Host):
             raise Error(f"program {program}: waits for a call of its own", Kind.CONFLICT)
         if len(running) > CALL_DEPTH_MAX:
             raise Error(f"program {program}: calls nest {CALL_DEPTH_MAX} deep", Kind.EXHAUSTED)
-        return _Frame(self._realm, program, self._program, read_only, self._may_call, running)
+        return _Frame(
+            self._realm, program, self._program, read_only, self._may_call, running, self._access
+        )
 
 
 def _check_key(key: bytes) -> None:

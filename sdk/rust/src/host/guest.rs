@@ -1,5 +1,7 @@
 //! The host, when this runs as a guest.
 
+pub(crate) mod capsules;
+
 use super::Page;
 use crate::{
     Error, Kind, Result,

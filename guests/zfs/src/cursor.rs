@@ -1,0 +1,77 @@
+//! Reading a tree in the order of its names. A cursor loads a node only when it must look inside.
+
+use crate::node::{File, Item, Node, NodeId, Slot};
+use althing_sdk::Result;
+
+pub(crate) struct Cursor {
+    /// The rest of the tree, the next slot last. Each slot comes with the level of its node.
+    ahead: Vec<(u8, Slot)>,
+}
+
+impl Cursor {
+    /// A cursor at the first name that is not before `start`.
+    pub(crate) fn at(root: Option<NodeId>, start: &[u8]) -> Result<Self> {
+        let mut cursor = Self { ahead: Vec::new() };
+        root.iter().try_for_each(|root| cursor.enter(*root))?;
+        cursor.skip_to(start)?;
+        Ok(cursor)
+    }
+
+    /// Leaves the names before `start` behind.
+    pub(crate) fn skip_to(&mut self, start: &[u8]) -> Result<()> {
+        while let Some((_, slot)) = self.ahead.pop_if(|(_, slot)| slot.name.as_bytes() < start) {
+            let is_passed = self.peek().is_some_and(|(_, next)| next.name.as_bytes() <= start);
+            if let (Item::Child(id), false) = (slot.item, is_passed) {
+                self.enter(id)?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn peek(&self) -> Option<&(u8, Slot)> {
+        self.ahead.last()
+    }
+
+    /// Leaves the next slot behind, with all names below it.
+    pub(crate) fn skip(&mut self) {
+        self.ahead.pop();
+    }
+
+    /// Takes the next slot if it is a file. Otherwise enters its child.
+    pub(crate) fn step(&mut self) -> Result<Option<(String, File)>> {
+        match self.ahead.pop() {
+            Some((_, Slot { name, item: Item::File(file) })) => Ok(Some((name, file))),
+            Some((_, Slot { item: Item::Child(id), .. })) => self.enter(id).map(|()| None),
+            None => Ok(None),
+        }
+    }
+
+    pub(crate) fn next_file(&mut self) -> Result<Option<(String, File)>> {
+        while !self.ahead.is_empty() {
+            if let Some(file) = self.step()? {
+                return Ok(Some(file));
+            }
+        }
+        Ok(None)
+    }
+
+    fn enter(&mut self, id: NodeId) -> Result<()> {
+        let Node { level, slots } = Node::load(id)?;
+        self.ahead.extend(slots.into_iter().rev().map(|slot| (level, slot)));
+        Ok(())
+    }
+}
+
+/// The file with exactly this name.
+pub(crate) fn find(root: Option<NodeId>, name: &str) -> Result<Option<File>> {
+    let mut cursor = Cursor::at(root, name.as_bytes())?;
+    if cursor.peek().is_none_or(|(_, slot)| slot.name != name) {
+        return Ok(None);
+    }
+    Ok(cursor.next_file()?.map(|(_, file)| file))
+}
+
+/// The first bytes that come after `text`.
+pub(crate) fn behind(text: &str) -> Vec<u8> {
+    [text.as_bytes(), &[0]].concat()
+}

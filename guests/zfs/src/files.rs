@@ -1,0 +1,92 @@
+//! Files by their paths: finding one, and changing several in one call.
+
+use crate::{
+    cursor,
+    node::File,
+    shares,
+    tree::Editor,
+    volume::{PATH_BYTES_MAX, ROOT, Volume, is_snapshot, split},
+};
+use althing_sdk::{Error, Result, bail, capsules, ensure};
+use std::collections::{BTreeMap, btree_map::Entry};
+
+/// Each change frees about this many slots, so garbage goes even if nobody calls `free`.
+const FREED_SLOTS: usize = 64;
+
+pub(crate) fn find(path: &str) -> Result<Option<File>> {
+    let Some((volume, name)) = split(path) else { return Ok(None) };
+    cursor::find(Volume::find(volume)?.and_then(|volume| volume.root), name)
+}
+
+pub(crate) fn require(path: &str) -> Result<File> {
+    find(path)?.ok_or_else(|| {
+        Error::new(format!("file {path}: does not exist; `althing zfs list` shows the files"))
+    })
+}
+
+/// The dataset of a path that may be written, and the name inside the dataset.
+pub(crate) fn place(path: &str) -> Result<(&str, &str)> {
+    let length = path.len();
+    ensure!(length <= PATH_BYTES_MAX, "path: has {length} bytes; use at most {PATH_BYTES_MAX}");
+    let Some((dataset, name)) = split(path) else {
+        bail!("path {path:?}: lies in no dataset; use a path like {ROOT}photos/a.jpg");
+    };
+    ensure!(
+        !is_snapshot(dataset),
+        "path {path}: lies in a snapshot, which never changes; clone it"
+    );
+    // Nodes could not open such a path.
+    let is_odd = |part| matches!(part, "." | ".." | ".vdfs");
+    ensure!(
+        !name.contains(char::is_control) && !name.split('/').any(is_odd),
+        "path {path:?}: has a control character, or a part ., .. or .vdfs; choose another path"
+    );
+    Ok((dataset, name))
+}
+
+/// The changes of one call. [`find`] sees them only after [`Changes::save`].
+#[derive(Default)]
+pub(crate) struct Changes {
+    editor: Editor,
+    datasets: BTreeMap<String, Volume>,
+}
+
+impl Changes {
+    /// Gives `capsule` the name `path`. The first file makes its dataset.
+    pub(crate) fn put(&mut self, path: &str, capsule: &str) -> Result<()> {
+        self.set(path, Some(File::new(&capsules::hold(capsule)?)?)).map(drop)
+    }
+
+    /// Removes `path`. True if the path was there.
+    pub(crate) fn remove(&mut self, path: &str) -> Result<bool> {
+        place(path)?;
+        // For a missing name, no node is copied and no dataset is made.
+        Ok(find(path)?.is_some() && self.set(path, None)?)
+    }
+
+    pub(crate) fn save(self) -> Result<()> {
+        self.editor.save()?;
+        self.datasets.values().try_for_each(Volume::save)?;
+        shares::free(FREED_SLOTS).map(drop)
+    }
+
+    /// True if `path` had a file before.
+    fn set(&mut self, path: &str, file: Option<File>) -> Result<bool> {
+        let (dataset, name) = place(path)?;
+        let volume = match self.datasets.entry(dataset.to_owned()) {
+            Entry::Occupied(known) => known.into_mut(),
+            Entry::Vacant(free) => {
+                free.insert(Volume::find(dataset)?.map_or_else(|| Volume::new(dataset), Ok)?)
+            }
+        };
+        let old = self.editor.set(&mut volume.root, name, file)?;
+        if let Some(file) = file {
+            (volume.files, volume.bytes) = (volume.files + 1, volume.bytes + file.size);
+        }
+        if let Some(old) = old {
+            (volume.files, volume.bytes) = (volume.files - 1, volume.bytes - old.size);
+            capsules::release(old.capsule())?;
+        }
+        Ok(old.is_some())
+    }
+}

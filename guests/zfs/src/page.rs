@@ -1,0 +1,50 @@
+//! One page of an answer.
+
+use althing_sdk::{Reply, Result, ensure, reply, serde_json};
+use serde::Serialize;
+
+/// Items of a page.
+pub const PAGE_ITEMS_MAX: usize = 1_000;
+/// A page ends behind the item that reaches these bytes of JSON. An answer has at most 64 KiB.
+const BYTES_MAX: usize = 48 << 10;
+
+#[derive(Serialize)]
+pub(crate) struct Page<T> {
+    items: Vec<T>,
+    /// If the page is full, the `after` of the next page.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next: Option<String>,
+    #[serde(skip)]
+    limit: usize,
+    #[serde(skip)]
+    bytes: usize,
+}
+
+impl<T: Serialize> Page<T> {
+    pub(crate) fn new(limit: Option<usize>) -> Result<Self> {
+        let limit = limit.unwrap_or(PAGE_ITEMS_MAX);
+        ensure!((1..=PAGE_ITEMS_MAX).contains(&limit), "limit {limit}: use 1 to {PAGE_ITEMS_MAX}");
+        Ok(Self { items: Vec::new(), next: None, limit, bytes: 0 })
+    }
+
+    /// Adds the item at `place`.
+    pub(crate) fn push(&mut self, place: &str, item: T) {
+        self.bytes += serde_json::to_vec(&item).map_or(0, |json| json.len() + 1);
+        self.items.push(item);
+        if self.items.len() == self.limit || self.bytes >= BYTES_MAX {
+            self.end_at(place);
+        }
+    }
+
+    pub(crate) fn end_at(&mut self, place: &str) {
+        self.next = Some(place.to_owned());
+    }
+
+    pub(crate) fn has_room(&self) -> bool {
+        self.next.is_none()
+    }
+
+    pub(crate) fn reply(self) -> Result<Reply> {
+        reply(self)
+    }
+}

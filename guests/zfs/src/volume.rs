@@ -1,0 +1,158 @@
+//! Datasets and snapshots. Both are volumes: a name for the root of a tree.
+
+use crate::{node::NodeId, page::Page, shares};
+use althing_sdk::{Error, Reply, Result, bail, context, db, ensure, reply};
+use serde::{Deserialize, Serialize};
+
+/// The place of the datasets in the tree of paths.
+pub(crate) const ROOT: &str = "/zfs/";
+/// The name of a dataset, and that part of a snapshot's name that follows the `@`, in bytes.
+pub const NAME_BYTES_MAX: usize = 128;
+/// A path, in bytes. Nodes have the same limit.
+pub const PATH_BYTES_MAX: usize = 2 << 10;
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Volume {
+    /// `photos`, or `photos@monday` for a snapshot.
+    pub(crate) name: String,
+    pub(crate) files: u64,
+    pub(crate) bytes: u64,
+    created_us: u64,
+    /// The snapshot of which this dataset is a clone.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    origin: Option<String>,
+    /// None without files.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) root: Option<NodeId>,
+}
+
+pub(crate) fn is_snapshot(name: &str) -> bool {
+    name.contains('@')
+}
+
+/// The keys of datasets, or of snapshots, begin with this text.
+fn table(name: &str) -> &'static str {
+    if is_snapshot(name) { "s" } else { "d" }
+}
+
+/// With the slash, volumes lie in the order of their paths.
+fn key(name: &str) -> String {
+    format!("{}{name}/", table(name))
+}
+
+/// The volume of `path`, and the name inside the volume.
+pub(crate) fn split(path: &str) -> Option<(&str, &str)> {
+    path.strip_prefix(ROOT)?.split_once('/')
+}
+
+fn check_name(kind: &str, name: &str) -> Result<()> {
+    let is_plain = !name.contains(|c: char| c.is_control() || matches!(c, '/' | '@'));
+    ensure!(
+        is_plain && !name.starts_with('.') && (1..=NAME_BYTES_MAX).contains(&name.len()),
+        "{kind} {name:?}: wants 1 to {NAME_BYTES_MAX} bytes, without / and @, and no dot in front"
+    );
+    Ok(())
+}
+
+impl Volume {
+    /// A dataset without files. It is not saved yet.
+    pub(crate) fn new(name: &str) -> Result<Self> {
+        check_name("dataset", name)?;
+        let (name, created_us) = (name.to_owned(), context::timestamp_us());
+        Ok(Self { name, files: 0, bytes: 0, created_us, origin: None, root: None })
+    }
+
+    pub(crate) fn find(name: &str) -> Result<Option<Self>> {
+        db::get_json(key(name))
+    }
+
+    pub(crate) fn require(name: &str) -> Result<Self> {
+        let kind = if is_snapshot(name) { "snapshot" } else { "dataset" };
+        Self::find(name)?.ok_or_else(|| {
+            Error::new(format!(
+                "{kind} {name:?}: does not exist; `althing zfs list` shows datasets and snapshots"
+            ))
+        })
+    }
+
+    /// The datasets whose names, with a slash, begin with `prefix`. If `prefix` has an `@`, the snapshots.
+    pub(crate) fn each(prefix: &str, after: &str) -> impl Iterator<Item = Result<Self>> + use<> {
+        let table = table(prefix);
+        let rows = db::scan(format!("{table}{prefix}")).after(format!("{table}{after}"));
+        rows.map(|row| row.and_then(|(key, value)| db::decode(&key, &value)))
+    }
+
+    pub(crate) fn save(&self) -> Result<()> {
+        db::put_json(key(&self.name), self)
+    }
+
+    /// Makes `self` share the tree of `source`, and saves it.
+    fn share(mut self, source: &Self) -> Result<Self> {
+        source.root.into_iter().try_for_each(shares::share)?;
+        self.root.into_iter().try_for_each(shares::unshare)?;
+        (self.root, self.files, self.bytes) = (source.root, source.files, source.bytes);
+        self.save().map(|()| self)
+    }
+
+    /// The volume for callers. They have no use for the root.
+    fn shown(self) -> Self {
+        Self { root: None, ..self }
+    }
+}
+
+fn check_is_free(name: &str) -> Result<()> {
+    ensure!(
+        Volume::find(name)?.is_none(),
+        "{name}: exists; choose another name, or run `althing zfs destroy {name}` first"
+    );
+    Ok(())
+}
+
+/// The snapshot `name`, and the name of its dataset.
+fn require_snapshot(name: &str) -> Result<(Volume, &str)> {
+    let Some((dataset, _)) = name.split_once('@') else {
+        bail!("snapshot {name:?}: wants DATASET@NAME, like photos@monday");
+    };
+    Ok((Volume::require(name)?, dataset))
+}
+
+pub(crate) fn snapshot(dataset: &str, name: &str) -> Result<Reply> {
+    check_name("snapshot", name)?;
+    let snapshot = Volume { name: format!("{dataset}@{name}"), ..Volume::new(dataset)? };
+    check_is_free(&snapshot.name)?;
+    reply(snapshot.share(&Volume::require(dataset)?)?.shown())
+}
+
+pub(crate) fn clone(snapshot: &str, dataset: &str) -> Result<Reply> {
+    let clone = Volume { origin: Some(snapshot.to_owned()), ..Volume::new(dataset)? };
+    check_is_free(dataset)?;
+    reply(clone.share(&require_snapshot(snapshot)?.0)?.shown())
+}
+
+pub(crate) fn rollback(snapshot: &str) -> Result<()> {
+    let (snapshot, dataset) = require_snapshot(snapshot)?;
+    Volume::require(dataset)?.share(&snapshot).map(drop)
+}
+
+pub(crate) fn destroy(name: &str) -> Result<()> {
+    let volume = Volume::require(name)?;
+    if let Some(snapshot) = Volume::each(&format!("{name}@"), "").next() {
+        bail!(
+            "dataset {name}: has the snapshot {}; destroy the snapshots first, or add --recursive",
+            snapshot?.name
+        );
+    }
+    volume.root.into_iter().try_for_each(shares::unshare)?;
+    db::delete(key(name)).map(drop)
+}
+
+pub(crate) fn page(prefix: &str, after: Option<&str>, limit: Option<usize>) -> Result<Reply> {
+    let mut volumes = Volume::each(prefix, &after.map_or(String::new(), |name| format!("{name}/")));
+    let mut page = Page::new(limit)?;
+    while page.has_room()
+        && let Some(volume) = volumes.next().transpose()?
+    {
+        page.push(&volume.name.clone(), volume.shown());
+    }
+    page.reply()
+}

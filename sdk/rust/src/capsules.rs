@@ -1,0 +1,162 @@
+//! Capsules, the files of the realm: hold them, read them and write new ones.
+//!
+//! A `capsule` argument is a path like `/photos/a.jpg`, or the id of a capsule that this program holds.
+//! For paths, the program needs a grant: `althing grant program:THIS sys/get --prefix /photos/`.
+//!
+//! If a contract uses this module, only a realm at semantics 2 or later stages the contract.
+//!
+//! ```
+//! use althing_sdk::{Result, capsules};
+//! use std::io;
+//!
+//! /// Copies a capsule in constant memory, and gives the id of the copy.
+//! fn copy(path: &str) -> Result<String> {
+//!     let mut copy = capsules::create()?;
+//!     io::copy(&mut capsules::open(path)?, &mut copy)?;
+//!     Ok(copy.finish()?.id)
+//! }
+//! ```
+
+use crate::{Error, Kind, Result, host::capsules as host};
+use serde::{Deserialize, Serialize};
+use std::{
+    io::{self, SeekFrom},
+    mem::ManuallyDrop,
+};
+
+/// The most bytes that one read gives, and that one write takes.
+pub const PIECE_BYTES_MAX: usize = 4 << 10;
+/// The most readers and writers that a call has open.
+pub const HANDLES_MAX: usize = 16;
+
+/// One version of a capsule.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Info {
+    /// Names this version, in 64 hexadecimal digits. While the program holds the capsule, the id reaches it.
+    pub id: String,
+    /// Bytes of the content.
+    pub size: u64,
+    /// How often this program holds the capsule.
+    pub holds: u64,
+}
+
+/// Describes a capsule.
+///
+/// # Errors
+/// `not-found` if there is no such capsule, `denied` without the grant.
+pub fn stat(capsule: &str) -> Result<Info> {
+    host::stat(capsule)
+}
+
+/// Keeps a capsule, even if its path is deleted or written anew. Each hold needs its own [`release`].
+///
+/// # Errors
+/// As [`stat`], and `denied` in a query.
+pub fn hold(capsule: &str) -> Result<Info> {
+    host::hold(capsule)
+}
+
+/// Ends one hold of the capsule `id`.
+///
+/// # Errors
+/// `not-found` if this program does not hold the capsule, `denied` in a query.
+pub fn release(id: &str) -> Result<()> {
+    host::release(id)
+}
+
+/// Opens a capsule at its first byte. An instruction must name the capsule: `althing call --capsule`.
+///
+/// # Errors
+/// As [`stat`]. `denied` if the instruction does not name the capsule, or if the policy has `on-read`
+/// transforms and the program lacks the grant `sys/get_raw`. `exhausted` beyond [`HANDLES_MAX`].
+pub fn open(capsule: &str) -> Result<Reader> {
+    Ok(Reader { handle: Handle(host::open(capsule)?), capsule: capsule.to_owned(), position: 0 })
+}
+
+/// Begins a new capsule. The instruction must be one with capsules, although it may name none.
+///
+/// # Errors
+/// `denied` in a query and in a plain instruction, `exhausted` beyond [`HANDLES_MAX`].
+pub fn create() -> Result<Writer> {
+    Ok(Writer { handle: Handle(host::create()?) })
+}
+
+/// The host's number for a reader or a writer.
+#[derive(Debug)]
+struct Handle(u32);
+
+impl Drop for Handle {
+    fn drop(&mut self) {
+        // If the host has ended the handle already, nothing is left to do.
+        let _ = host::close(self.0);
+    }
+}
+
+/// A place in an open capsule. Each read is a call of the host, so wrap the reader in an [`io::BufReader`]
+/// for small reads.
+#[derive(Debug)]
+pub struct Reader {
+    handle: Handle,
+    capsule: String,
+    position: u64,
+}
+
+impl io::Read for Reader {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let bytes = host::read(self.handle.0, buffer.len().min(PIECE_BYTES_MAX) as u32)?;
+        buffer[..bytes.len()].copy_from_slice(&bytes);
+        self.position += bytes.len() as u64;
+        Ok(bytes.len())
+    }
+}
+
+impl io::Seek for Reader {
+    fn seek(&mut self, to: SeekFrom) -> io::Result<u64> {
+        let position = match to {
+            SeekFrom::Start(offset) => Some(offset),
+            SeekFrom::Current(distance) => self.position.checked_add_signed(distance),
+            SeekFrom::End(distance) => stat(&self.capsule)?.size.checked_add_signed(distance),
+        };
+        let position = position.ok_or_else(|| {
+            let text = format!("capsule {}: a seek must end between 0 and 2^64", self.capsule);
+            Error::of(Kind::Invalid, text)
+        })?;
+        host::seek(self.handle.0, position)?;
+        self.position = position;
+        Ok(position)
+    }
+
+    fn stream_position(&mut self) -> io::Result<u64> {
+        Ok(self.position)
+    }
+}
+
+/// A capsule that is being written. Without [`Writer::finish`], the bytes are dropped. Each write is a call
+/// of the host, so gather small writes.
+#[derive(Debug)]
+#[must_use = "without `finish`, the bytes are dropped"]
+pub struct Writer {
+    handle: Handle,
+}
+
+impl Writer {
+    /// Ends the writer. The new capsule has no path, and this program holds it once.
+    ///
+    /// # Errors
+    /// `exhausted` if the call has written too much.
+    pub fn finish(self) -> Result<Info> {
+        host::finish(ManuallyDrop::new(self.handle).0)
+    }
+}
+
+impl io::Write for Writer {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        let piece = &bytes[..bytes.len().min(PIECE_BYTES_MAX)];
+        host::write(self.handle.0, piece)?;
+        Ok(piece.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,237 @@
+//! Placement programs: they decide where the bytes of a capsule lie, and how they are stored.
+//!
+//! ```
+//! use althing_sdk::placement::{Decision, Facts};
+//!
+//! fn decide(facts: &Facts) -> Result<Decision, String> {
+//!     Ok(match facts.capsule.size {
+//!         ..1_000_000 => Decision::replicate(3),
+//!         _ => Decision::erasure(2, 1).spread_by("room"),
+//!     })
+//! }
+//!
+//! althing_sdk::placement!(decide);
+//!
+//! // The same code runs natively. Here the realm has three nodes:
+//! let facts = Facts::example("/notes/a.txt", "text/plain", 120, 3);
+//! assert_eq!(decide(&facts), Ok(Decision::replicate(3)));
+//! ```
+//!
+//! The crate's type is `cdylib`, and it needs this SDK with the feature `placement`. The component imports nothing,
+//! so a realm refuses code that calls [`db`](crate::db) or [`context`](crate::context).
+//!
+//! If the function fails, panics or asks for the impossible, the node uses its default and warns. The warning has
+//! the text of an error, but not the text of a panic.
+
+#[cfg(target_arch = "wasm32")]
+#[doc(hidden)]
+pub mod guest;
+
+use std::{collections::BTreeMap, str::FromStr};
+
+/// Names and values.
+pub type Labels = BTreeMap<String, String>;
+
+/// All that a placement program knows.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Facts {
+    /// The capsule.
+    pub capsule: Capsule,
+    /// The members that offer to keep chunks.
+    pub nodes: Vec<Node>,
+    /// The `args` of `placement` in the policy.
+    pub args: Labels,
+}
+
+/// The capsule that is to be placed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Capsule {
+    /// The path.
+    pub path: String,
+    /// Bytes. If a sender does not say the size in advance, the first decision sees 4 MiB at most.
+    pub size: u64,
+    /// The media type, like `video/mp4`.
+    pub content_type: String,
+    /// The metadata.
+    pub labels: Labels,
+    /// Reads on all nodes in the last day.
+    pub reads_a_day: u32,
+}
+
+/// A member that offers to keep chunks.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Node {
+    /// The id of the member.
+    pub id: u64,
+    /// The labels of the member.
+    pub labels: Labels,
+    /// Free space, in coarse steps.
+    pub free_bytes: u64,
+    /// Whether the member has been away for so long that it counts as gone.
+    pub is_absent: bool,
+}
+
+impl Facts {
+    /// For tests: a capsule that nobody reads, and `nodes` members with 1 TiB of free space each.
+    pub fn example(path: &str, content_type: &str, size: u64, nodes: u64) -> Self {
+        let (path, content_type) = (path.to_owned(), content_type.to_owned());
+        let node = |id| Node { id, free_bytes: 1 << 40, ..Node::default() };
+        Self {
+            capsule: Capsule { path, size, content_type, ..Capsule::default() },
+            nodes: (1..=nodes).map(node).collect(),
+            args: Labels::new(),
+        }
+    }
+
+    /// The number of members that are not absent, up to 255.
+    pub fn present(&self) -> u8 {
+        self.nodes.iter().filter(|node| !node.is_absent).count().try_into().unwrap_or(u8::MAX)
+    }
+}
+
+/// Copies or shards. Each lies on a node of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Scheme {
+    /// So many whole copies.
+    Replicate(u8),
+    /// Any `data` of the `data + parity` shards give the bytes back.
+    Erasure {
+        /// Shards that hold a part of the bytes.
+        data: u8,
+        /// Further shards. So many nodes may be lost.
+        parity: u8,
+    },
+}
+
+/// Reads `3` as copies, and `2+1` as shards.
+impl FromStr for Scheme {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let number = |part: &str| {
+            let wrong = |_| format!("scheme {text:?}: write copies like 3, or shards like 2+1");
+            part.trim().parse::<u8>().map_err(wrong)
+        };
+        Ok(match text.split_once('+') {
+            Some((data, parity)) => Self::Erasure { data: number(data)?, parity: number(parity)? },
+            None => Self::Replicate(number(text)?),
+        })
+    }
+}
+
+/// How chunks are compressed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Compression {
+    /// No compression.
+    None,
+    /// Zstandard, which gives smaller chunks.
+    Zstd,
+    /// LZ4, which is faster.
+    Lz4,
+}
+
+/// How chunks are encrypted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Encryption {
+    /// No encryption, unless the policy encrypts.
+    None,
+    /// AES-256-GCM.
+    Aes,
+    /// ChaCha20-Poly1305.
+    Chacha,
+}
+
+/// The answer of a placement program. The node picks the members.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Decision {
+    /// Copies or shards.
+    pub scheme: Scheme,
+    /// Only nodes with all of these labels.
+    pub require: Vec<(String, String)>,
+    /// No node with any of these labels.
+    pub avoid: Vec<(String, String)>,
+    /// Only nodes that have this label, each with another value.
+    pub spread_by: Option<String>,
+    /// If absent, the policy decides.
+    pub compression: Option<Compression>,
+    /// If absent, the policy decides.
+    pub encryption: Option<Encryption>,
+}
+
+impl From<Scheme> for Decision {
+    fn from(scheme: Scheme) -> Self {
+        let (require, avoid) = (Vec::new(), Vec::new());
+        Self { scheme, require, avoid, spread_by: None, compression: None, encryption: None }
+    }
+}
+
+impl Decision {
+    /// Whole copies on any nodes.
+    pub fn replicate(copies: u8) -> Self {
+        Scheme::Replicate(copies).into()
+    }
+
+    /// Shards on any nodes.
+    pub fn erasure(data: u8, parity: u8) -> Self {
+        Scheme::Erasure { data, parity }.into()
+    }
+
+    /// Only on nodes with this label.
+    #[must_use]
+    pub fn require(mut self, name: &str, value: &str) -> Self {
+        self.require.push((name.to_owned(), value.to_owned()));
+        self
+    }
+
+    /// On no node with this label.
+    #[must_use]
+    pub fn avoid(mut self, name: &str, value: &str) -> Self {
+        self.avoid.push((name.to_owned(), value.to_owned()));
+        self
+    }
+
+    /// On nodes that differ in the label `name`.
+    #[must_use]
+    pub fn spread_by(self, name: &str) -> Self {
+        Self { spread_by: Some(name.to_owned()), ..self }
+    }
+
+    /// With this compression.
+    #[must_use]
+    pub fn compression(self, compression: Compression) -> Self {
+        Self { compression: Some(compression), ..self }
+    }
+
+    /// With this cipher.
+    #[must_use]
+    pub fn encryption(self, encryption: Encryption) -> Self {
+        Self { encryption: Some(encryption), ..self }
+    }
+}
+
+/// Exports a `fn(&Facts) -> Result<Decision, String>` as the placement program of this crate. Once per crate.
+#[macro_export]
+macro_rules! placement {
+    ($decide:path) => {
+        const _: fn(
+            &$crate::placement::Facts,
+        ) -> ::core::result::Result<$crate::placement::Decision, ::std::string::String> = $decide;
+
+        #[cfg(target_arch = "wasm32")]
+        const _: () = {
+            use $crate::placement::guest;
+
+            struct Exports;
+
+            impl guest::Guest for Exports {
+                fn decide(
+                    facts: guest::Facts,
+                ) -> ::core::result::Result<guest::Decision, ::std::string::String> {
+                    $decide(&facts.into()).map(::core::convert::Into::into)
+                }
+            }
+
+    guest::export!(Exports with_types_in guest);
+        };
+    };
+}

@@ -4,10 +4,12 @@
 //! with the path, and go with it. Only `kv del` leaves them behind, so an attached key counts only if it is no older
 //! than the key at its path.
 
-use crate::{Capsules, Change, record::Record};
-use althing_protocol::{Result, limits::TXN_OPS_MAX};
+use crate::{Capsules, Change, mount, record::Record};
+use althing_protocol::{Error, Result, limits::TXN_OPS_MAX};
 use althing_realm::{View, kv};
 use std::ops::ControlFlow;
+
+pub use althing_protocol::capsules::attached as split;
 
 /// The part of a key between the path and the name of the attached key.
 pub const PART: &str = ".vdfs";
@@ -19,11 +21,6 @@ pub const KEYS_MAX: usize = (TXN_OPS_MAX - 2) / 3;
 /// The key that is attached to `path` under `name`.
 pub fn key(path: &str, name: &str) -> String {
     format!("{path}/{PART}/{name}")
-}
-
-/// If `key` is attached, its path and its name.
-pub fn split(key: &str) -> Option<(&str, &str)> {
-    key.split_once("/.vdfs/").or_else(|| Some((key.strip_suffix("/.vdfs")?, "")))
 }
 
 /// The names of the keys that were attached to `path` in the log entry `since`, or later. Blocks.
@@ -54,7 +51,7 @@ impl Capsules {
     /// The change that replaces the attached keys of `to` by those of `from`. Blocks.
     ///
     /// # Errors
-    /// When this node lacks the realm keys.
+    /// When this node lacks the realm keys; `conflict` if `from` has attached keys and `to` lies in a mount.
     pub fn reattach(&self, view: &View, from: &str, to: &str) -> Result<Change> {
         let head = key(from, HEAD);
         let revision = kv::get(view, &head)?.map_or(0, |head| head.modify);
@@ -62,7 +59,14 @@ impl Capsules {
         let (Some(keys), Some(owner)) = (self.keyring.get(view)?, kv::get(view, from)?) else {
             return Ok(change);
         };
-        for name in names(view, from, owner.create)? {
+        let names = names(view, from, owner.create)?;
+        if !names.is_empty() && mount::is_mounted(view, to)? {
+            return Err(Error::conflict(format!(
+                "capsule {from}: has an entry with metadata or sidecars, which {to} cannot have; \
+                 `althing capsule cp` copies only the file"
+            )));
+        }
+        for name in names {
             let (old, new) = (key(from, &name), key(to, &name));
             let Some(stored) = kv::get(view, &old)? else { continue };
             change = change.expect(&old, Some(stored.modify));

@@ -4,6 +4,7 @@ use crate::{
     BucketOptions, care,
     catalog::Catalog,
     change::Pending,
+    decide::Decisions,
     derive::{Cache, Chains},
     keys::Keyring,
     store::Store,
@@ -29,8 +30,12 @@ pub struct Options {
     pub cache_bytes: u64,
     /// Chains of transforms that run at once for reads, and as many for puts.
     pub chains_max: usize,
-    /// The speed of filling and scrubbing. None for no limit.
+    /// The speed of repairs, moves and scrubs. None for no limit.
     pub background_bytes_per_second: Option<u64>,
+    /// After this time of silence, other members take the place of a member.
+    pub gone_after: Duration,
+    /// For this time a placement program must give the same answer before data moves.
+    pub steady_for: Duration,
     /// The time between two collections. None for never.
     pub collect_every: Option<Duration>,
     /// The time between two scrubs. None for never.
@@ -46,7 +51,9 @@ pub struct Capsules {
     pub(crate) keyring: Arc<Keyring>,
     pub(crate) store: Arc<Store>,
     pub(crate) catalog: Catalog,
+    pub(crate) care: care::Care,
     pub(crate) chains: Chains,
+    pub(crate) decisions: Decisions,
     pub(crate) cache: Arc<Cache>,
     pub(crate) uploads: Uploads,
     pub(crate) pending: Pending,
@@ -70,8 +77,10 @@ impl Capsules {
                 options.dir.join("keys.json"),
             )),
             catalog: Catalog::default(),
+            care: care::Care::new(&options),
             chains: Chains::new(options.chains_max),
             cache: Arc::new(Cache::new(store.shelf.disk.clone(), options.cache_bytes)),
+            decisions: Decisions::default(),
             uploads: Uploads::default(),
             pending: Pending::default(),
             collecting: tokio::sync::Mutex::default(),

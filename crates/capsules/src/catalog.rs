@@ -2,11 +2,19 @@
 //!
 //! The tree holds other keys too, perhaps millions. With the catalog, a list costs only as much as it shows.
 
-use crate::{Capsules, Rule, keys::Keys, path, record::Record, store::Placement, tasks::lock};
-use althing_protocol::{Kind, Result};
+use crate::{
+    Capsules, Rule,
+    care::{Census, Name, Row, each_held, halted},
+    keys::Keys,
+    path,
+    record::Record,
+    tasks::lock,
+};
+use althing_machine::capsules as holds;
+use althing_protocol::{Hash, Kind, Result};
 use althing_realm::{Freshness, LogEntry, View, blocking, changed_keys, kv};
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, HashMap},
     ops::{Bound, ControlFlow},
     sync::{Arc, Mutex, MutexGuard},
 };
@@ -37,14 +45,13 @@ pub(crate) struct Index {
     paths: BTreeMap<Path, (Uuid, u64)>,
     /// Number and bytes of the capsules outside the reserved path.
     pub(crate) totals: (u64, u64),
-    /// Capsules whose chunks this node has yet to look for.
-    pub(crate) to_fill: BTreeSet<Path>,
-    /// The placement for which `to_fill` holds.
-    placement: Placement,
     /// Capsules whose results may have no measure yet. Only the leader works on them.
     pub(crate) to_measure: BTreeSet<Path>,
-    /// Capsules with a chunk that no node has.
-    pub(crate) damaged: BTreeSet<Path>,
+    /// The held capsules, by their ids.
+    holds: HashMap<Hash, (Uuid, Name)>,
+    /// The count of changes of holds that `holds` includes.
+    hold_changes: u64,
+    pub(crate) census: Census,
 }
 
 impl Index {
@@ -54,29 +61,42 @@ impl Index {
             self.to_measure
                 .extend(self.under(prefix).into_iter().filter(|path| Rule::applies_to(path)));
         }
+        if let Some(id) = Row::id(path) {
+            return self
+                .census
+                .set_row(id, value.and_then(|value| Row::open(keys, path, value)).as_ref());
+        }
         let weight = u64::from(!path::is_reserved(path));
-        if let Some((_, size)) = self.paths.remove(path) {
+        if let Some((id, size)) = self.paths.remove(path) {
             self.totals = (self.totals.0 - weight, self.totals.1 - weight * size);
-            for set in [&mut self.to_fill, &mut self.to_measure, &mut self.damaged] {
-                set.remove(path);
-            }
+            self.to_measure.remove(path);
+            self.census.remove(id, Name { path: path.into(), held: None });
         }
         // A record under a lost key is left out here. A read of its path names the key.
         if let Some(Ok(Some(record))) = value.map(|value| Record::open(keys, key, value)) {
             let path = Path::from(path);
             self.totals = (self.totals.0 + weight, self.totals.1 + weight * record.size());
-            self.to_fill.insert(Arc::clone(&path));
+            self.census.add(Name { path: Arc::clone(&path), held: None }, &record);
             self.to_measure.extend(Rule::applies_to(&path).then(|| Arc::clone(&path)));
             self.paths.insert(path, (record.details.id, record.size()));
         }
     }
 
-    /// With other members, this node may have become a keeper, or a lost chunk may be back.
-    fn note_placement(&mut self, placement: Placement) {
-        if self.placement != placement {
-            self.placement = placement;
-            self.to_fill = self.paths.keys().cloned().collect();
+    fn note_hold(&mut self, keys: &Keys, held: &holds::Capsule) {
+        if let Ok(Some(record)) = Record::open(keys, held.path.as_bytes(), &held.record) {
+            let name = Name { path: held.path.as_str().into(), held: Some(Arc::new(held.id)) };
+            self.census.add(name.clone(), &record);
+            self.holds.insert(held.id, (record.details.id, name));
         }
+    }
+
+    fn forget_holds(&mut self, Released { ids, changes }: Released) {
+        for id in ids {
+            if let Some((capsule, name)) = self.holds.remove(&id) {
+                self.census.remove(capsule, name);
+            }
+        }
+        self.hold_changes = changes;
     }
 
     /// The paths from `start` on, in the order of their bytes.
@@ -101,13 +121,12 @@ impl Index {
             .map(|(path, _)| Arc::clone(path))
             .collect()
     }
+}
 
-    pub(crate) fn set_damaged(&mut self, path: &Path, is_damaged: bool) {
-        match is_damaged && self.paths.contains_key(path) {
-            true => self.damaged.insert(Arc::clone(path)),
-            false => self.damaged.remove(path),
-        };
-    }
+/// The capsules that lost their last hold, up to a count of changes of holds.
+struct Released {
+    ids: Vec<Hash>,
+    changes: u64,
 }
 
 impl Capsules {
@@ -121,12 +140,18 @@ impl Capsules {
 
     async fn advance(self: &Arc<Self>) -> Result<()> {
         let mut position = self.catalog.position.lock().await;
-        let now = self.look(Freshness::Local, |this, view| {
-            Ok((view.applied().index, this.keyring.get(view)?))
+        let known = position.1;
+        let now = self.look(Freshness::Local, move |this, view| {
+            let Some(keys) = this.keyring.get(view)? else { return Ok(None) };
+            // New holds come first and releases last. So a capsule that goes from a path to a hold, or back, is
+            // never without a name, and keeps its row.
+            let released =
+                if known == keys.all().len() { this.follow_holds(view, &keys)? } else { None };
+            Ok(Some((view.applied().index, keys, released, this.fleet(view)?)))
         });
         // Without keys there is no capsule, so such a realm pays nothing here.
-        let (last, Some(keys)) = now.await? else { return Ok(()) };
-        while position.1 == keys.all().len() && position.0 < last {
+        let Some((last, keys, released, fleet)) = now.await? else { return Ok(()) };
+        while released.is_some() && position.0 < last {
             match self.follow(&keys, position.0 + 1, ENTRIES_MAX.min(last - position.0)).await {
                 Ok(Some(index)) => position.0 = index,
                 Err(error) if error.kind != Kind::NotFound => return Err(error),
@@ -134,13 +159,31 @@ impl Capsules {
                 _ => break,
             }
         }
-        if *position != (last, keys.all().len()) {
+        if let Some(released) = released.filter(|_| position.0 >= last) {
+            let mut index = self.catalog.index();
+            index.forget_holds(released);
+            index.census.set_fleet(fleet);
+        } else {
             *position =
                 self.look(Freshness::Local, move |this, view| this.scan(view, &keys)).await?;
         }
-        let placement = self.store.placement()?;
-        self.catalog.index().note_placement(placement);
         Ok(())
+    }
+
+    /// Notes the new holds. None if the state no longer says which holds have changed. Blocks.
+    fn follow_holds(&self, view: &View, keys: &Keys) -> Result<Option<Released>> {
+        let seen = self.catalog.index().hold_changes;
+        let Some(changed) = holds::changed_since(view, seen).map_err(halted)? else {
+            return Ok(None);
+        };
+        let mut ids = Vec::new();
+        for id in changed {
+            match holds::find(view, &id).map_err(halted)? {
+                Some(held) => self.catalog.index().note_hold(keys, &held),
+                None => ids.push(id),
+            }
+        }
+        Ok(Some(Released { ids, changes: holds::changes(view).map_err(halted)? }))
     }
 
     /// Notes the changes of some entries, and gives the index of the last one.
@@ -165,10 +208,16 @@ impl Capsules {
     }
 
     fn scan(&self, view: &View, keys: &Keys) -> Result<(u64, usize)> {
-        let mut index = Index::default();
+        let mut index =
+            Index { hold_changes: holds::changes(view).map_err(halted)?, ..Index::default() };
+        index.census.set_fleet(self.fleet(view)?);
         kv::each(view, "/", None, |key, stored| {
             index.note(keys, &key, Some(&stored.value));
             Ok(ControlFlow::Continue(()))
+        })?;
+        each_held(view, |held| {
+            index.note_hold(keys, held);
+            Ok(())
         })?;
         *self.catalog.index() = index;
         Ok((view.applied().index, keys.all().len()))

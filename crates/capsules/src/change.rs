@@ -3,12 +3,13 @@
 use crate::{
     Capsules,
     limits::{IDLE_MAX, UNSIGNED_MAX},
+    mount,
     store::Hold,
     tasks::lock,
 };
 use althing_operations::{Context, text::encode_base64};
-use althing_protocol::{Error, Hash, Kind, Result, SecretKey, decode, sys, v1};
-use althing_realm::Realm;
+use althing_protocol::{Error, Hash, Kind, Result, SecretKey, capsules, decode, sys, v1};
+use althing_realm::{Freshness, Realm};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -61,7 +62,7 @@ impl Change {
         self
     }
 
-    fn instructions(&self) -> Vec<v1::Instruction> {
+    fn instructions(&self, is_mounted: bool) -> Vec<v1::Instruction> {
         let conditions = self.expected.iter().map(|(key, revision)| v1::Condition {
             key: key.clone().into(),
             comparison: v1::condition::Comparison::Equal.into(),
@@ -72,7 +73,8 @@ impl Change {
             None => v1::op::Op::Delete(v1::Delete { key: key.into() }),
         });
         let success = ops.map(|op| v1::Op { op: Some(op) }).collect();
-        vec![sys::txn(&v1::Txn { conditions: conditions.collect(), success, failure: Vec::new() })]
+        let txn = v1::Txn { conditions: conditions.collect(), success, failure: Vec::new() };
+        vec![if is_mounted { capsules::write(&txn) } else { sys::txn(&txn) }]
     }
 
     /// The same transaction, as the input of `action:kv.txn.v1`.
@@ -106,7 +108,7 @@ impl Change {
 
     /// Makes the change in the name of this node.
     pub(crate) async fn submit_as(self, realm: &Realm, node: &SecretKey) -> Result<()> {
-        self.entry(realm.submit_as(node, self.instructions()).await?).map(drop)
+        self.entry(realm.submit_as(node, self.instructions(false)).await?).map(drop)
     }
 }
 
@@ -126,6 +128,9 @@ pub struct Concluded {
 pub struct Unsigned {
     /// The input for `action:kv.txn.v1`.
     pub txn: Value,
+    /// Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub action: Option<String>,
     /// The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node.
     pub ticket: String,
 }
@@ -165,10 +170,11 @@ impl Capsules {
     /// # Errors
     /// `conflict` when a path does not have the expected revision, and the refusals of the realm.
     pub async fn commit(self: &Arc<Self>, context: &Context, change: Change) -> Result<u64> {
+        let instructions = change.instructions(self.is_for_mount(&change).await?);
         let (this, context) = (Arc::clone(self), context.clone());
         // A task, because the holds must outlast a client that hangs up.
         let commit = async move {
-            match context.authority.submit(&context.caller, change.instructions()).await {
+            match context.authority.submit(&context.caller, instructions).await {
                 Ok(outcomes) => change.entry(outcomes),
                 // The entry may be committed yet.
                 Err(error) if error.kind == Kind::Unavailable => {
@@ -205,7 +211,18 @@ impl Capsules {
                 unsigned: None,
             });
         }
-        let unsigned = Unsigned { txn: change.input(), ticket: self.pending.add(change)? };
+        let action = self.is_for_mount(&change).await?.then(|| "action:capsule.write.v1".into());
+        let unsigned = Unsigned { txn: change.input(), action, ticket: self.pending.add(change)? };
         Ok(Concluded { index: None, unsigned: Some(unsigned) })
+    }
+
+    /// Whether `change` names a path in a mount. All other changes stay transactions that each realm takes.
+    async fn is_for_mount(self: &Arc<Self>, change: &Change) -> Result<bool> {
+        let expected = change.expected.iter().map(|(path, _)| path);
+        let paths: Vec<_> = expected.chain(change.writes.keys()).cloned().collect();
+        let any = self.look(Freshness::Local, move |_, view| {
+            paths.iter().try_fold(false, |any, path| Ok(any || mount::is_mounted(view, path)?))
+        });
+        any.await
     }
 }

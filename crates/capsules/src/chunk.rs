@@ -1,14 +1,16 @@
-//! The bytes of chunks and of references to them. `docs/formats.md` describes both.
+//! The bytes of chunks. `docs/formats.md` describes them.
 
 use crate::{
     keys::{Keys, LABEL_BYTES, TAG_BYTES},
     limits::CHUNK_BYTES_MAX,
 };
-use althing_protocol::{Error, Hash, Result};
+use althing_protocol::{Error, Result};
 use althing_transforms::{Compression, Encryption, Policy};
 use bytes::Bytes;
 use ring::aead::{AES_256_GCM, Algorithm, CHACHA20_POLY1305};
 use std::borrow::Cow;
+
+pub(crate) use althing_protocol::capsules::{Link, Print};
 
 const VERSION: u8 = 1;
 /// Version, kind, compression, encryption.
@@ -27,57 +29,14 @@ const SAMPLE_BYTES: usize = 16 << 10;
 /// A stored chunk, in bytes.
 pub(crate) const STORED_BYTES_MAX: usize = HEAD_BYTES + LABEL_BYTES + CHUNK_BYTES_MAX + TAG_BYTES;
 
-/// The keyed hash of a chunk's plaintext. Equal data has equal prints, although each chunk has its own salt.
-pub(crate) type Print = [u8; 16];
-
-/// A reference to a chunk.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Link {
-    /// The hash of the stored bytes.
-    pub(crate) name: Hash,
-    /// None if other capsules must not share the chunk.
-    pub(crate) print: Option<Print>,
-    /// Bytes of the capsule in the chunk, or in all chunks of the list.
-    pub(crate) size: u64,
-    pub(crate) is_list: bool,
-}
-
-impl Link {
-    pub(crate) const BYTES: usize = 32 + 16 + 8 + 1;
-
-    pub(crate) fn encode_all(links: &[Self]) -> Vec<u8> {
-        let mut out = Vec::with_capacity(links.len() * Self::BYTES);
-        for link in links {
-            out.extend(link.name.0);
-            out.extend(link.print.unwrap_or_default());
-            out.extend(link.size.to_le_bytes());
-            out.push(if link.is_list { LIST } else { DATA });
-        }
-        out
-    }
-
-    pub(crate) fn decode_all(bytes: &[u8]) -> Option<Vec<Self>> {
-        let decode = |bytes: &[u8]| {
-            let (name, rest) = bytes.split_first_chunk()?;
-            let (print, rest) = rest.split_first_chunk()?;
-            let (size, kind) = rest.split_first_chunk()?;
-            Some(Self {
-                name: Hash(*name),
-                print: (*print != Print::default()).then_some(*print),
-                size: u64::from_le_bytes(*size),
-                is_list: *kind.first()? == LIST,
-            })
-        };
-        bytes.chunks(Self::BYTES).map(decode).collect()
-    }
-}
-
 /// The part of a policy that says how chunks are stored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Packing {
     pub(crate) compression: Compression,
     pub(crate) encryption: Encryption,
     pub(crate) dedupe: bool,
+    /// Whether only chunks of this compression and cipher are shared. A placement program has named one of them.
+    pub(crate) is_exact: bool,
 }
 
 impl Packing {
@@ -86,6 +45,7 @@ impl Packing {
             compression: policy.compression,
             encryption: policy.encryption,
             dedupe: policy.dedupe,
+            is_exact: false,
         }
     }
 
@@ -95,7 +55,11 @@ impl Packing {
 
     /// An encrypted capsule must never share a chunk that lies in the clear, so the prints of the two differ.
     pub(crate) fn print(self, keys: &Keys, plain: &[u8]) -> Option<Print> {
-        let purpose = if self.encrypts() { "encrypted chunk" } else { "plain chunk" };
+        let purpose = match (self.is_exact, self.encrypts()) {
+            (true, _) => &format!("{:?} {:?} chunk", self.compression, self.encryption),
+            (false, true) => "encrypted chunk",
+            (false, false) => "plain chunk",
+        };
         self.dedupe.then(|| keys.hash(purpose, plain))?.0.first_chunk().copied()
     }
 
@@ -188,7 +152,12 @@ mod tests {
         let ciphers = [Encryption::None, Encryption::Aes256Gcm, Encryption::ChaCha20Poly1305];
         [Compression::None, Compression::Zstd, Compression::Lz4].into_iter().flat_map(
             move |compression| {
-                ciphers.map(|encryption| Packing { compression, encryption, dedupe: true })
+                ciphers.map(|encryption| Packing {
+                    compression,
+                    encryption,
+                    dedupe: true,
+                    is_exact: false,
+                })
             },
         )
     }

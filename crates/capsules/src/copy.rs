@@ -1,6 +1,6 @@
 //! Copying, moving and removing capsules.
 
-use crate::{Attributes, Capsules, Change, Found, Rule, WHOLE, access, attached, path};
+use crate::{Attributes, Capsules, Change, Found, Rule, WHOLE, access, attached, mount, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, now_us};
@@ -34,6 +34,9 @@ impl Capsules {
         target.is_raw = target.rule.writer() == details.written_by;
         let change =
             if target.transforms() || (target.packing().encrypts() && !details.is_encrypted) {
+                target.announced.size = Some(record.size());
+                target.announced.attributes.content_type = Some(details.content_type.clone());
+                target.announced.attributes.metadata.clone_from(&details.metadata);
                 let received = self.store_for(target, self.original(&source, WHOLE)).await?;
                 let (content_type, etag) = (Some(details.content_type), Some(details.etag));
                 self.seal(
@@ -78,8 +81,10 @@ impl Capsules {
         }
         let (moved, to) =
             (self.copy(context, &from, to, None).await?.delete(&from), path::rooted(to));
-        let attached =
-            self.look(Freshness::Local, move |this, view| this.reattach(view, &from, &to));
+        let attached = self.look(Freshness::Local, move |this, view| {
+            mount::check_is_writable(view, &from)?;
+            this.reattach(view, &from, &to)
+        });
         Ok(moved.and(attached.await?))
     }
 
@@ -93,6 +98,7 @@ impl Capsules {
         access::allow_preparing(context, "delete", &path).await?;
         let removal = self.look(Freshness::Linearizable, move |this, view| {
             this.require(view, &path)?;
+            mount::check_is_writable(view, &path)?;
             Ok(attached::removal(view, &path)?.delete(&path))
         });
         removal.await

@@ -35,7 +35,11 @@ counters! {
     peer_sent_bytes: "Bytes that went to other nodes",
     peer_received_bytes: "Bytes that came from other nodes",
     mended_chunks: "Missing or damaged chunks that other nodes replaced",
+    repaired_bytes: "Bytes of chunks from which repairs and moves made copies and shards",
+    surplus_parts: "Copies and shards that were deleted because other members keep their chunks",
     freed_bytes: "Bytes of chunks that collections deleted",
+    placement_decisions: "Decisions of placement programs",
+    placement_warnings: "Decisions for which the default had to stand in",
     chain_runs: "Runs of a chain of transforms",
     cache_hits: "Reads that the run of another read served",
 }

@@ -6,7 +6,7 @@ use crate::{
     derive::Measured,
     json,
     keys::Keys,
-    path,
+    mount, path,
     record::Record,
 };
 use althing_operations::Context;
@@ -70,15 +70,62 @@ pub struct Found {
     /// Names the result of the `on-read` transforms. None if a read gives the original.
     pub(crate) result: Option<Hash>,
     pub(crate) measured: Option<Measured>,
+    /// If the capsule lies in a snapshot of a mount, its path outside the snapshot. The grants there count too.
+    pub(crate) live: Option<String>,
+    /// If `rule` is that of the path at which a mount's contract took the capsule, this path.
+    pub(crate) first_path: Option<String>,
 }
 
 impl Found {
+    /// Blocks.
+    pub(crate) fn new(
+        view: &View,
+        keys: Arc<Keys>,
+        path: &str,
+        record: Record,
+        revision: u64,
+        rule: Rule,
+    ) -> Result<Self> {
+        // Without dedupe, not even the names of results tell that two originals are equal.
+        let input = (&record.details.hash, (!rule.policy.dedupe).then_some(record.details.id));
+        // The name covers input, modules, arguments and limits. So no result outlives a change of its policy.
+        let result = rule.has(Trigger::OnRead).then(|| {
+            keys.hash("result", &json::encode(&(input, rule.transforms(Trigger::OnRead))))
+        });
+        let measured =
+            result.map(|result| Measured::get(view, &keys, &result)).transpose()?.flatten();
+        Ok(Self {
+            path: path.to_owned(),
+            index: view.applied().index,
+            trust: rule.check_trust(view),
+            live: None,
+            first_path: None,
+            record,
+            revision,
+            keys,
+            rule,
+            result,
+            measured,
+        })
+    }
+
+    /// The paths at which a reader needs `sys/get`.
+    fn paths(&self) -> impl Iterator<Item = &String> {
+        std::iter::once(&self.path).chain(&self.live)
+    }
+
+    /// The paths at which a reader of the original needs `sys/get_raw`.
+    fn raw_paths(&self) -> impl Iterator<Item = &String> {
+        self.paths().chain(&self.first_path)
+    }
+
     /// The capsule as the caller may see it.
     pub fn show(&self, context: &Context) -> Capsule {
         let details = self.record.details.clone();
         let transforms = self.rule.transforms(Trigger::OnRead);
         // With the hash, a reader could test guesses at the text that a transform hides.
-        let shows_hash = transforms.is_empty() || access::may(context, GET_RAW, &self.path);
+        let shows_hash = transforms.is_empty()
+            || self.raw_paths().all(|path| access::may(context, GET_RAW, path));
         Capsule {
             path: self.path.clone(),
             id: details.id.to_string(),
@@ -110,7 +157,10 @@ impl Found {
     /// The same capsule without its `on-read` transforms.
     pub(crate) async fn raw(self, context: &Context) -> Result<Self> {
         if self.result.is_some() {
-            context.allow(&need(GET_RAW, &self.path)).await?;
+            let needs: Vec<_> = self.raw_paths().map(|path| need(GET_RAW, path)).collect();
+            for need in &needs {
+                context.allow(need).await?;
+            }
         }
         Ok(Self { result: None, measured: None, ..self })
     }
@@ -124,7 +174,16 @@ impl Capsules {
     pub async fn open(self: &Arc<Self>, context: &Context, path: &str, raw: bool) -> Result<Found> {
         let path = path::parse(path)?;
         context.allow(&need("get", &path)).await?;
-        let found = self.look(context.read, move |this, view| this.require(view, &path)).await?;
+        let looked = self.look(context.read, move |this, view| {
+            let live = mount::of(view, &path)?.and_then(|mount| mount::live(&mount, &path));
+            Ok((live, this.require(view, &path)))
+        });
+        let (live, found) = looked.await?;
+        // Before `not-found`, which would tell the names in a snapshot.
+        if let Some(live) = live {
+            context.allow(&need("get", &live)).await?;
+        }
+        let found = found?;
         if raw { found.raw(context).await } else { Ok(found) }
     }
 
@@ -139,16 +198,22 @@ impl Capsules {
         found: &Found,
         range: Range<u64>,
     ) -> Result<Body> {
-        let (context, need, path) = (context.clone(), need("get", &found.path), found.path.clone());
-        context.allow(&need).await?;
+        let (context, path) = (context.clone(), found.path.clone());
+        let needs: Vec<_> = found.paths().map(|path| need("get", path)).collect();
+        for need in &needs {
+            context.allow(need).await?;
+        }
+        self.note_read(&found.record);
         let named = move |error: Error| Error {
             message: format!("capsule {path}: {}", error.message),
             ..error
         };
         let body = self.bytes(found, range).await.map_err(&named)?.map_err(named);
         // A token that is revoked ends its downloads.
-        let allowed =
-            body.map(move |piece| context.authority.allow(&context.caller, &need).and(piece));
+        let allowed = body.map(move |piece| {
+            needs.iter().try_for_each(|need| context.authority.allow(&context.caller, need))?;
+            piece
+        });
         started(allowed.boxed()).await
     }
 
@@ -158,33 +223,15 @@ impl Capsules {
 
     /// The capsule at `path`, if there is one. Blocks.
     pub fn find(&self, view: &View, path: &str) -> Result<Option<Found>> {
+        if let Some(mount) = mount::of(view, path)? {
+            return self.find_mounted(view, &mount, path);
+        }
         let Some(stored) = kv::get(view, path)? else { return Ok(None) };
         let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
         let Some(record) = Record::open(&keys, path.as_bytes(), &stored.value)? else {
             return Ok(None);
         };
-        let rule = Rule::of(view, path)?;
-        // Without dedupe, not even the names of results tell that two originals are equal.
-        let input = (&record.details.hash, (!rule.policy.dedupe).then_some(record.details.id));
-        // The name covers input, modules, arguments and limits. So no result outlives a change of its policy.
-        let result = rule.has(Trigger::OnRead).then(|| {
-            keys.hash("result", &json::encode(&(input, rule.transforms(Trigger::OnRead))))
-        });
-        let measured =
-            result.map(|result| Measured::get(view, &keys, &result)).transpose()?.flatten();
-        let (revision, index, trust) =
-            (stored.modify, view.applied().index, rule.check_trust(view));
-        Ok(Some(Found {
-            path: path.to_owned(),
-            record,
-            revision,
-            index,
-            keys,
-            rule,
-            trust,
-            result,
-            measured,
-        }))
+        Found::new(view, keys, path, record, stored.modify, Rule::of(view, path)?).map(Some)
     }
 
     /// The capsule at `path`, or `not-found`. Blocks.

@@ -9,7 +9,9 @@
 //!   put, uploads, copy, change    writes          get, list, catalog    reads
 //!   rule, pin                     policies        keys, secrets         the realm keys
 //!   record, chunk                 stored bytes    wire, serve           messages between nodes
-//!   store/                        chunks          care/                 fill, scrub, gc
+//!   store/                        chunks          care/                 repair, moves, scrub, gc
+//!   decide/                       placement programs
+//!   contents/                     the bytes that contracts read and write
 //!   attached                      sidecars        kept                  capsules of other features
 //! ```
 //!
@@ -22,15 +24,19 @@ mod care;
 mod catalog;
 mod change;
 mod chunk;
+mod contents;
 mod copy;
 mod counters;
+mod decide;
 mod derive;
 mod get;
 mod json;
 mod kept;
 mod keys;
+mod layout;
 pub mod limits;
 mod list;
+pub mod mount;
 pub mod operations;
 pub mod path;
 mod pin;
@@ -47,11 +53,17 @@ mod wire;
 pub use access::{grants, missing_grants, write_need};
 pub use althing_transforms::Body;
 pub use capsules::{Capsules, Options};
-pub use care::{Checked, Collected, Report, incomplete};
+pub use care::{
+    Affected, Checked, Collected, Drained, Health, MemberHealth, Presence, Report, State, Warning,
+    incomplete,
+};
 pub use change::{Change, Concluded, Unsigned};
+pub use contents::{GET_KEYS, Outside, Supplier};
+pub use decide::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
 pub use derive::Measure;
 pub use get::{Capsule, Found, WHOLE};
 pub use kept::{Upload, body_of, collect};
+pub use layout::{Layout, Stripe};
 pub use list::{Listing, Selection};
 pub use put::{Attributes, Received};
 pub use record::claimed_size;

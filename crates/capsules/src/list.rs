@@ -5,6 +5,7 @@ use crate::{
     access::{self, need},
     attached,
     limits::PAGE_ITEMS_MAX,
+    mount::{self, Mounted},
     path::{self, RESERVED},
 };
 use althing_operations::Context;
@@ -29,7 +30,7 @@ pub struct Selection {
 
 impl Selection {
     /// The folder that stands for `path` in the list, if one does.
-    fn folder<'a>(&self, path: &'a str) -> Option<&'a str> {
+    pub(crate) fn folder<'a>(&self, path: &'a str) -> Option<&'a str> {
         let delimiter = self.delimiter.as_deref().filter(|text| !text.is_empty())?;
         let at = path.strip_prefix(&self.prefix)?.find(delimiter)?;
         Some(&path[..self.prefix.len() + at + delimiter.len()])
@@ -101,28 +102,28 @@ impl Capsules {
     fn page(&self, context: &Context, view: &View, selection: &Selection) -> Result<Listing> {
         let after = selection.after.as_deref().unwrap_or_default();
         let mut start = Bound::Included(after.max(&selection.prefix).to_owned());
+        let mut mounted = Mounted::new(self, view, selection)?;
+        let mut ordinary = self.next_ordinary(view, selection, &mut start)?;
         let (mut listing, mut last) = (Listing::default(), None);
         loop {
-            let next =
-                self.catalog.index().from(start.as_ref().map(String::as_str)).next().cloned();
-            let Some(path) = next.filter(|path| path.starts_with(&selection.prefix)) else {
-                return Ok(listing);
-            };
-            // Before the folder is left behind: a sidecar must not hide the capsules that follow it there.
-            if attached::split(&path).is_some() {
-                start = Bound::Excluded(path.to_string());
-                continue;
+            if last.is_some() && mounted.is_late() {
+                return Ok(Listing { next: last, ..listing });
             }
+            let from_mount = mounted.next_before(ordinary.as_deref())?;
+            let (path, live) = match (&from_mount, ordinary.clone()) {
+                (Some((mount, item)), _) => (item.path.clone(), mount::live(mount, &item.path)),
+                (None, Some(path)) => {
+                    ordinary = self.next_ordinary(view, selection, &mut start)?;
+                    (path, None)
+                }
+                (None, None) => return Ok(listing),
+            };
             let folder = selection.folder(&path);
-            // One step leaves the whole folder behind.
-            let behind = folder.map(|folder| format!("{folder}{}", char::MAX)).unwrap_or_default();
-            start = Bound::Excluded(behind.max(path.to_string()));
             let item = folder.unwrap_or(&path);
-            let is_hidden = path::is_reserved(&path) && !selection.prefix.starts_with(RESERVED);
             // The prefix /a matches /ab too, and a grant for /a does not.
             if item <= last.as_deref().unwrap_or(after)
-                || is_hidden
                 || !access::may(context, "list", item)
+                || live.is_some_and(|live| !access::may(context, "list", &live))
             {
                 continue;
             }
@@ -130,11 +131,43 @@ impl Capsules {
             {
                 return Ok(Listing { next: last, ..listing });
             }
-            match folder {
-                Some(folder) => listing.folders.push(folder.to_owned()),
-                None => listing.capsules.extend(self.find(view, &path)?),
+            match (folder, &from_mount) {
+                (Some(folder), _) => listing.folders.push(folder.to_owned()),
+                (None, Some((mount, it))) => {
+                    listing.capsules.extend(self.open_item(view, mount, it)?)
+                }
+                (None, None) => listing.capsules.extend(self.find(view, &path)?),
             }
             last = Some(item.to_owned());
+        }
+    }
+
+    /// The next path of the catalog that a list shows. `start` moves behind the path, or behind its folder.
+    fn next_ordinary(
+        &self,
+        view: &View,
+        selection: &Selection,
+        start: &mut Bound<String>,
+    ) -> Result<Option<String>> {
+        loop {
+            let next =
+                self.catalog.index().from(start.as_ref().map(String::as_str)).next().cloned();
+            let Some(path) = next.filter(|path| path.starts_with(&selection.prefix)) else {
+                return Ok(None);
+            };
+            // Before the folder is left behind: a sidecar must not hide the capsules that follow it there.
+            if attached::split(&path).is_some() {
+                *start = Bound::Excluded(path.to_string());
+                continue;
+            }
+            // One step leaves the whole folder behind.
+            let behind = selection.folder(&path).map(|folder| format!("{folder}{}", char::MAX));
+            *start = Bound::Excluded(behind.unwrap_or_default().max(path.to_string()));
+            let is_hidden = path::is_reserved(&path) && !selection.prefix.starts_with(RESERVED);
+            // A mount hides the keys that were there before.
+            if !is_hidden && !mount::is_mounted(view, &path)? {
+                return Ok(Some(path.to_string()));
+            }
         }
     }
 }

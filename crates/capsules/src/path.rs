@@ -1,13 +1,15 @@
 //! Paths of capsules, and the reserved part of the tree.
 
 use crate::{attached, limits::PATH_BYTES_MAX};
-use althing_protocol::{Error, ProgramId, Result, is_prefix, jobs::TASKS};
+use althing_protocol::{Error, ProgramId, Result, jobs::TASKS};
+
+pub use althing_protocol::capsules::is_reserved;
+pub(crate) use althing_protocol::capsules::{POLICIES, prefixes};
 
 /// Only the realm's owner writes below this path.
 pub const RESERVED: &str = "/.althing";
 /// The module of a policy is uploaded for this path, where no policy changes it.
 pub const IMAGES: &str = "/.althing/images";
-pub(crate) const POLICIES: &str = "/.althing/policies";
 pub(crate) const PUBLISHERS: &str = "/.althing/publishers/";
 /// Each sealed secret lies at this path and its name.
 pub const SECRETS: &str = "/.althing/secrets/";
@@ -37,16 +39,25 @@ pub fn parse(text: &str) -> Result<String> {
             path.len()
         )));
     }
-    let fault = if path == "/" {
-        "has no name; use a path like /photos/a.jpg"
+    match fault(&path) {
+        Some(fault) => Err(Error::invalid(format!("path {path:?}: {fault}"))),
+        None => Ok(path),
+    }
+}
+
+/// The reason why no capsule may have `path`.
+pub(crate) fn fault(path: &str) -> Option<&'static str> {
+    if path == "/" {
+        Some("has no name; use a path like /photos/a.jpg")
     } else if path.chars().any(char::is_control) {
-        "has a control character; leave it out"
+        Some("has a control character; leave it out")
     } else if path.split('/').any(|part| matches!(part, "." | "..")) {
-        "has a part . or .., which browsers and file systems take for another path; write the path out"
+        Some(
+            "has a part . or .., which browsers and file systems take for another path; write the path out",
+        )
     } else {
-        return Ok(path);
-    };
-    Err(Error::invalid(format!("path {path:?}: {fault}")))
+        None
+    }
 }
 
 /// The prefix of a policy: `/`, or a path without a slash at its end.
@@ -55,17 +66,6 @@ pub(crate) fn prefix(text: &str) -> Result<String> {
         "" => Ok("/".into()),
         text => parse(text),
     }
-}
-
-/// `path` and the folders above it, the longest first.
-pub(crate) fn prefixes(path: &str) -> impl Iterator<Item = &str> {
-    let above = path.rmatch_indices('/').map(|(at, _)| &path[..at.max(1)]);
-    std::iter::once(path).chain(above)
-}
-
-/// Whether `path` belongs to the realm itself, or is attached to another path.
-pub fn is_reserved(path: &str) -> bool {
-    is_prefix(RESERVED.as_bytes(), path.as_bytes()) || attached::split(path).is_some()
 }
 
 /// Refuses a reserved path. Even the owner must not replace the realm keys by a photo.

@@ -52,6 +52,9 @@ impl Capsules {
         let prefix = path::prefix(prefix)?;
         path::check_is_free(&prefix)?;
         policy.check()?;
+        if let Some(placement) = &policy.placement {
+            self.check_placement(placement.program.clone()).await?;
+        }
         let ((view, keys), old) = (self.keyring.provide().await?, prefix.clone());
         let (change, trusted) =
             blocking(move || Ok((removal(&view, &old)?, trust::keys(&view)?))).await?;
@@ -80,6 +83,17 @@ impl Capsules {
             rule,
             on_read,
         })
+    }
+
+    /// Refuses a program that could not decide now. The rule pins no image: the program's active image decides.
+    async fn check_placement(self: &Arc<Self>, program: String) -> Result<()> {
+        let view = self.realm.view(Freshness::Linearizable).await?;
+        self.realm.check_switched("placement", &view).await?;
+        let this = Arc::clone(self);
+        blocking(move || this.placement_image(&view, &program))
+            .await
+            .map(drop)
+            .map_err(|error| Error { message: format!("placement: {}", error.message), ..error })
     }
 
     /// `text` itself, or a path of the capsule whose UUID `text` is.

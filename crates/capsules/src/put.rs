@@ -1,13 +1,14 @@
 //! The first step of a write: a node takes the bytes and seals a record.
 
 use crate::{
-    Body, Capsules, Change, Content, Rule, WHOLE,
+    Announced, Body, Capsules, Change, Content, Rule, WHOLE,
     access::{self, PUT_RAW, need},
     chunk::Packing,
+    decide::Plan,
     derive::Digest,
     keys::Keys,
     limits::{METADATA_BYTES_MAX, TYPE_BYTES_MAX},
-    path,
+    mount, path,
     record::{Details, Record},
     tasks::timed,
 };
@@ -66,9 +67,11 @@ pub(crate) struct Target {
     pub(crate) rule: Rule,
     /// Whether the bytes have passed the `on-write` transforms already.
     pub(crate) is_raw: bool,
+    pub(crate) announced: Announced,
 }
 
 impl Target {
+    /// The packing that the policy asks for.
     pub(crate) fn packing(&self) -> Packing {
         Packing::of(&self.rule.policy)
     }
@@ -97,6 +100,7 @@ pub struct Received {
     pub(crate) content: Content,
     /// If transforms ran: BLAKE3 of their input, and MD5 of their output.
     transformed: Option<(String, String)>,
+    plan: Option<Plan>,
 }
 
 impl Received {
@@ -117,16 +121,18 @@ impl Received {
             }
             _ => (etag_of(&hash), None),
         };
+        let (plan, new_id) = (self.plan.as_ref(), uuid::Builder::from_random_bytes(rand::random()));
         let details = Details {
-            id: uuid::Builder::from_random_bytes(rand::random()).into_uuid(),
+            id: plan.map_or(new_id.into_uuid(), |plan| plan.id),
             hash,
             etag,
             content_type,
             metadata: attributes.metadata,
             modified_us: now_us(),
-            is_encrypted: self.target.packing().encrypts(),
+            is_encrypted: plan.map_or(self.target.packing(), |plan| plan.packing).encrypts(),
             written_by: self.target.rule.writer(),
             sent,
+            placed: plan.map(|plan| plan.placed.clone()),
         };
         Record { links: self.content.links.clone(), details }
     }
@@ -144,7 +150,24 @@ impl Capsules {
         raw: bool,
         body: Body,
     ) -> Result<Received> {
-        self.store_for(self.target(context, path, raw).await?, timed(body)).await
+        self.receive_announced(context, path, raw, Announced::default(), body).await
+    }
+
+    /// As [`receive`](Self::receive), for a sender that has described the bytes in advance.
+    ///
+    /// # Errors
+    /// As [`receive`](Self::receive); `invalid` for the attributes.
+    pub async fn receive_announced(
+        self: &Arc<Self>,
+        context: &Context,
+        path: &str,
+        raw: bool,
+        announced: Announced,
+        body: Body,
+    ) -> Result<Received> {
+        announced.attributes.check()?;
+        let target = Target { announced, ..self.target(context, path, raw).await? };
+        self.store_for(target, timed(body)).await
     }
 
     /// Stores a part of a later put at `path`. No transform runs.
@@ -155,13 +178,15 @@ impl Capsules {
         self: &Arc<Self>,
         context: &Context,
         path: &str,
+        announced: Announced,
         body: Body,
     ) -> Result<Content> {
-        let target = self.target(context, path, false).await?;
+        let mut target = Target { announced, ..self.target(context, path, false).await? };
         // Bytes that a transform has yet to redact never lie in the clear.
-        let packing =
-            if target.transforms() { Packing::of(&Policy::default()) } else { target.packing() };
-        self.store.write(target.keys, packing, timed(body)).await
+        if target.transforms() {
+            target.rule.policy = Policy::default();
+        }
+        Ok(self.store_placed(&target, timed(body)).await?.0)
     }
 
     /// The bytes of a part. A put of these bytes shares most chunks with the part.
@@ -202,7 +227,9 @@ impl Capsules {
         let (view, keys) = self.keyring.provide().await?;
         self.store.check_is_known()?;
         let find = move || {
-            let target = Target { rule: Rule::of(&view, &path)?, path, keys, is_raw };
+            mount::check_is_writable(&view, &path)?;
+            let (rule, announced) = (Rule::of(&view, &path)?, Announced::default());
+            let target = Target { path, keys, rule, is_raw, announced };
             if target.transforms() {
                 target.rule.check_trust(&view)?;
             }
@@ -225,10 +252,11 @@ impl Capsules {
             let chain = self.chain(&target.rule, Trigger::OnWrite).await?;
             body = made.watch(self.run(&chain, Trigger::OnWrite, sent.watch(body)).await?);
         }
-        let content = self.store.write(Arc::clone(&target.keys), target.packing(), body).await?;
+        let (content, plan) = self.store_placed(&target, body).await?;
         Ok(Received {
             target,
             content,
+            plan,
             transformed: digests.map(|(sent, made)| (sent.hex(), made.hex())),
         })
     }

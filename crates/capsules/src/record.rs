@@ -2,14 +2,16 @@
 //!
 //! The links lie in the clear. The details are encrypted, and bound to the path and the links: that is the seal.
 
-use crate::{chunk::Link, json, keys::Keys};
-use althing_protocol::Result;
+use crate::{chunk::Link, decide::Placed, json, keys::Keys};
+use althing_protocol::{
+    Result,
+    capsules::{clear_part, split},
+};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use uuid::Uuid;
 
-/// No UTF-8 text begins so. The last byte is the version.
-const MAGIC: &[u8] = b"\xffcapsule\x01";
+pub use althing_protocol::capsules::claimed_size;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Record {
@@ -32,6 +34,9 @@ pub(crate) struct Details {
     pub(crate) written_by: Option<String>,
     /// If transforms ran: BLAKE3 and ETag of the bytes that the client sent.
     pub(crate) sent: Option<(String, String)>,
+    /// The decision of a placement program at the put. None stands for the default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) placed: Option<Placed>,
 }
 
 impl Record {
@@ -41,8 +46,7 @@ impl Record {
 
     /// The value for `path`.
     pub(crate) fn seal(&self, keys: &Keys, path: &str) -> Result<Vec<u8>> {
-        let count = (self.links.len() as u32).to_le_bytes();
-        let clear = [MAGIC, &count, &Link::encode_all(&self.links)].concat();
+        let clear = clear_part(&self.links);
         let sealed =
             keys.seal(&[&clear, path.as_bytes()].concat(), &json::encode(&self.details))?;
         Ok([clear, sealed].concat())
@@ -60,18 +64,6 @@ impl Record {
     pub(crate) fn claimed_links(value: &[u8]) -> Option<Vec<Link>> {
         split(value).map(|(links, _)| links)
     }
-}
-
-/// If `value` looks like a record, the size of its capsule. The seal is not checked, so no key is needed.
-pub fn claimed_size(value: &[u8]) -> Option<u64> {
-    Record::claimed_links(value)?.iter().try_fold(0_u64, |sum, link| sum.checked_add(link.size))
-}
-
-fn split(value: &[u8]) -> Option<(Vec<Link>, &[u8])> {
-    let (count, rest) = value.strip_prefix(MAGIC)?.split_first_chunk()?;
-    let length = (u32::from_le_bytes(*count) as usize).checked_mul(Link::BYTES)?;
-    let (links, sealed) = rest.split_at_checked(length)?;
-    Some((Link::decode_all(links)?, sealed))
 }
 
 #[cfg(test)]

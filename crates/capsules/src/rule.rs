@@ -45,7 +45,7 @@ impl Rule {
 
     /// No transform runs on a pinned module, so modules cannot form a cycle. The mark of a folder has no bytes.
     pub(crate) fn applies_to(path: &str) -> bool {
-        !path::is_reserved(path) && !path.ends_with('/')
+        althing_protocol::capsules::has_policy(path)
     }
 
     pub(crate) fn transforms(&self, trigger: Trigger) -> Vec<Transform> {

@@ -33,14 +33,11 @@ impl Bulk for Capsules {
 impl Capsules {
     async fn answer(self: &Arc<Self>, line: &mut Line) -> Result<()> {
         match line.hear().await? {
-            Request::Keep => self.store.serve_keep(line).await,
-            Request::Fetch { name } => {
-                let chunk = self.store.shelf.get(name.parse()?).await?;
-                line.send(chunk.unwrap_or_default().into()).await
-            }
+            Request::Parts(request) => self.store.serve(line, request).await,
             Request::Run { path, index, result, range } => {
                 self.serve_run(line, path, index, &result, range).await
             }
+            Request::Care(question) => self.serve_care(line, question).await,
             Request::Witness => self.serve_witness(line).await,
             Request::Collect => line.say(&self.collect().await?).await,
             Request::Verify { prefix } => line.say(&self.verify(&prefix, None).await?).await,

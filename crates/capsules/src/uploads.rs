@@ -4,7 +4,7 @@
 //! `on-write` transform cannot be saved.
 
 use crate::{
-    Body, Capsules, Received, access,
+    Announced, Body, Capsules, Received, access,
     limits::{IDLE_MAX, SCRATCH_BYTES_MAX, STALL_MAX, UPLOADS_EACH_MAX, UPLOADS_MAX},
     path,
     put::Target,
@@ -166,7 +166,7 @@ fn taken_over(id: &UploadId) -> Error {
 
 impl Capsules {
     /// Adds `body` to an upload at `offset`, and gives the next offset. Offset 0 begins the upload anew; only there
-    /// does `raw` count. If `body` breaks, the bytes before the break stay.
+    /// do `raw` and `announced` count. If `body` breaks, the bytes before the break stay.
     ///
     /// # Errors
     /// `conflict` for another offset than the node's; those of [`receive`](Self::receive).
@@ -175,11 +175,15 @@ impl Capsules {
         context: &Context,
         id: &UploadId,
         raw: bool,
+        announced: Announced,
         mut offset: u64,
         body: Body,
     ) -> Result<u64> {
+        announced.attributes.check()?;
         match offset {
-            0 => self.begin(id, self.target(context, &id.path, raw).await?)?,
+            0 => {
+                self.begin(id, Target { announced, ..self.target(context, &id.path, raw).await? })?
+            }
             _ => access::allow_preparing(context, "put", &id.path).await?,
         }
         let ((pieces, put), mut body) = (self.uploads.at(id, offset)?, timed(body));

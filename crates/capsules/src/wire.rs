@@ -17,14 +17,14 @@ const PEER: &str = "other node";
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum Request {
-    /// Store and flush the chunks that follow.
-    Keep,
-    /// Send a chunk, or an empty frame.
-    Fetch { name: String },
+    /// Keep, send or check copies and shards of chunks.
+    Parts(crate::store::PartRequest),
     /// Send a range of the result of a capsule's transforms, as the state at entry `index` has them.
     Run { path: String, index: u64, result: String, range: Range<u64> },
     /// Take part in the sender's collection.
     Witness,
+    /// Answer a question about repairs.
+    Care(crate::care::Question),
     /// Delete your unused chunks.
     Collect,
     /// Read your chunks of the capsules under a prefix.

@@ -17,6 +17,8 @@ use tokio::time::{Instant, sleep, timeout};
 
 /// The answer to a part of an upload, in bytes.
 const ANSWER_BYTES_MAX: usize = 4 << 10;
+/// One announced value in an address. A node takes 16 KiB for the head of a request.
+const ANNOUNCED_BYTES_MAX: usize = 6 << 10;
 /// For the next bytes of a download. A transform may read a whole capsule before it gives a byte.
 const BYTES_WAIT: Duration = Duration::from_secs(10 * 60);
 /// For the reason why a download broke off.
@@ -35,12 +37,24 @@ pub struct Upload {
     pub name: String,
     /// Whether the `on-write` transforms are left out.
     pub raw: bool,
+    /// Parameters of the first request.
+    announced: String,
 }
 
 impl Upload {
     /// An upload with a name like no other.
     pub fn new(path: &str, raw: bool) -> Self {
-        Self { path: path.to_owned(), name: format!("{:032x}", rand::random::<u128>()), raw }
+        let name = format!("{:032x}", rand::random::<u128>());
+        Self { path: path.to_owned(), name, raw, announced: String::new() }
+    }
+
+    /// Tells the placement program the `size`, the `type` or the `metadata` before the first byte. If the address
+    /// has no room for the value, the program decides without it.
+    pub fn announce(&mut self, name: &str, value: &str) {
+        let parameter = format!("&{name}={}", encoded(value));
+        if parameter.len() <= ANNOUNCED_BYTES_MAX {
+            self.announced += &parameter;
+        }
     }
 }
 
@@ -106,7 +120,8 @@ impl Client {
         pieces: impl Stream<Item = Result<Bytes>>,
     ) -> Result<u64> {
         let (address, name) = (address(&upload.path, upload.raw), encoded(&upload.name));
-        let address = format!("{address}&upload={name}&offset={offset}");
+        let announced = if offset == 0 { upload.announced.as_str() } else { "" };
+        let address = format!("{address}&upload={name}&offset={offset}{announced}");
         let answer = self.endpoint.put(&address, pieces).await?.all(ANSWER_BYTES_MAX).await?;
         offset_in(serde_json::from_slice(&answer))
     }

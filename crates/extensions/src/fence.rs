@@ -3,7 +3,7 @@
 //! The lists name the things that are allowed. So a method that is added to `sys` later stays closed.
 
 use althing_capsules::path::{RESERVED, SCRATCH};
-use althing_protocol::{ACTOR, Error, Need, Result, SYS, decode, is_prefix, jobs, v1};
+use althing_protocol::{ACTOR, Error, Need, Result, SYS, capsules, decode, is_prefix, jobs, v1};
 use v1::op::Op;
 
 /// The program in grants for the things that one node does.
@@ -68,10 +68,15 @@ pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<Need>> {
             let key = decode::<v1::CompareAndSwap>(ARGS, args)?.key;
             vec![at("put", key.clone()), at("get", key)]
         }
-        (SYS, "txn") => {
+        (SYS, "txn" | capsules::WRITE) => {
             let v1::Txn { conditions, success, failure } = decode(ARGS, args)?;
             let conditions = conditions.into_iter().map(|condition| at("get", condition.key));
             success.into_iter().chain(failure).filter_map(of_op).chain(conditions).collect()
+        }
+        (SYS, capsules::CALL) => {
+            // The machine refuses an inner instruction that calls no contract.
+            let inner = decode::<v1::CapsulesCall>(ARGS, args)?.instruction.unwrap_or_default();
+            vec![Need::new(inner.program_id, inner.method)]
         }
         (SYS, jobs::REQUEST) => {
             let spec = decode::<v1::JobRequest>(ARGS, args)?.spec.unwrap_or_default();
@@ -84,4 +89,27 @@ pub(crate) fn needs(instruction: &v1::Instruction) -> Result<Vec<Need>> {
         (ACTOR, _) => Vec::new(),
         _ => vec![Need::new(program_id, method)],
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn passes(instruction: &v1::Instruction) -> bool {
+        needs(instruction).is_ok_and(|needs| needs.iter().all(|need| check(need).is_ok()))
+    }
+
+    #[test]
+    fn the_methods_for_capsules_open_no_more_than_their_contents() {
+        let call = |program, method| {
+            capsules::call(v1::Instruction::new(program, method, Vec::new()), Vec::new())
+        };
+        let delete = |key: &str| {
+            let op = v1::Op { op: Some(Op::Delete(v1::Delete { key: key.into() })) };
+            capsules::write(&v1::Txn { success: vec![op], ..v1::Txn::default() })
+        };
+        assert!(passes(&call("wc", "count")) && passes(&delete("/zfs/photos/a.jpg")));
+        assert!(!passes(&call(SYS, "grant")) && !passes(&delete("/.althing/mounts/zfs")));
+        assert!(check(&Need::new(SYS, althing_capsules::GET_KEYS).at("/")).is_err());
+    }
 }

@@ -11,9 +11,10 @@ use crate::{
     replica::{Ran, Work, position},
 };
 use althing_log::{Committed, Halt, SnapshotFile};
-use althing_machine::EntryAt;
+use althing_machine::{self as machine, EntryAt};
 use althing_protocol::{Batch, decode, limits, next_entry_chain, next_result_chain, v1, verify};
 use althing_state::{Applied, Tip, snapshot};
+use bytes::Bytes;
 use prost::Message;
 use std::{
     fs::File,
@@ -53,6 +54,7 @@ impl Shared {
 /// The apply thread. Runs until the log is gone; then hands the rest to the flusher.
 pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
     core.images.apply_is_here();
+    core.contents.apply_is_here();
     loop {
         let next = work.recv_timeout(IDLE_TICK);
         let Ok(mut held) = shared.0.lock() else {
@@ -144,7 +146,7 @@ impl Applier {
         }
         self.core.flusher.wait_idle().map_err(Halt)?;
         let meta = [(COPIED, &at.to_le_bytes()[..])];
-        match &self.core.light {
+        match self.core.light.get() {
             None => self.tip.replace(open()?, &meta),
             Some(light) => self.tip.replace_with(open()?, &meta, |key| light.keeps_stored(key)),
         }
@@ -221,16 +223,9 @@ impl Applier {
         }
         self.core.images.kept.applies(committed.index);
         let at = EntryAt { index: committed.index, entry: &entry, is_verified };
-        let ran = match &self.core.light {
-            None => self.core.machine.apply(self.tip.view(), at),
-            Some(light) => light.apply(&self.tip.view(), at, bytes).and_then(|mut told| {
-                self.core.machine.follow_switch(&self.tip.view(), &entry, &mut told)?;
-                Ok(told)
-            }),
-        };
-        let ran = ran.map_err(|e| halt("stopped", &e))?;
+        let ran = self.run(at, bytes).map_err(|e| halt("stopped", &e))?;
         if let Some(v1::entry::Kind::Checkpoint(checkpoint)) = &entry.kind
-            && self.core.light.is_none()
+            && self.core.light.get().is_none()
         {
             self.compare(checkpoint)?;
         }
@@ -255,6 +250,24 @@ impl Applier {
         Ok(Some(Ran { outcomes: ran.result.outcomes }))
     }
 
+    /// Runs an entry. A light observer is told the result instead.
+    fn run(&self, at: EntryAt<'_>, bytes: &Bytes) -> Result<machine::Applied, machine::Halt> {
+        let core = &self.core;
+        let light = match core.light.get() {
+            Some(light) => light,
+            None => match core.machine.apply(self.tip.view(), at) {
+                Ok(ran) => return Ok(ran),
+                Err(halt) => {
+                    let refusal = core.contents.waits.refusal().filter(|_| core.observes());
+                    core.go_light(at.index, refusal.ok_or(halt)?)?
+                }
+            },
+        };
+        let mut told = light.apply(core, &self.tip.view(), at, bytes)?;
+        core.machine.follow_switch(&self.tip.view(), at.entry, &mut told)?;
+        Ok(told)
+    }
+
     /// Whether the entry has a good signature, or needs none. Otherwise the machine names the fault in the outcome.
     fn is_verified(&self, index: u64, entry: &v1::Entry) -> bool {
         let Some(v1::entry::Kind::Signed(signed)) = &entry.kind else { return true };
@@ -265,7 +278,7 @@ impl Applier {
             || self.checked.has(index)
             || signed.envelope.as_ref().is_some_and(|envelope| {
                 self.core.verified.take(index, envelope)
-                    || (self.core.light.is_none() && is_good(envelope))
+                    || (self.core.light.get().is_none() && is_good(envelope))
             })
     }
 

@@ -52,6 +52,8 @@ pub(crate) struct Arrival {
     pub(crate) envelope: v1::Envelope,
     pub(crate) batch: Batch,
     pub(crate) origin: Origin,
+    /// The capsules and the key that a quorum has for the batch.
+    pub(crate) prepared: Option<v1::Prepared>,
     pub(crate) answer: Answer,
     pub(crate) permits: [OwnedSemaphorePermit; 2],
 }
@@ -145,7 +147,8 @@ fn let_in(core: &Core, arrival: Arrival) -> Proposal {
     }
     core.verified.add(&arrival.envelope);
     let semantics = core.machine.semantics_field(&arrival.batch);
-    let signed = v1::Signed { envelope: Some(arrival.envelope), semantics };
+    let signed =
+        v1::Signed { envelope: Some(arrival.envelope), semantics, prepared: arrival.prepared };
     let entry = core.entry(v1::entry::Kind::Signed(signed));
     Proposal { entry, answer: Some(arrival.answer), _permits: Some(arrival.permits) }
 }
@@ -186,6 +189,7 @@ impl Core {
         }
         let permits = self.queue.enter(bytes)?;
         let batch = Batch::decode(&envelope)?;
+        let mut prepared = None;
         if self.is_prepared(&batch) {
             // What takes long, or others to ask, is done for those only who may have it.
             if origin.needs_check() {
@@ -195,10 +199,11 @@ impl Core {
                 return Ok(outcomes);
             }
             // Few come here: the future of all others need not be as large.
-            self.prepare(&batch).boxed().await?;
+            prepared = self.prepare(&batch).boxed().await?;
         }
         let (answer, outcomes) = oneshot::channel();
-        let arrival = Arrival { envelope, batch, origin: origin.clone(), answer, permits };
+        let arrival =
+            Arrival { envelope, batch, origin: origin.clone(), prepared, answer, permits };
         let arrivals = self.arrivals.get().ok_or_else(|| self.gone())?;
         arrivals.send(arrival).await.map_err(|_| self.gone())?;
         drop(arrivals);

@@ -48,7 +48,7 @@ impl Realm {
         index: u64,
         snapshot: Option<String>,
     ) -> Result<ShownExplanation> {
-        if self.core.light.is_some() {
+        if self.core.light.get().is_some() {
             return Err(Error::conflict(
                 "explain: this observer runs no entries; ask a member of the realm",
             ));
@@ -232,7 +232,8 @@ impl Replay {
                 store
             }
         };
-        let machine = Machine::new(core.id, Arc::new(OwnImages::new(realm)?), Vec::new());
+        let machine = Machine::new(core.id, Arc::new(OwnImages::new(realm)?), Vec::new())
+            .with_contents(Arc::clone(&core.contents) as _);
         Ok(Self { machine, tip: store.tip(), flusher: store.flusher() })
     }
 
@@ -317,6 +318,10 @@ impl OwnImages {
 }
 
 impl Images for OwnImages {
+    fn component(&self, hash: &Hash) -> Result<Vec<u8>, Halt> {
+        crate::images::component(&self.blobs, hash)
+    }
+
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>>, Halt> {
         let mut ready = self.ready.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(image) = ready.get(hash) {

@@ -208,19 +208,18 @@ impl NodeImages {
         Ok(self.status(hash))
     }
 
-    /// What the door asks before it proposes to stage an image. Waits until it is compiled.
+    /// An image that is on this node. Waits until it is compiled.
     ///
     /// # Errors
     /// `not-found` when it was not uploaded, or the sandbox's refusal.
-    pub(crate) fn check(&self, hash: &Hash) -> Result<()> {
+    pub(crate) fn here(&self, hash: &Hash) -> Result<Arc<Image>> {
         if self.find(hash).is_none() {
             self.check_present(hash)?;
         }
-        let loaded = self.load(hash, false).map_err(|halt| match self.shelf().is_closed {
+        self.load(hash, false).map_err(|halt| match self.shelf().is_closed {
             true => crate::halt::stopped("it is shutting down"),
             false => crate::halt::internal(halt),
-        });
-        loaded?.map(drop)
+        })?
     }
 
     fn check_present(&self, hash: &Hash) -> Result<()> {
@@ -324,6 +323,12 @@ fn missing(hash: &Hash, why: &str) -> Halt {
     Halt::new(format!("image {hash}: missing on this node{why}; upload it again, then restart"))
 }
 
+/// The bytes of an image that was compiled a moment ago.
+pub(crate) fn component(blobs: &Blobs, hash: &Hash) -> Result<Vec<u8>, Halt> {
+    let bytes = blobs.get(hash).map_err(|error| Halt::new(format!("image {hash}: {error}")))?;
+    bytes.ok_or_else(|| missing(hash, ""))
+}
+
 impl Owner for NodeImages {
     fn held(&self) -> Result<BTreeSet<Hash>> {
         Ok(self.kept.hashes())
@@ -337,6 +342,10 @@ impl Images for NodeImages {
             self.kept.note(hash);
         }
         self.load(hash, is_apply)
+    }
+
+    fn component(&self, hash: &Hash) -> Result<Vec<u8>, Halt> {
+        component(&self.blobs, hash)
     }
 }
 

@@ -3,7 +3,7 @@
 //! The results are in the chain of results, and the voters sign that chain. So a small machine without room for
 //! programs can still compare the results.
 
-use crate::{LogEntry, changed_keys, halt::internal};
+use crate::{LogEntry, changed_keys, halt::internal, realm::Core};
 use althing_machine::{
     Applied, EntryAt, Halt,
     sys::{Pair, decode_pair, encode_pair},
@@ -13,28 +13,43 @@ use althing_state::{Key, Store, View, Writes};
 use bytes::Bytes;
 use std::{
     collections::BTreeMap,
-    sync::{Condvar, Mutex, MutexGuard, PoisonError},
+    sync::{Mutex, MutexGuard, PoisonError},
 };
 
 /// Key of the store's local table: the prefixes of a light observer, with zeros between them.
 const LIGHT: &str = "light";
+/// Key of the store's local table: why a full observer became a light one.
+const WENT_LIGHT: &str = "went light";
+/// The keys that such an observer goes on keeping.
+const ALL_PATHS: &[u8] = b"/";
 
 /// The keys that a light observer keeps, and the results that it was told.
 pub(crate) struct Light {
     prefixes: Vec<Vec<u8>>,
-    told: Mutex<Told>,
-    news: Condvar,
-}
-
-#[derive(Default)]
-struct Told {
-    results: BTreeMap<u64, Vec<u8>>,
-    is_closed: bool,
+    /// Set if the observer was meant to run entries.
+    reason: Option<String>,
+    told: Mutex<BTreeMap<u64, Vec<u8>>>,
 }
 
 impl Light {
-    pub(crate) fn new(prefixes: Vec<Vec<u8>>) -> Self {
-        Self { prefixes, told: Mutex::default(), news: Condvar::new() }
+    /// None for a node that runs entries. `wanted` has the prefixes of the configuration.
+    ///
+    /// # Errors
+    /// `conflict` when the state has less than is to be kept from now on.
+    pub(crate) fn open(store: &Store, wanted: Option<Vec<Vec<u8>>>) -> Result<Option<Self>> {
+        if let Some(reason) = store.meta_get(WENT_LIGHT).map_err(internal)? {
+            return Ok(Some(Self::because(String::from_utf8_lossy(&reason).into())));
+        }
+        settle(store, wanted.as_deref())?;
+        Ok(wanted.map(|prefixes| Self { prefixes, reason: None, told: Mutex::default() }))
+    }
+
+    fn because(reason: String) -> Self {
+        Self { prefixes: vec![ALL_PATHS.into()], reason: Some(reason), told: Mutex::default() }
+    }
+
+    pub(crate) fn reason(&self) -> Option<&str> {
+        self.reason.as_deref()
     }
 
     pub(crate) fn prefixes(&self) -> &[Vec<u8>] {
@@ -46,17 +61,9 @@ impl Light {
         let mut told = self.lock();
         for record in records {
             if let Some(v1::log_record::Body::Entry(_)) = record.body {
-                told.results.insert(record.index, std::mem::take(&mut record.result));
+                told.insert(record.index, std::mem::take(&mut record.result));
             }
         }
-        drop(told);
-        self.news.notify_all();
-    }
-
-    /// Nobody tells anything any more.
-    pub(crate) fn close(&self) {
-        self.lock().is_closed = true;
-        self.news.notify_all();
     }
 
     /// Whether a key of a snapshot is to be kept.
@@ -74,12 +81,13 @@ impl Light {
     /// When the result says that an author did something which the author did not sign.
     pub(crate) fn apply(
         &self,
+        core: &Core,
         view: &View,
         at: EntryAt<'_>,
         bytes: &Bytes,
     ) -> Result<Applied, Halt> {
         let halt = |error: althing_protocol::Error| Halt::new(error.message);
-        let told = self.result(at.index)?;
+        let told = self.result(core, at.index)?;
         let result: v1::Result = decode("result", &told).map_err(halt)?;
         let did =
             |outcome: &v1::Outcome| matches!(outcome.result, Some(v1::outcome::Result::Output(_)));
@@ -109,24 +117,49 @@ impl Light {
         Ok(Applied { writes, result, timestamp_us, logs: Vec::new() })
     }
 
-    fn result(&self, index: u64) -> Result<Vec<u8>, Halt> {
-        let mut told = self.lock();
-        loop {
-            if let Some(result) = told.results.remove(&index) {
-                // Nobody asks for earlier ones.
-                told.results = told.results.split_off(&index);
-                return Ok(result);
-            }
-            if told.is_closed {
-                return Err(Halt::new("the node stops, and nobody tells results any more"));
-            }
-            told = self.news.wait(told).unwrap_or_else(PoisonError::into_inner);
+    /// Results come before their entries. They are missing after a crash, and when the observer has just gone light.
+    fn result(&self, core: &Core, index: u64) -> Result<Vec<u8>, Halt> {
+        let fetch = || async {
+            let fetch = core.fetch_results.get();
+            self.told(
+                &mut fetch.ok_or_else(|| internal("an observer without a guide"))?(index).await?,
+            );
+            self.take(index)
+                .ok_or_else(|| Error::unavailable("the other node has not run the entry"))
+        };
+        if let Some(result) = self.take(index) {
+            return Ok(result);
         }
+        let fetched = core.contents.patience().wait(&format!("the result of entry {index}"), fetch);
+        fetched.map_err(|error| Halt::new(error.message))
+    }
+
+    fn take(&self, index: u64) -> Option<Vec<u8>> {
+        let mut told = self.lock();
+        // Nobody asks for earlier ones.
+        while told.first_key_value().is_some_and(|(first, _)| *first < index) {
+            told.pop_first();
+        }
+        told.remove(&index)
     }
 
     // A value is whole at all times, so a panic elsewhere leaves nothing half done.
-    fn lock(&self) -> MutexGuard<'_, Told> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, Vec<u8>>> {
         self.told.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Core {
+    /// From entry `index` on, this observer runs no entry: it cannot get the realm keys.
+    pub(crate) fn go_light(&self, index: u64, refusal: &Error) -> Result<&Light, Halt> {
+        let reason = format!(
+            "entry {index} needs the realm keys, so this observer goes on as with --light; {}; then remove \
+             the data directory and run `althing observe` again",
+            refusal.message
+        );
+        self.store.meta_put(WENT_LIGHT, reason.as_bytes())?;
+        tracing::warn!("{reason}");
+        Ok(self.light.get_or_init(|| Light::because(reason)))
     }
 }
 
@@ -134,7 +167,7 @@ impl Light {
 ///
 /// # Errors
 /// `conflict` when the state has less than is to be kept from now on.
-pub(crate) fn settle(store: &Store, wanted: Option<&[Vec<u8>]>) -> Result<()> {
+fn settle(store: &Store, wanted: Option<&[Vec<u8>]>) -> Result<()> {
     let kept = store.meta_get(LIGHT).map_err(internal)?.filter(|kept| !kept.is_empty());
     let wanted = wanted.map(|prefixes| prefixes.join(&0));
     if kept == wanted {

@@ -31,6 +31,10 @@ pub type Guide = Box<dyn Fn() -> BoxFuture<'static, Result<u64>> + Send + Sync>;
 pub type FetchImage =
     Box<dyn Fn(Hash, u64) -> BoxFuture<'static, Result<(u64, Bytes)>> + Send + Sync>;
 
+/// Fetches some records with their results, from an entry on.
+pub type FetchResults =
+    Box<dyn Fn(u64) -> BoxFuture<'static, Result<Vec<v1::LogRecord>>> + Send + Sync>;
+
 impl Realm {
     /// Makes a directory to observe the realm that begins with `genesis`.
     ///
@@ -48,7 +52,7 @@ impl Realm {
 
     /// The keys that this node keeps, by their prefixes, if it runs nothing; none if it has everything.
     pub fn keeps(&self) -> Option<&[Vec<u8>]> {
-        self.core.light.as_ref().map(Light::prefixes)
+        self.core.light.get().map(Light::prefixes)
     }
 
     /// The bytes whose hash is the realm's id.
@@ -105,7 +109,7 @@ impl Realm {
     /// # Errors
     /// `unavailable` when the log has stopped.
     pub fn next_entry(&self) -> Result<u64> {
-        if self.core.light.is_some() {
+        if self.core.light.get().is_some() {
             // The log has the entries since then, and nobody has their results.
             let applied = self.core.store.view().applied().clone();
             return Ok(if applied.membership.is_empty() { 0 } else { applied.index + 1 });
@@ -113,12 +117,13 @@ impl Realm {
         Ok(self.log.last()?.map_or(0, |last| last + 1))
     }
 
-    /// Takes entries from the log of a member; returns when they are on disk.
+    /// Takes entries from the log of a member; returns when they are on disk. `has_results` says whether the member
+    /// was asked for the results.
     ///
     /// # Errors
     /// `conflict` when they do not follow the entries here.
-    pub async fn follow(&self, mut decided: Vec<v1::LogRecord>) -> Result<()> {
-        if let Some(light) = &self.core.light {
+    pub async fn follow(&self, mut decided: Vec<v1::LogRecord>, has_results: bool) -> Result<()> {
+        if let Some(light) = self.core.light.get().filter(|_| has_results) {
             light.told(&mut decided);
         }
         let record = |decided: v1::LogRecord| Record {
@@ -229,8 +234,9 @@ impl Realm {
 
 impl Opening {
     /// Tells an observer how to read on, before it reads anything.
-    pub fn observes_by(&self, guide: Guide, fetch: FetchImage) {
+    pub fn observes_by(&self, guide: Guide, fetch: FetchImage, results: FetchResults) {
         let core = &self.0.core;
+        core.fetch_results.set(results).ok();
         core.cluster.guide.set(guide).ok();
         let (blobs, runtime) = (Arc::clone(&core.blobs), tokio::runtime::Handle::current());
         let claims = Arc::clone(&core.images.claims);

@@ -1,11 +1,14 @@
-//! The work before a proposal that needs more than the state: images, and the answers of other nodes.
+//! The work before a proposal that needs more than the state: images, capsules, and the answers of other nodes.
 //!
 //! Native programs name their [`Prerequisite`]s. This module meets them, and knows no program or method.
 
 use crate::{halt::internal, realm::Core};
 use althing_machine::Prerequisite;
-use althing_protocol::{Batch, Error, Hash, Kind, Result};
-use std::{collections::BTreeSet, sync::Arc};
+use althing_protocol::{Batch, Error, Hash, Kind, Result, v1};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 impl Core {
     /// Whether `batch` must pass [`prepare`](Self::prepare). Reads no state.
@@ -14,14 +17,15 @@ impl Core {
     }
 
     /// Meets the prerequisites of `batch`. That can take long, so the caller checks the signature and
-    /// admits the batch first.
+    /// admits the batch first. If a contract may open capsules, gives their list for the entry.
     ///
     /// # Errors
     /// The reason why a prerequisite cannot be met.
-    pub(crate) async fn prepare(self: &Arc<Self>, batch: &Batch) -> Result<()> {
+    pub(crate) async fn prepare(self: &Arc<Self>, batch: &Batch) -> Result<Option<v1::Prepared>> {
         let prerequisites =
             self.machine.prerequisites(&self.store.view(), batch).map_err(internal)??;
         let mut without_vote = BTreeSet::new();
+        let mut capsules: Option<BTreeMap<_, _>> = None;
         for prerequisite in prerequisites {
             match prerequisite {
                 Prerequisite::ImageHere(image) => self.make_ready(&image).await?,
@@ -30,12 +34,20 @@ impl Core {
                 Prerequisite::QuorumWithout(member) => {
                     without_vote.insert(member);
                 }
+                Prerequisite::RealmKeyOnQuorum => _ = capsules.get_or_insert_default(),
+                Prerequisite::CapsuleOnQuorum(capsule) => {
+                    capsules.get_or_insert_default().insert(capsule.id, capsule);
+                }
             }
         }
-        if without_vote.is_empty() {
-            return Ok(());
+        let prepared = match capsules {
+            Some(capsules) => Some(self.quorum_reads(capsules.into_values().collect()).await?),
+            None => None,
+        };
+        if !without_vote.is_empty() {
+            self.check_votes_without(&without_vote)?;
         }
-        self.check_votes_without(&without_vote)
+        Ok(prepared)
     }
 
     /// An image is fetched from another node if it is not here, verified and compiled, where it holds
@@ -50,8 +62,18 @@ impl Core {
         let check = move || {
             // Housekeeping leaves it alone until the entry is applied, and long after.
             core.blobs.touch(&hash).map_err(Error::from)?;
-            core.images.check(&hash)
+            core.images.here(&hash)
         };
-        tokio::task::spawn_blocking(check).await.map_err(internal)?
+        let image = tokio::task::spawn_blocking(check).await.map_err(internal)??;
+        let view = self.store.view();
+        if image.semantics_min() <= view.semantics().map_err(internal)? {
+            return Ok(());
+        }
+        // The refusal of apply has the words of the old number, which knows no switch.
+        let thing = match image.kind() {
+            althing_sandbox::Kind::Placement => format!("image {hash}, a placement program"),
+            _ => format!("image {hash}, which imports `capsules`"),
+        };
+        self.check_switched(&thing, &view).await
     }
 }

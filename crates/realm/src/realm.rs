@@ -1,7 +1,7 @@
 //! The handle of a running realm, and what its threads share.
 
 use crate::{
-    Founding, Options,
+    FetchResults, Founding, Options,
     authors::Authors,
     cluster::Cluster,
     disk::Disk,
@@ -19,6 +19,7 @@ use crate::{
     replica::{LogReplica, RealmLog},
     start::Parts,
     status::Counters,
+    supply::NodeContents,
     transfer::Outbox,
     uploads::Uploads,
     verifier::Verified,
@@ -36,7 +37,7 @@ use std::{
     fmt, fs,
     path::{Path, PathBuf},
     sync::{
-        Arc, Mutex, PoisonError, RwLock,
+        Arc, Mutex, OnceLock, PoisonError, RwLock,
         atomic::{AtomicBool, AtomicU64},
     },
     thread::JoinHandle,
@@ -78,8 +79,11 @@ pub(crate) struct Core {
     pub(crate) blobs: Arc<Blobs>,
     pub(crate) logs: Logs,
     pub(crate) verified: Verified,
-    /// Of an observer that runs no entry.
-    pub(crate) light: Option<Light>,
+    /// Of an observer that runs no entry. A full observer becomes one if it lacks the realm keys.
+    pub(crate) light: OnceLock<Light>,
+    pub(crate) contents: Arc<NodeContents>,
+    /// Of an observer: how it learns results that it was not told.
+    pub(crate) fetch_results: OnceLock<FetchResults>,
     pub(crate) stop: Stop,
     pub(crate) queue: Queue,
     pub(crate) queries: Queries,
@@ -286,9 +290,7 @@ impl Realm {
         // Apply and queries may wait for an image that is nowhere; nothing else would wake them. What
         // apply does not run any more is in the log.
         self.core.images.close();
-        if let Some(light) = &self.core.light {
-            light.close();
-        }
+        self.core.contents.waits.close();
         for query in running.queries {
             join(query).await?;
         }

@@ -6,7 +6,7 @@ use crate::{
     realm::{Core, state_path},
 };
 use althing_blobs::Blobs;
-use althing_machine::{adoption_writes, sys::decode_pair};
+use althing_machine::{adoption_writes, capsules::held_in_row, sys::decode_pair};
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result, SYS, realm_id};
 use althing_state::{View, snapshot};
 use schemars::JsonSchema;
@@ -84,7 +84,8 @@ impl Realm {
         drop(self.core.saving.write());
     }
 
-    /// Hands each key of `sys` in a snapshot to `take`, with its value.
+    /// Hands each key of `sys` in a snapshot to `take`, with its value. A held capsule comes as its first path
+    /// and its record.
     ///
     /// # Errors
     /// When the file cannot be read, or is damaged.
@@ -94,6 +95,8 @@ impl Realm {
                 && let Ok(pair) = decode_pair(stored)
             {
                 take(key.key(), pair.value);
+            } else if let Some(held) = held_in_row(key.keyspace(), stored) {
+                take(held.path.as_bytes(), &held.record);
             }
         });
         read.map_err(|error| broken(file, &error))

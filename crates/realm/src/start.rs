@@ -12,7 +12,7 @@ use crate::{
     housekeeping::{self, Queue, images_in_use},
     identity,
     images::{KeptImages, NodeImages},
-    light::{self, Light},
+    light::Light,
     log_clock::LogClock,
     logs::Logs,
     proposer::{self, Proposal},
@@ -21,6 +21,7 @@ use crate::{
     replica::{LogReplica, RealmLog},
     snapshot,
     status::Counters,
+    supply::NodeContents,
     transfer::Outbox,
     verifier::{self, Verified},
 };
@@ -37,10 +38,11 @@ use std::{
     collections::BTreeSet,
     path::Path,
     sync::{
-        Arc, Mutex, PoisonError,
+        Arc, Mutex, OnceLock, PoisonError,
         atomic::{AtomicBool, AtomicU64, Ordering},
     },
     thread::{self, JoinHandle},
+    time::Duration,
 };
 use tokio::sync::{Semaphore, mpsc, watch};
 
@@ -79,7 +81,10 @@ impl Parts {
         let blobs = Arc::new(Blobs::open(dir.join("blobs")).map_err(Error::from)?);
         let kept = KeptImages::open(&store)?;
         let images = Arc::new(NodeImages::new(Arc::clone(&blobs), engine(&options)?, kept));
-        let machine = Machine::new(id, Arc::clone(&images) as _, Vec::new());
+        let contents =
+            Arc::new(NodeContents::new(Duration::from_millis(options.query_deadline_ms)));
+        let machine = Machine::new(id, Arc::clone(&images) as _, Vec::new())
+            .with_contents(Arc::clone(&contents) as _);
         let view = store.view();
         images.kept.look(view.applied().index, &images_in_use(&machine, &view)?, 0);
         images.start(images_to_run(&machine, &store)?)?;
@@ -87,8 +92,7 @@ impl Parts {
         cluster::meet_elsewhere(&store, &machine, &options.meet)?;
         let cluster =
             Cluster::open(id, &store, &machine, options.identity.clone(), Arc::clone(&outbox))?;
-        let light = options.light.clone().filter(|_| cluster.observes());
-        light::settle(&store, light.as_deref())?;
+        let light = Light::open(&store, options.light.clone().filter(|_| cluster.observes()))?;
         let log = LogConfig {
             flush_wait_us: options.log_flush_wait_us,
             ..LogConfig::new(dir.join("log"), cluster.me)
@@ -114,7 +118,9 @@ impl Parts {
             blobs,
             logs: Logs::default(),
             verified: Verified::default(),
-            light: light.map(Light::new),
+            light: light.map_or_else(OnceLock::new, OnceLock::from),
+            contents,
+            fetch_results: OnceLock::new(),
             stop: Stop::default(),
             saving: Default::default(),
             explaining: Arc::new(Semaphore::new(1)),

@@ -79,6 +79,9 @@ pub struct Status {
     pub stopped: Option<String>,
     /// What this node waits for before it can do all its work. Null if it waits for nothing.
     pub waits_for: Option<String>,
+    /// Of an observer that was meant to run entries: why it no longer does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub went_light: Option<String>,
     /// This node's number among the members.
     pub member: u64,
     /// This node's role: `voter`, `learner` or `observer`, or `none` until the leader has added it.
@@ -206,6 +209,7 @@ impl Realm {
             semantics: view.semantics().map_err(crate::halt::internal)?,
             stopped: self.stopped(),
             waits_for: core.waits_for(&standing),
+            went_light: core.light.get().and_then(|light| light.reason()).map(str::to_owned),
             member: core.cluster.me,
             role: core.role(&standing).to_owned(),
             leads: standing.leads,

@@ -1,15 +1,15 @@
-//! Names the switch to a client that asks a realm at semantics 1 for jobs or leases.
+//! Names the switch to a client that asks a realm at semantics 1 for something newer.
 //!
 //! The machine's refusal belongs to number 1 and never changes. So the node that the client asked
 //! replaces the words, after the door has refused. No outcome and no other node sees them.
 
-use crate::{Realm, cluster::left_behind, halt::internal};
+use crate::{Realm, cluster::left_behind, halt::internal, realm::Core};
 use althing_protocol::{Error, Kind, Result};
 use althing_state::View;
 use futures::FutureExt;
 
 /// The families of methods of `sys` that begin at [`SINCE`].
-const FAMILIES: [&str; 2] = ["jobs", "leases"];
+const FAMILIES: [&str; 3] = ["capsules", "jobs", "leases"];
 const SINCE: u32 = 2;
 
 impl Realm {
@@ -18,21 +18,7 @@ impl Realm {
     /// # Errors
     /// `conflict`, with the command for the switch and the members that cannot follow.
     pub async fn check_switched(&self, family: &str, view: &View) -> Result<()> {
-        // The table is cached, so this check seldom reads the disk.
-        let number = self.core.machine.grants(view).map_err(internal)?.semantics();
-        if number >= SINCE {
-            return Ok(());
-        }
-        let members = self.core.semantics_of_members().boxed().await.unwrap_or_default();
-        let ready = match left_behind(&members, SINCE, false) {
-            Ok(_) if members.is_empty() => "`althing semantics` shows the members that can".into(),
-            Ok(_) => "all members can switch".into(),
-            Err(obstacles) => format!("not all members are ready for {}", obstacles.message),
-        };
-        Err(Error::conflict(format!(
-            "{family}: this realm runs semantics {number}; `althing semantics {SINCE}` switches it; \
-             {ready}"
-        )))
+        self.core.check_switched(family, view).await
     }
 
     /// Passes `answer` on, unless the door refused a method that the switch would bring.
@@ -41,6 +27,27 @@ impl Realm {
             self.check_switched(family, &self.core.store.view()).await?;
         }
         answer
+    }
+}
+
+impl Core {
+    /// As [`Realm::check_switched`], for any `thing`.
+    pub(crate) async fn check_switched(&self, thing: &str, view: &View) -> Result<()> {
+        // The table is cached, so this check seldom reads the disk.
+        let number = self.machine.grants(view).map_err(internal)?.semantics();
+        if number >= SINCE {
+            return Ok(());
+        }
+        let members = self.semantics_of_members().boxed().await.unwrap_or_default();
+        let ready = match left_behind(&members, SINCE, false) {
+            Ok(_) if members.is_empty() => "`althing semantics` shows the members that can".into(),
+            Ok(_) => "all members can switch".into(),
+            Err(obstacles) => format!("not all members are ready for {}", obstacles.message),
+        };
+        Err(Error::conflict(format!(
+            "{thing}: this realm runs semantics {number}; `althing semantics {SINCE}` switches it; \
+             {ready}"
+        )))
     }
 }
 

@@ -11,7 +11,7 @@ use crate::{
     put,
     refusal::{Answer, Refusal, except},
 };
-use althing_capsules::{Attributes, Capsule, Selection};
+use althing_capsules::{Attributes, Capsule, Selection, mount};
 use althing_protocol::{Kind, Result};
 use futures::{StreamExt, stream};
 use s3s::{
@@ -37,11 +37,17 @@ async fn first(call: &Call, bucket: &str, after: Option<String>) -> Result<Optio
     Ok(listing.capsules.first().map(|found| found.show(&call.context)))
 }
 
+/// Whether a contract keeps the bucket. Such a bucket always exists, and has no mark.
+async fn is_mount(call: &Call, bucket: &str) -> Result<bool> {
+    let path = Place::of_bucket(bucket).path;
+    call.capsules.look(call.context.read, move |_, view| mount::is_mounted(view, &path)).await
+}
+
 /// Refuses a missing bucket. For a token that may not list the whole bucket, the bucket always seems to exist:
 /// clients ask before they put.
 pub(crate) async fn require(call: &Call, bucket: &str) -> Answer<()> {
     match except(Kind::Denied, first(call, bucket, None).await)? {
-        Some(None) => Err(Refusal::new(
+        Some(None) if !is_mount(call, bucket).await? => Err(Refusal::new(
             Code::NoSuchBucket,
             format!("bucket {bucket}: does not exist; create it, or put an object into it"),
         )),
@@ -57,7 +63,7 @@ pub(crate) async fn create(
     let bucket = request.input.bucket;
     let mark = Place::of_bucket(&bucket);
     let found = except(Kind::Denied, first(&call, &bucket, None).await)?.flatten();
-    if found.is_none_or(|capsule| capsule.path != mark.path) {
+    if found.is_none_or(|capsule| capsule.path != mark.path) && !is_mount(&call, &bucket).await? {
         let (attributes, empty) = (Attributes::default(), stream::empty().boxed());
         let (change, _) = put::store(&call, &mark, attributes, Payload::default(), empty).await?;
         call.capsules.commit(&call.context, change).await?;
@@ -122,8 +128,10 @@ pub(crate) async fn list(
     let (page, rest) = names.split_at(page_size(max_buckets)?.min(names.len()));
     let mut buckets = Vec::new();
     for name in page {
-        let time =
-            first(&call, name, None).await?.as_ref().map_or_else(Timestamp::default, modified);
+        // A broken contract must not break the list of all buckets.
+        let is_asked = !is_mount(&call, name).await?;
+        let found = if is_asked { first(&call, name, None).await? } else { None };
+        let time = found.as_ref().map_or_else(Timestamp::default, modified);
         buckets.push(Bucket {
             name: Some((*name).into()),
             creation_date: Some(time),

@@ -144,6 +144,11 @@ impl Payload {
         Ok((Self::new(&request.headers, request.trailing_headers.clone())?, backlog.drain(decoded)))
     }
 
+    /// The length that the client has named.
+    pub(crate) fn claimed_length(&self) -> Option<u64> {
+        self.state().claimed_length
+    }
+
     /// Computes this checksum too.
     pub(crate) fn compute(&self, algorithm: Algorithm) {
         algorithm.enable(&mut self.state().hasher);

@@ -8,7 +8,7 @@ use crate::{
     place::Place,
     refusal::Answer,
 };
-use althing_capsules::{Attributes, Body, Change};
+use althing_capsules::{Announced, Attributes, Body, Change};
 use s3s::{
     S3Request,
     dto::{ETag, PutObjectInput, PutObjectOutput},
@@ -38,8 +38,10 @@ pub(crate) async fn store(
     body: Body,
 ) -> Answer<(Change, Digests)> {
     let Call { capsules, context, .. } = call;
+    let (size, body) = (payload.claimed_length(), payload.watch(body));
+    let announced = Announced { size, attributes: attributes.clone(), upload: None };
     let received =
-        capsules.receive(context, &place.path, place.is_raw, payload.watch(body)).await?;
+        capsules.receive_announced(context, &place.path, place.is_raw, announced, body).await?;
     let digests = payload.verify()?;
     attributes.etag.get_or_insert_with(|| digests.etag());
     Ok((capsules.seal(context, &received, attributes).await?, digests))

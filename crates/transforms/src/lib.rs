@@ -13,12 +13,14 @@ mod clock;
 mod compile;
 mod guest;
 mod pipe;
+mod placement;
 mod policy;
 mod stage;
 mod verification;
 
 pub use chain::{Body, Chain};
 pub use compile::Transforms;
+pub use placement::Placement;
 pub use policy::{Compression, Encryption, Policy, Resources, Transform, Trigger};
 pub use verification::{Verification, sha256};
 
@@ -40,6 +42,8 @@ pub mod limits {
     pub const TRANSFORMS_MAX: usize = 16;
     /// Arguments of a transform, as JSON, in bytes.
     pub const ARGS_BYTES_MAX: usize = 64 << 10;
+    /// Names and values of the arguments of a placement program, in bytes.
+    pub const PLACEMENT_ARGS_BYTES_MAX: usize = 1 << 10;
     /// A transform's module, in bytes.
     pub const IMAGE_BYTES_MAX: u64 = 64 << 20;
     /// All memories of a transform together, in pages of 64 KiB: 256 MiB.

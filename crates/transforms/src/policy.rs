@@ -1,7 +1,7 @@
 //! A policy, as its author writes it.
 
 use crate::{
-    Verification,
+    Placement, Verification,
     limits::{ARGS_BYTES_MAX, MEMORY_PAGES_MAX, TRANSFORMS_MAX},
 };
 use althing_protocol::{Error, Result};
@@ -28,6 +28,9 @@ pub struct Policy {
     pub dedupe: bool,
     /// Whether each transform needs the signature of a trusted publisher.
     pub require_signature: bool,
+    /// The program that decides where capsules lie. Without one, up to 3 nodes have copies.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub placement: Option<Placement>,
 }
 
 impl Default for Policy {
@@ -38,6 +41,7 @@ impl Default for Policy {
             encryption: Encryption::default(),
             dedupe: true,
             require_signature: false,
+            placement: None,
         }
     }
 }
@@ -158,7 +162,7 @@ impl Policy {
                 )));
             }
         }
-        Ok(())
+        self.placement.as_ref().map_or(Ok(()), Placement::check)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Finding the entry that a caller means, and changing it beside other writers.
 
 use crate::{entry::Loaded, ids::Ids};
-use althing_capsules::{Capsules, Change, path};
+use althing_capsules::{Capsules, Change, mount, path};
 use althing_operations::{Context, Need};
 use althing_protocol::{Error, Kind, Result, SYS};
 use althing_realm::{Freshness, View, kv};
@@ -64,6 +64,7 @@ impl Tree {
     ) -> Result<T> {
         let Place { path, id } = place.clone();
         let seen = self.capsules.look(read, move |capsules, view| {
+            mount::check_may_have_entry(view, &path)?;
             let entry = Loaded::at(capsules, view, &path)?;
             let entry = entry.filter(|entry| id.is_none_or(|id| id == entry.head.id));
             look(capsules, view, entry.ok_or_else(|| missing(&path))?)
@@ -107,6 +108,7 @@ impl Place {
     /// This path, if it is free. Else, with `renames`, a free one of `a-2.txt`, `a-3.txt`, ... Blocks.
     pub(crate) fn free(&self, view: &View, renames: bool) -> Result<String> {
         let path = &self.path;
+        mount::check_may_have_entry(view, path)?;
         if kv::get(view, path)?.is_none() {
             return Ok(path.clone());
         }

@@ -7,7 +7,7 @@ use crate::{
     owner,
     tree::need,
 };
-use althing_capsules::{Capsules, attached, path};
+use althing_capsules::{Capsules, attached, mount, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{View, kv};
@@ -52,6 +52,7 @@ impl Walk {
         if !(1..=PAGE_ITEMS_MAX).contains(&limit) {
             return Err(Error::invalid(format!("limit {limit}: use 1 to {PAGE_ITEMS_MAX}")));
         }
+        mount::check_may_have_entry(view, &self.folder)?;
         let may_list =
             |path: &&str| context.authority.allow(&context.caller, &need("list", path)).is_ok();
         let mut start = self.behind(self.after.as_deref().unwrap_or_default().max(&self.folder));

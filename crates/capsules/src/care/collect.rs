@@ -2,7 +2,7 @@
 //!
 //! The order of the steps makes this safe beside puts; `docs/internals/capsules.md` says why.
 
-use super::saved;
+use super::{known::each_value, saved};
 use crate::{
     Capsules,
     chunk::Link,
@@ -11,12 +11,11 @@ use crate::{
     wire::{Line, Request},
 };
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{Freshness, View, blocking, kv};
+use althing_realm::{Freshness, View, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::{HashMap, HashSet},
-    ops::ControlFlow,
     sync::Arc,
 };
 
@@ -41,14 +40,21 @@ impl Capsules {
         let here = self.store.shelf.list().await?;
         let placement = self.fresh_placement().await?;
         let (unused, unrecorded) =
-            self.unused(&placement, here.iter().map(|(name, _)| *name).collect()).await?;
+            self.unused(&placement, here.iter().map(|(part, _)| part.name).collect()).await?;
         if self.fresh_placement().await? != placement {
             return Err(Error::unavailable("gc: the members have changed meanwhile; run it again"));
         }
+        for (part, _) in here.iter().filter(|(part, _)| unused.contains(&part.name)) {
+            self.store.shelf.remove(*part).await?;
+        }
+        // A part may also be surplus because the last capsule that needed it here is gone.
+        let recorded =
+            here.iter().map(|(part, _)| *part).filter(|part| !unrecorded.contains(&part.name));
+        let surplus: HashSet<_> = self.shed(recorded.collect()).await?.into_iter().collect();
         let mut collected = Collected::default();
-        for (name, bytes) in here {
-            if unused.contains(&name) || self.is_surplus(&placement, name).await? {
-                self.store.shelf.remove(name).await?;
+        for (part, bytes) in here {
+            let name = part.name;
+            if unused.contains(&name) || surplus.contains(&part) {
                 self.store.counters.freed_bytes.add(bytes);
                 collected.freed_chunks += 1;
                 collected.freed_bytes += bytes;
@@ -104,7 +110,11 @@ impl Capsules {
     }
 
     /// Removes from `names` the chunks that `links` lead to. Gives the lists that no member has.
-    async fn strike(&self, names: &mut HashSet<Hash>, links: HashSet<Link>) -> Result<Vec<Hash>> {
+    pub(super) async fn strike(
+        &self,
+        names: &mut HashSet<Hash>,
+        links: HashSet<Link>,
+    ) -> Result<Vec<Hash>> {
         let mut lost = Vec::new();
         for link in links {
             names.remove(&link.name);
@@ -145,19 +155,6 @@ impl Capsules {
         line.say(&()).await?;
         line.send_list(Link::encode_all(&Vec::from_iter(links))).await
     }
-
-    /// A former keeper lets go of a chunk once each keeper has shown a whole copy.
-    async fn is_surplus(&self, placement: &Placement, name: Hash) -> Result<bool> {
-        if placement.keepers.is_empty() || placement.keepers.contains(&self.realm.me()) {
-            return Ok(false);
-        }
-        for &keeper in &placement.keepers {
-            if self.store.fetch_from(keeper, name).await?.is_none() {
-                return Ok(false);
-            }
-        }
-        Ok(self.fresh_placement().await? == *placement)
-    }
 }
 
 /// The records of one state.
@@ -174,16 +171,16 @@ struct Recorded {
 fn recorded(capsules: &Capsules, view: &View) -> Result<Recorded> {
     let mut recorded = Recorded { index: view.applied().index, ..Recorded::default() };
     let keys = capsules.keyring.get(view)?;
-    kv::each(view, "/", None, |key, stored| {
-        let links = Record::claimed_links(&stored.value).unwrap_or_default();
-        let is_sealed = |keys| Record::open(keys, &key, &stored.value) != Ok(None);
+    each_value(view, |path, value| {
+        let links = Record::claimed_links(value).unwrap_or_default();
+        let is_sealed = |keys| Record::open(keys, path, value) != Ok(None);
         if links.iter().any(|link| link.is_list) && keys.as_deref().is_some_and(is_sealed) {
             recorded
                 .owners
-                .extend(links.iter().map(|link| (link.name, String::from_utf8_lossy(&key).into())));
+                .extend(links.iter().map(|link| (link.name, String::from_utf8_lossy(path).into())));
         }
         recorded.links.extend(links);
-        Ok(ControlFlow::Continue(()))
+        Ok(())
     })?;
     Ok(recorded)
 }

@@ -1,36 +1,107 @@
 //! The work that keeps capsules whole while nobody asks.
 //!
 //! ```text
-//!   backlog   fetches the chunks that this node lacks, and measures results
-//!   verify    reads all chunks, and replaces damaged ones
-//!   collect   deletes chunks that nothing needs
-//!   saved     the capsules in snapshots
-//!   report    says how the store is
+//!   all nodes    fill      obtains the parts that the layouts give this node
+//!                surplus   deletes the parts that they give other members
+//!                collect   deletes chunks that nothing needs; saved: the capsules in snapshots
+//!                verify    reads all parts, and replaces damaged ones
+//!                space     free space; reads: the reads of a day
+//!   the leader   fleet     writes down the members that are gone
+//!                review    decides again, and begins moves; step: whether data moves now
+//!                settle    records the end of moves
+//!                backlog   measures results
+//!   state        row       the layout in force; census, queue, known: all capsules, and their work
+//!   reports      judge     makes the health of the realm out of each member's standing
+//!                report    says how this node's store is
 //! ```
 
+mod ask;
 mod backlog;
+mod census;
 mod collect;
+mod fill;
+mod fleet;
+mod health;
+mod judge;
+mod known;
+mod queue;
+mod reads;
 mod report;
+mod review;
+mod row;
 mod saved;
+mod settle;
+mod space;
+mod standing;
+mod step;
+mod surplus;
 mod verify;
 
+pub(crate) use ask::Question;
+pub(crate) use census::{Census, Name};
 pub use collect::Collected;
+use fleet::Fleet;
+pub use health::{Affected, Drained, Health, MemberHealth, Presence, State, Warning};
+pub(crate) use known::{each_held, halted};
 pub use report::Report;
+pub(crate) use row::Row;
 pub use saved::incomplete;
 pub use verify::Checked;
 
-use crate::{Capsules, store::write_whole};
+use crate::{Capsules, Options, store::write_whole, tasks::lock};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking};
-use std::{sync::Arc, time::Duration};
-use tokio::time::{Instant, sleep, sleep_until};
+use std::{
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::{
+    sync::Semaphore,
+    time::{Instant, sleep, sleep_until},
+};
+use uuid::Uuid;
 
 /// Between two looks for new work.
 const LOOK: Duration = Duration::from_millis(500);
 /// After a failure, the pause doubles up to this many times its usual length.
-const BACKOFF_MAX: u32 = 60;
+const BACKOFF_MAX: u32 = 16;
+/// Between two looks for chunks that were lost.
+const LOST_LOOK: Duration = Duration::from_secs(5);
 /// Between two looks at the schedules.
 const SCHEDULE_LOOK: Duration = Duration::from_secs(60);
+
+/// The state of the work on one node. A start makes all of it anew.
+pub(crate) struct Care {
+    obtains: Semaphore,
+    /// Repairs, moves and their checks share one rate limit.
+    pace: Pace,
+    progress: Mutex<fill::Progress>,
+    surplus: surplus::Surplus,
+    reviews: Mutex<review::Reviews>,
+    /// The last move that the leader has looked at.
+    settled_up_to: Mutex<Option<Uuid>>,
+    reads: Mutex<reads::Reads>,
+    births: Mutex<space::Births>,
+}
+
+impl Care {
+    pub(crate) fn new(options: &Options) -> Self {
+        Self {
+            obtains: Semaphore::new(fill::OBTAINS_MAX),
+            pace: Pace::new(options.background_bytes_per_second),
+            progress: Mutex::default(),
+            surplus: surplus::Surplus::default(),
+            reviews: Mutex::default(),
+            settled_up_to: Mutex::default(),
+            reads: Mutex::default(),
+            births: Mutex::default(),
+        }
+    }
+
+    fn basis(&self) -> Arc<review::Basis> {
+        Arc::clone(&lock(&self.reviews).basis)
+    }
+}
 
 pub(crate) fn start(capsules: &Arc<Capsules>) {
     repeat(capsules, "sharing the realm keys", LOOK, |this| async move {
@@ -38,7 +109,16 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
         this.pending.expire();
         this.keyring.share().await
     });
-    repeat(capsules, "fetching chunks", LOOK, Capsules::fill);
+    repeat(capsules, "looking for chunks", LOOK, Capsules::check_backlog);
+    repeat(capsules, "fetching chunks", LOOK, Capsules::obtain_backlog);
+    repeat(capsules, "looking for lost chunks", LOST_LOOK, Capsules::look_for_lost);
+    repeat(capsules, "deleting the surplus", LOOK, Capsules::shed_backlog);
+    repeat(capsules, "watching the disk", LOOK, Capsules::watch_disk);
+    repeat(capsules, "watching the members", LOOK, Capsules::watch_members);
+    // One task writes all rows, so no two of its transactions get in each other's way.
+    repeat(capsules, "deciding on layouts", LOOK, |this| async move {
+        Arc::clone(&this).review().await.and(this.settle().await)
+    });
     repeat(capsules, "measuring results", LOOK, Capsules::measure_backlog);
     repeat(capsules, "collecting unused chunks", SCHEDULE_LOOK, |this| async move {
         this.if_due("collected", this.options.collect_every, this.collect()).await
@@ -105,18 +185,23 @@ impl Capsules {
 /// Holds work to a number of bytes per second.
 struct Pace {
     bytes_per_second: Option<u64>,
-    free_at: Instant,
+    free_at: Mutex<Instant>,
 }
 
 impl Pace {
     fn new(bytes_per_second: Option<u64>) -> Self {
-        Self { bytes_per_second, free_at: Instant::now() }
+        Self { bytes_per_second, free_at: Mutex::new(Instant::now()) }
     }
 
-    async fn spend(&mut self, bytes: u64) {
+    /// The time that the work took counts towards the pause, so the work reaches the rate.
+    async fn spend(&self, bytes: u64) {
         let Some(rate) = self.bytes_per_second else { return };
-        self.free_at =
-            Instant::now().max(self.free_at + Duration::from_secs_f64(bytes as f64 / rate as f64));
-        sleep_until(self.free_at).await;
+        let until = {
+            let mut free_at = lock(&self.free_at);
+            *free_at =
+                Instant::now().max(*free_at + Duration::from_secs_f64(bytes as f64 / rate as f64));
+            *free_at
+        };
+        sleep_until(until).await;
     }
 }

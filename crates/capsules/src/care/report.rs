@@ -1,8 +1,10 @@
 //! The state of one node's store, for people and metrics.
 
-use crate::Capsules;
+use super::{State, halted, judge};
+use crate::{Capsules, Layout};
+use althing_machine::capsules::{holdings, mounts};
 use althing_protocol::{Kind, Result};
-use althing_realm::Freshness;
+use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -10,18 +12,36 @@ use std::sync::Arc;
 /// The state of the capsules on one node.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Report {
-    /// Paths in the realm that hold a capsule.
+    /// Paths in the realm that hold a capsule. In a mount, each capsule counts once.
     pub paths: u64,
     /// The sum of their sizes, before compression and dedupe.
     pub bytes: u64,
-    /// Whether this node keeps a copy of all chunks.
+    /// Whether this node is a keeper: it has a copy of each capsule that no placement program has placed.
     pub keeps: bool,
+    /// Capsules of which a placement program has given this node copies or shards.
+    #[serde(default)]
+    pub placed: u64,
     /// Capsules whose chunks this node has yet to look for, and to fetch. At 0, its copy is complete.
     pub to_fill: u64,
     /// Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes.
     pub to_measure: u64,
     /// Capsules in which this node found a chunk that no node has.
     pub damaged: u64,
+    /// Capsules that lack copies or shards because members are gone, and that no repair makes whole.
+    #[serde(default)]
+    pub degraded: u64,
+    /// Capsules that cannot be read because members are gone.
+    #[serde(default)]
+    pub lost: u64,
+    /// Capsules on their way to another layout.
+    #[serde(default)]
+    pub moving: u64,
+    /// Bytes of capsules that this node has yet to obtain or to read back.
+    #[serde(default)]
+    pub left_bytes: u64,
+    /// Copies and shards that this node has yet to delete.
+    #[serde(default)]
+    pub surplus: u64,
     /// Uploads that run, or wait to be resumed.
     pub uploads: u64,
     /// Bytes in the cache of results.
@@ -53,19 +73,37 @@ impl Capsules {
             let keys = keys.ok().flatten().map_or(0, |keys| keys.all().len() as u64);
             let needs_rotation = keys > 0 && this.keyring.needs_rotation(view)?;
             let (free_bytes, full) =
-                (this.store.shelf.disk.free_bytes(), keeps && this.store.shelf.is_full());
-            let index = this.catalog.index();
+                (this.store.shelf.disk.free_bytes(), this.store.shelf.is_full());
+            let (mounted, index) = (mounted(view)?, this.catalog.index());
+            let census = &index.census;
+            let count = |state: State| {
+                let is_there = |member| census.fleet.is_there(member);
+                let tally = census.tally.iter();
+                let found = tally
+                    .filter(|(shape, _)| judge::state(&census.fleet, shape, &is_there) == state);
+                found.map(|(_, count)| count).sum()
+            };
+            let is_here = |layout: &Layout| layout.members.contains(&this.realm.me());
+            let here =
+                census.tally.iter().filter(|(shape, _)| shape.layout.as_ref().is_some_and(is_here));
+            let placed = here.map(|(_, count)| count).sum();
             Ok(Report {
-                paths: index.totals.0,
-                bytes: index.totals.1,
+                paths: index.totals.0 + mounted.0,
+                bytes: index.totals.1.saturating_add(mounted.1),
                 keeps,
-                to_fill: index.to_fill.len() as u64,
+                placed,
+                to_fill: census.to_check.len() + census.to_obtain.len(),
                 to_measure: if this.realm.leads() { index.to_measure.len() as u64 } else { 0 },
-                damaged: index.damaged.len() as u64,
+                damaged: census.damaged.len() as u64,
+                degraded: count(State::Degraded),
+                lost: count(State::Lost),
+                moving: census.moving.len(),
+                left_bytes: census.to_obtain.iter().map(|(_, job)| job.left_bytes).sum(),
+                surplus: this.care.surplus.count(),
                 uploads: this.uploads.count() as u64,
                 cache_bytes: this.cache.bytes(),
                 free_bytes,
-                full,
+                full: full && (keeps || placed > 0),
                 keys,
                 needs_import,
                 needs_rotation,
@@ -81,4 +119,14 @@ impl Capsules {
         // A node that has not noted the capsules must not say that it lacks none.
         if report.needs_import { Ok(report) } else { noted.map(|()| report) }
     }
+}
+
+/// Number and bytes of the capsules in mounts. They have no keys, so the catalog does not count them.
+fn mounted(view: &View) -> Result<(u64, u64)> {
+    let mut sum = (0, 0_u64);
+    for mount in mounts(view).map_err(halted)? {
+        let held = holdings(view, &mount.program).map_err(halted)?;
+        sum = (sum.0 + held.capsules, sum.1.saturating_add(held.bytes));
+    }
+    Ok(sum)
 }

@@ -4,7 +4,7 @@ use crate::{
     Options,
     chunk::{self, Link},
     record::Record,
-    store::{Shelf, found},
+    store::{Part, Shelf, found},
 };
 use althing_protocol::{Error, Result};
 use althing_realm::{Realm, blocking};
@@ -71,6 +71,7 @@ async fn has_all(shelf: &Shelf, links: Vec<Link>) -> Result<bool> {
         };
         leaves.extend(more);
     }
-    let names = leaves.iter().map(|leaf| leaf.name).collect();
-    Ok(shelf.lacking(names).await?.is_empty())
+    // No member has two shards of one stripe, so only a copy gives a chunk without the other members.
+    let copies = leaves.iter().map(|leaf| Part::copy(leaf.name)).collect();
+    Ok(shelf.lacking(copies).await?.is_empty())
 }

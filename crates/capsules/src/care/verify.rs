@@ -1,7 +1,11 @@
-//! Reads this node's chunks against their names. A scrub is the same work at a slow pace.
+//! Reads this node's copies and shards against their hashes. A scrub is the same work at a slow pace.
 
-use super::Pace;
-use crate::{Capsules, limits::PATHS_SHOWN_MAX};
+use super::{
+    Pace,
+    fill::{Provided, Survey},
+    known::Known,
+};
+use crate::{Capsules, limits::PATHS_SHOWN_MAX, store::Part};
 use althing_protocol::{Hash, Result};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
@@ -27,8 +31,8 @@ pub struct Checked {
 struct Pass {
     checked: Checked,
     pace: Pace,
-    /// Whether each chunk so far is whole. Capsules share chunks.
-    seen: HashMap<Hash, bool>,
+    /// Whether each part so far is whole. Capsules share chunks.
+    seen: HashMap<Part, bool>,
 }
 
 impl Capsules {
@@ -38,42 +42,62 @@ impl Capsules {
         bytes_per_second: Option<u64>,
     ) -> Result<Checked> {
         self.catch_up(Freshness::Linearizable).await?;
-        let paths =
-            if self.store.is_keeper()? { self.catalog.index().under(prefix) } else { Vec::new() };
+        let ids = self.catalog.index().census.under(prefix);
         let mut pass = Pass {
             checked: Checked::default(),
             pace: Pace::new(bytes_per_second),
             seen: HashMap::new(),
         };
-        for path in paths {
-            let Some(found) = self.current(&path).await? else { continue };
-            let _hold = self.store.ledger.hold(&found.record.links);
-            let mut is_whole = true;
-            for link in found.record.links {
-                is_whole &= self.check(link.name, &mut pass).await?;
-                for leaf in self.store.leaves(link).await?.unwrap_or_default() {
-                    is_whole &= self.check(leaf.name, &mut pass).await?;
+        let mut outcome = Ok(());
+        for id in ids {
+            let Some(known) = self.known(vec![id]).await?.pop() else { continue };
+            let is_here = known.layout.members.contains(&self.realm.me());
+            let Some((path, _)) = known.records.first().filter(|_| is_here) else { continue };
+            // A capsule that cannot be mended now holds up no other one.
+            match self.verify_one(&known, &mut pass).await {
+                Ok(lost) => {
+                    self.catalog.index().census.set_damaged(id, lost);
+                    pass.checked.damaged += u64::from(lost.is_some());
+                    if lost.is_some() && pass.checked.damaged_paths.len() < PATHS_SHOWN_MAX {
+                        pass.checked.damaged_paths.push(path.to_string());
+                    }
+                }
+                Err(error) => {
+                    self.catalog.index().census.doubt(id);
+                    outcome = Err(error);
                 }
             }
-            self.catalog.index().set_damaged(&path, !is_whole);
-            pass.checked.damaged += u64::from(!is_whole);
-            if !is_whole && pass.checked.damaged_paths.len() < PATHS_SHOWN_MAX {
-                pass.checked.damaged_paths.push(found.path);
-            }
         }
-        Ok(pass.checked)
+        pass.checked.damaged_paths.sort_unstable();
+        outcome.map(|()| pass.checked)
     }
 
-    /// Whether this node has a whole copy of the chunk afterwards.
-    async fn check(&self, name: Hash, pass: &mut Pass) -> Result<bool> {
-        if let Some(is_whole) = pass.seen.get(&name) {
+    /// Gives a chunk that no member has.
+    async fn verify_one(&self, known: &Known, pass: &mut Pass) -> Result<Option<Hash>> {
+        let _hold = self.store.ledger.hold(&known.links());
+        let Survey { wanted, mut lost, .. } = self.survey(known).await?;
+        for (part, _) in wanted {
+            if !self.check(part, pass).await? {
+                lost = Some(part.name);
+            }
+        }
+        Ok(lost)
+    }
+
+    /// Whether `part` is whole on this node afterwards.
+    async fn check(&self, part: Part, pass: &mut Pass) -> Result<bool> {
+        if let Some(is_whole) = pass.seen.get(&part) {
             return Ok(*is_whole);
         }
-        let bytes = match self.store.shelf.get(name).await {
-            Ok(Some(stored)) => Some(stored.len() as u64),
-            _ => self.store.mend(name).await?.inspect(|_| pass.checked.mended += 1),
+        let bytes = match self.provide(part, true).await? {
+            Provided::Was(bytes) => Some(bytes),
+            Provided::Mended(bytes) => {
+                pass.checked.mended += 1;
+                Some(bytes)
+            }
+            Provided::Lost => None,
         };
-        pass.seen.insert(name, bytes.is_some());
+        pass.seen.insert(part, bytes.is_some());
         pass.checked.chunks += 1;
         pass.checked.bytes += bytes.unwrap_or(0);
         pass.pace.spend(bytes.unwrap_or(0)).await;

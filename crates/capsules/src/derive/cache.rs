@@ -29,8 +29,12 @@ use std::{
 use tempfile::TempPath;
 use tokio::sync::watch;
 
-const PACKING: Packing =
-    Packing { compression: Compression::None, encryption: Encryption::Aes256Gcm, dedupe: false };
+const PACKING: Packing = Packing {
+    compression: Compression::None,
+    encryption: Encryption::Aes256Gcm,
+    dedupe: false,
+    is_exact: false,
+};
 /// Pieces of a chain that one block takes, if they are there at once.
 const BLOCK_PIECES_MAX: usize = 16;
 /// A small block counts as this many bytes, which bounds the number of blocks in memory.

@@ -35,8 +35,9 @@ impl Capsules {
     pub(crate) async fn bytes(self: &Arc<Self>, found: &Found, range: Range<u64>) -> Result<Body> {
         let Some(result) = found.result else { return Ok(self.original(found, range)) };
         found.trust.clone()?;
-        if !self.store.is_keeper()? {
-            for keeper in self.store.placement()?.keepers {
+        let keepers = self.keepers_of(found).await?;
+        if !keepers.contains(&self.realm.me()) {
+            for keeper in keepers {
                 match self.derive_at(keeper, found, result, range.clone()).await {
                     // The keeper is away, or has a newer capsule. At worst, the chunks come here.
                     Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Conflict) => {}
@@ -45,6 +46,18 @@ impl Capsules {
             }
         }
         Ok(self.derive(found, result, range))
+    }
+
+    /// The members that have a copy or a shard of each chunk of `found`, those that answer first.
+    async fn keepers_of(self: &Arc<Self>, found: &Found) -> Result<Vec<u64>> {
+        let record = found.record.clone();
+        let in_force = self.look(Freshness::Local, move |this, view| this.placed(view, &record));
+        let mut keepers = match in_force.await?.placed.and_then(|placed| placed.layout) {
+            Some(layout) => layout.members,
+            None => self.store.placement()?.keepers,
+        };
+        keepers.sort_by_cached_key(|keeper| self.store.pulses.is_suspect(*keeper));
+        Ok(keepers)
     }
 
     /// Has a keeper run the transforms, so that only their result travels.
@@ -62,8 +75,9 @@ impl Capsules {
             result: result.to_string(),
             range,
         };
-        let line = self.store.ask(keeper, &request).await?;
-        let frames = stream::try_unfold(line, |mut line| async move {
+        let line = self.store.ask(keeper, &request).await;
+        self.store.pulses.note(keeper, &line);
+        let frames = stream::try_unfold(line?, |mut line| async move {
             Ok(line.next().await?.map(|frame| (frame, line)))
         });
         started(self.lend(place, frames.boxed())).await

@@ -71,7 +71,7 @@ impl Keyring {
         )
     }
 
-    fn members(&self) -> Result<Vec<PublicKey>> {
+    pub(crate) fn members(&self) -> Result<Vec<PublicKey>> {
         self.realm.members()?.iter().map(|member| member.key.as_slice().try_into()).collect()
     }
 

@@ -1,12 +1,14 @@
 //! The realm keys, and encryption with them.
 //!
-//! No realm key encrypts anything itself. Each message has a random salt, and a key that is derived with the salt.
+//! No realm key encrypts anything itself. Each message has its own salt, and a key that is derived with the salt.
 //! So no key is used twice, and the nonce can be constant.
 
 mod keyring;
+mod known;
 mod wrapped;
 
 pub(crate) use keyring::Keyring;
+pub(crate) use known::Known;
 
 use althing_protocol::{Error, Hash, Result};
 use data_encoding::HEXLOWER;
@@ -63,11 +65,32 @@ pub(crate) struct Keys {
     held: Vec<Secret>,
     /// Ids of the realm's keys that no import has brought back.
     lost: Vec<String>,
+    /// If set, salts come from this seed and the message, so that all nodes make the same bytes.
+    seed: Option<Hash>,
 }
 
 impl Keys {
     pub(crate) fn of(secret: Secret) -> Self {
-        Self { held: vec![secret], lost: Vec::new() }
+        Self { held: vec![secret], lost: Vec::new(), seed: None }
+    }
+
+    /// Only the key `id`, with salts that follow from `seed`. None if that key is not here.
+    pub(crate) fn seeded(&self, id: &[u8], seed: Hash) -> Option<Self> {
+        let secret = self.held.iter().find(|secret| secret.id == id)?;
+        Some(Self { seed: Some(seed), ..Self::of(secret.clone()) })
+    }
+
+    /// The id of the key that encrypts.
+    pub(crate) fn newest_id(&self) -> Vec<u8> {
+        self.newest().id.to_vec()
+    }
+
+    /// With a seed, the message counts too: a leader that repeats a seed must not make two messages share a key.
+    pub(crate) fn salt<const N: usize>(&self, context: &[u8], plain: &[u8]) -> [u8; N] {
+        let Some(seed) = self.seed else { return rand::random() };
+        let message = [seed.0, Hash::of(context).0, Hash::of(plain).0];
+        let hash = self.newest().hash("salt", message.as_flattened());
+        std::array::from_fn(|at| hash.0[at])
     }
 
     pub(crate) fn all(&self) -> &[Secret] {
@@ -94,7 +117,7 @@ impl Keys {
         let (secret, start) = (self.newest(), out.len());
         out.reserve_exact(LABEL_BYTES + plain.len() + TAG_BYTES);
         out.extend(secret.id);
-        out.extend(rand::random::<[u8; SALT_BYTES]>());
+        out.extend(self.salt::<SALT_BYTES>(context, plain));
         out.extend_from_slice(plain);
         let (label, text) = out[start..].split_at_mut(LABEL_BYTES);
         let cipher = secret.cipher(algorithm, label)?;

@@ -80,7 +80,7 @@ impl Wrapped {
 
     /// Those of `secrets` that are keys of this realm, each once, if there are any.
     pub(super) fn among(&self, secrets: impl Iterator<Item = Secret>) -> Option<Keys> {
-        let mut keys = Keys { held: Vec::new(), lost: self.ids.clone() };
+        let mut keys = Keys { held: Vec::new(), lost: self.ids.clone(), seed: None };
         for secret in secrets {
             let id = secret.id();
             if let Some(at) = keys.lost.iter().position(|lost| *lost == id) {

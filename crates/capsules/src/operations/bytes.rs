@@ -1,7 +1,7 @@
 //! The bytes of capsules in JSON, piece by piece: for callers without HTTP, such as extensions.
 
 use super::{capsule::Uploaded, on_sys, with};
-use crate::{Capsules, Found, UploadId, access::need, body_of, collect, path::rooted};
+use crate::{Announced, Capsules, Found, UploadId, access::need, body_of, collect, path::rooted};
 use althing_operations::{Context, Need, Operation, text};
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
@@ -109,5 +109,6 @@ async fn append(capsules: Arc<Capsules>, context: Context, input: AppendInput) -
     let id = UploadId::new(&context, &input.path, &input.upload)?;
     capsules.uploads.check_share(&id)?;
     let body = body_of(text::decode_base64("data", &input.data_base64)?);
-    Ok(Uploaded { offset: capsules.append(&context, &id, false, input.offset, body).await? })
+    let offset = capsules.append(&context, &id, false, Announced::default(), input.offset, body);
+    Ok(Uploaded { offset: offset.await? })
 }

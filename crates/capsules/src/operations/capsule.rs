@@ -113,6 +113,10 @@ async fn stat(capsules: Arc<Capsules>, context: Context, input: StatInput) -> Re
     let found =
         capsules.open(&context, &capsules.locate(&context, &input.path).await?, false).await?;
     let mut paths = capsules.paths_of(&context, found.record.details.id).await?;
+    // The catalog knows no path in a mount.
+    if let Err(at) = paths.binary_search(&found.path) {
+        paths.insert(at, found.path.clone());
+    }
     paths.truncate(PATHS_SHOWN_MAX);
     Ok(Stat { capsule: found.show(&context), paths })
 }

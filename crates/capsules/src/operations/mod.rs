@@ -6,6 +6,7 @@
 pub mod bytes;
 pub mod capsule;
 pub mod keys;
+pub mod placement;
 pub mod policy;
 pub mod store;
 pub mod trust;
@@ -23,6 +24,7 @@ pub fn all(capsules: &Arc<Capsules>) -> Vec<Operation> {
         bytes::operations,
         capsule::queries,
         capsule::actions,
+        placement::operations,
         policy::operations,
         trust::operations,
         keys::operations,

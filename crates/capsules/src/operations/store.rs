@@ -1,15 +1,23 @@
 //! Operations that ask the store of every member.
 
 use super::{Nothing, on_sys, with};
-use crate::{Capsules, Checked, Collected, Report, access::need, path, tasks::turn, wire::Request};
-use althing_operations::{Context, Operation};
-use althing_protocol::{Error, Result};
+use crate::{
+    Capsules, Checked, Collected, Drained, Health, Report,
+    access::{may, need},
+    path,
+    tasks::turn,
+    wire::Request,
+};
+use althing_operations::{Context, GrantNeeded, Need, Operation};
+use althing_protocol::{Error, Result, SYS};
 use futures::future::{join, join_all};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{sync::Arc, time::Duration};
 use tokio::time::timeout;
 
+/// The program in the grants for acts on one node.
+const NODE: &str = "node";
 /// A page must not wait long for a member that is off.
 const REPORT_WAIT: Duration = Duration::from_secs(3);
 
@@ -21,6 +29,24 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             on_sys("status"),
             |_: &Nothing| Ok(need("status", "")),
             with(capsules, status),
+        ),
+        Operation::query(
+            "query:capsule.health.v1",
+            "Says whether all capsules are whole, names those that are not, and gives the progress of repairs.",
+            on_sys("status"),
+            |_: &Nothing| Ok(need("status", "")),
+            with(capsules, health),
+        ),
+        Operation::local_action(
+            "action:capsule.drain.v1",
+            "Moves the data of a member to other members, for as long as it is called once a minute.",
+            GrantNeeded::new(NODE, "leave, or sys/member_remove for another member"),
+            |input: &DrainInput| {
+                Ok(input
+                    .member
+                    .map_or_else(|| Need::new(NODE, "leave"), |_| Need::new(SYS, "member_remove")))
+            },
+            with(capsules, drain),
         ),
         Operation::local_action(
             "action:capsule.verify.v1",
@@ -89,6 +115,37 @@ async fn ask_all<T: DeserializeOwned>(
 async fn status(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Answers<Report>> {
     let index = capsules.realm.view(context.read).await?.applied().index;
     ask_all(&capsules, &Request::Report { index }, REPORT_WAIT, capsules.report_at(index)).await
+}
+
+async fn health(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Health> {
+    let mut health = capsules.health(context.read).await?;
+    hide_paths(&context, &mut health);
+    Ok(health)
+}
+
+/// A path is shown only to a caller that may read there.
+fn hide_paths(context: &Context, health: &mut Health) {
+    for affected in [&mut health.degraded, &mut health.being_repaired, &mut health.lost] {
+        affected.paths.retain(|path| may(context, "get", path));
+    }
+    for warning in health.warnings.iter_mut().filter(|it| !may(context, "get", &it.path)) {
+        warning.path.clear();
+    }
+}
+
+/// The member whose membership is about to end.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct DrainInput {
+    /// The number of the member. Default: this node.
+    member: Option<u64>,
+}
+
+async fn drain(capsules: Arc<Capsules>, context: Context, input: DrainInput) -> Result<Drained> {
+    capsules.keyring.check_is_member()?;
+    let mut drained = capsules.drain(input.member.unwrap_or_else(|| capsules.realm.me())).await?;
+    hide_paths(&context, &mut drained.health);
+    Ok(drained)
 }
 
 /// The capsules to check.

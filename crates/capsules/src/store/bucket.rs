@@ -1,8 +1,9 @@
-//! Chunks as objects in a bucket of S3.
+//! Copies and shards as objects in a bucket of S3: `NAME` and `shards/NAME/FORM`.
 
-use super::Chunk;
-use crate::chunk::STORED_BYTES_MAX;
+use super::{PART_BYTES_MAX, Part};
+use crate::layout::Form;
 use althing_protocol::{Error, Hash, RealmId, Result};
+use bytes::Bytes;
 use futures::{TryStreamExt, future};
 use object_store::{
     ObjectStore, ObjectStoreExt, RetryConfig,
@@ -68,8 +69,19 @@ impl Bucket {
         })
     }
 
-    fn object(&self, name: &Hash) -> Path {
-        format!("{}/{name}", self.folder).into()
+    /// Some servers take a `+` in a key for a space, so a `-` stands for it.
+    fn object(&self, Part { name, form }: Part) -> Path {
+        match form {
+            Form::Copy => format!("{}/{name}", self.folder).into(),
+            Form::Shard { .. } => {
+                format!("{}/{}", self.shards_folder(name), form.to_string().replace('+', "-"))
+                    .into()
+            }
+        }
+    }
+
+    fn shards_folder(&self, name: Hash) -> String {
+        format!("{}/shards/{name}", self.folder)
     }
 
     fn failed(&self, error: &object_store::Error) -> Error {
@@ -86,39 +98,57 @@ impl Bucket {
         }
     }
 
-    pub(super) async fn put(&self, chunks: Vec<Chunk>) -> Result<()> {
-        let put = |chunk: Chunk| async move {
-            self.client.put(&self.object(&chunk.name), chunk.bytes.into()).await
+    pub(super) async fn put(&self, parts: Vec<(Part, Bytes)>) -> Result<()> {
+        let put = |(part, bytes): (Part, Bytes)| async move {
+            self.client.put(&self.object(part), bytes.into()).await
         };
-        future::try_join_all(chunks.into_iter().map(put))
+        future::try_join_all(parts.into_iter().map(put))
             .await
             .map(drop)
             .map_err(|error| self.failed(&error))
     }
 
-    pub(super) async fn get(&self, name: &Hash) -> Result<Option<Vec<u8>>> {
-        match self.found(self.client.get(&self.object(name)).await)? {
-            Some(object) if object.meta.size <= STORED_BYTES_MAX as u64 => {
+    pub(super) async fn get(&self, part: Part) -> Result<Option<Vec<u8>>> {
+        match self.found(self.client.get(&self.object(part)).await)? {
+            Some(object) if object.meta.size <= PART_BYTES_MAX as u64 => {
                 self.found(object.bytes().await.map(Vec::from))
             }
             _ => Ok(None),
         }
     }
 
-    pub(super) async fn has(&self, name: &Hash) -> Result<bool> {
-        Ok(self.found(self.client.head(&self.object(name)).await)?.is_some())
+    pub(super) async fn has(&self, part: Part) -> Result<bool> {
+        Ok(self.found(self.client.head(&self.object(part)).await)?.is_some())
     }
 
-    pub(super) async fn remove(&self, name: &Hash) -> Result<()> {
-        self.found(self.client.delete(&self.object(name)).await).map(drop)
+    pub(super) async fn forms(&self, name: Hash) -> Result<Vec<Form>> {
+        let shards = self.list_in(self.shards_folder(name));
+        let (has_copy, shards) = future::try_join(self.has(Part::copy(name)), shards).await?;
+        let shards = shards.into_iter().map(|(part, _)| part.form);
+        Ok(has_copy.then_some(Form::Copy).into_iter().chain(shards).collect())
     }
 
-    pub(super) async fn list(&self) -> Result<Vec<(Hash, u64)>> {
-        let chunks =
-            self.client.list(Some(&self.folder.as_str().into())).try_filter_map(|object| {
-                let name = object.location.filename().and_then(|name| name.parse().ok());
-                future::ok(name.map(|name| (name, object.size)))
-            });
-        chunks.try_collect().await.map_err(|error| self.failed(&error))
+    pub(super) async fn remove(&self, part: Part) -> Result<()> {
+        self.found(self.client.delete(&self.object(part)).await).map(drop)
+    }
+
+    pub(super) async fn list(&self) -> Result<Vec<(Part, u64)>> {
+        self.list_in(self.folder.clone()).await
+    }
+
+    async fn list_in(&self, folder: String) -> Result<Vec<(Part, u64)>> {
+        let parts = self.client.list(Some(&folder.into())).try_filter_map(|object| {
+            future::ok(part_at(object.location.as_ref()).map(|part| (part, object.size)))
+        });
+        parts.try_collect().await.map_err(|error| self.failed(&error))
+    }
+}
+
+fn part_at(key: &str) -> Option<Part> {
+    let mut steps = key.rsplit('/');
+    let last = steps.next()?;
+    match Form::of_shard(&last.replace('-', "+")) {
+        Some(form) => Some(Part { name: steps.next()?.parse().ok()?, form }),
+        None => last.parse().ok().map(Part::copy),
     }
 }

@@ -1,8 +1,9 @@
-//! Chunks as files: `chunks/AB/NAME`. All functions block.
+//! Copies and shards as files: `chunks/AB/NAME` and `shards/FORM/AB/NAME`. All functions block.
 
-use super::Chunk;
-use crate::chunk::STORED_BYTES_MAX;
+use super::{PART_BYTES_MAX, Part};
+use crate::layout::Form;
 use althing_protocol::{Error, Hash, Result};
+use bytes::Bytes;
 use rustix::fs::{Advice, fadvise};
 use std::{
     collections::BTreeSet,
@@ -14,17 +15,42 @@ use tempfile::NamedTempFile;
 
 #[derive(Clone)]
 pub(crate) struct Disk {
-    pub(super) dir: PathBuf,
-    pub(super) free_bytes_min: u64,
+    dir: PathBuf,
+    free_bytes_min: u64,
 }
 
 impl Disk {
-    fn folder(&self, first: u8) -> PathBuf {
-        self.dir.join(format!("chunks/{first:02x}"))
+    pub(crate) fn new(dir: PathBuf, free_bytes_min: u64) -> Self {
+        Self { dir, free_bytes_min }
     }
 
-    fn file(&self, name: &Hash) -> PathBuf {
-        self.folder(name.0[0]).join(name.to_string())
+    fn root(&self, form: Form) -> PathBuf {
+        match form {
+            Form::Copy => self.dir.join("chunks"),
+            Form::Shard { .. } => self.dir.join(format!("shards/{form}")),
+        }
+    }
+
+    fn folder(&self, part: Part) -> PathBuf {
+        self.root(part.form).join(format!("{:02x}", part.name.0[0]))
+    }
+
+    fn file(&self, part: Part) -> PathBuf {
+        self.folder(part).join(part.name.to_string())
+    }
+
+    /// The place of the copy of a chunk.
+    pub(crate) fn whole_file(&self, name: &Hash) -> PathBuf {
+        self.file(Part::copy(*name))
+    }
+
+    /// The forms that this disk may have. They are few, so the search for a chunk's shards lists no large folder.
+    fn all_forms(&self) -> io::Result<Vec<Form>> {
+        let mut forms = vec![Form::Copy];
+        for entry in found(fs::read_dir(self.dir.join("shards")))?.into_iter().flatten() {
+            forms.extend(Form::of_shard(&entry?.file_name().to_string_lossy()));
+        }
+        Ok(forms)
     }
 
     /// Holds files that are not whole yet, and the cache. A start empties it.
@@ -66,55 +92,77 @@ impl Disk {
         }
     }
 
-    pub(super) fn put(&self, chunks: &[Chunk]) -> Result<()> {
-        self.check_room(chunks.iter().map(|chunk| chunk.bytes.len() as u64).sum())?;
-        self.write(chunks).map_err(|error| self.failed(&error))
+    pub(crate) fn put(&self, parts: &[(Part, Bytes)]) -> Result<()> {
+        self.check_room(parts.iter().map(|(_, bytes)| bytes.len() as u64).sum())?;
+        self.write(parts).map_err(|error| self.failed(&error))
     }
 
-    /// Each step is done for all chunks before the next step, so the file system can join their flushes.
-    fn write(&self, chunks: &[Chunk]) -> io::Result<()> {
-        let write = |chunk: &Chunk| {
+    /// Flushes a copy of the chunk with these stored bytes.
+    pub(crate) fn put_whole(&self, stored: Vec<u8>) -> Result<()> {
+        self.put(&[(Part::copy(Hash::of(&stored)), stored.into())])
+    }
+
+    /// Each step is done for all parts before the next step, so the file system can join their flushes.
+    fn write(&self, parts: &[(Part, Bytes)]) -> io::Result<()> {
+        let write = |(_, bytes): &(Part, Bytes)| {
             let mut file = self.temporary()?;
-            file.write_all(&chunk.bytes)?;
+            file.write_all(bytes)?;
             // With this hint, Linux begins to write now, and not only at the flush.
             let _ = fadvise(&file, 0, None, Advice::DontNeed);
             Ok(file)
         };
-        let files = chunks.iter().map(write).collect::<io::Result<Vec<_>>>()?;
+        let files = parts.iter().map(write).collect::<io::Result<Vec<_>>>()?;
         files.iter().try_for_each(|file| file.as_file().sync_data())?;
-        let folders: BTreeSet<_> =
-            chunks.iter().map(|chunk| self.folder(chunk.name.0[0])).collect();
+        let folders: BTreeSet<_> = parts.iter().map(|(part, _)| self.folder(*part)).collect();
         folders.iter().try_for_each(|folder| make_folder(folder))?;
-        for (file, chunk) in files.into_iter().zip(chunks) {
-            file.persist(self.file(&chunk.name))?;
+        for (file, (part, _)) in files.into_iter().zip(parts) {
+            file.persist(self.file(*part))?;
         }
         folders.iter().try_for_each(|folder| File::open(folder)?.sync_all())
     }
 
-    pub(super) fn get(&self, name: &Hash) -> Result<Option<Vec<u8>>> {
-        let read = File::open(self.file(name)).and_then(|file| {
-            let length = file.metadata()?.len().min(STORED_BYTES_MAX as u64);
+    /// The bytes are not checked.
+    pub(crate) fn get(&self, part: Part) -> Result<Option<Vec<u8>>> {
+        let read = File::open(self.file(part)).and_then(|file| {
+            let length = file.metadata()?.len().min(PART_BYTES_MAX as u64);
             let mut bytes = Vec::with_capacity(length as usize);
             file.take(length).read_to_end(&mut bytes).map(|_| bytes)
         });
         found(read).map_err(|error| self.failed(&error))
     }
 
-    pub(super) fn has(&self, name: &Hash) -> bool {
-        self.file(name).exists()
+    /// Drops the part from the page cache, so that the next read shows the bytes on the disk.
+    pub(super) fn uncache(&self, part: Part) {
+        if let Ok(file) = File::open(self.file(part)) {
+            let _ = fadvise(&file, 0, None, Advice::DontNeed);
+        }
     }
 
-    pub(super) fn remove(&self, name: &Hash) -> Result<()> {
-        found(fs::remove_file(self.file(name))).map(drop).map_err(|error| self.failed(&error))
+    pub(crate) fn has(&self, part: Part) -> bool {
+        self.file(part).exists()
     }
 
-    pub(super) fn list(&self) -> io::Result<Vec<(Hash, u64)>> {
+    /// The forms in which this disk has each of `names`.
+    pub(super) fn forms(&self, names: &[Hash]) -> Result<Vec<Vec<Form>>> {
+        let all = self.all_forms().map_err(|error| self.failed(&error))?;
+        let forms = |name| all.iter().copied().filter(move |&form| self.has(Part { name, form }));
+        Ok(names.iter().map(|name| forms(*name).collect()).collect())
+    }
+
+    pub(crate) fn remove(&self, part: Part) -> Result<()> {
+        found(fs::remove_file(self.file(part))).map(drop).map_err(|error| self.failed(&error))
+    }
+
+    pub(crate) fn list(&self) -> io::Result<Vec<(Part, u64)>> {
         let mut all = Vec::new();
-        for first in 0..=u8::MAX {
-            for entry in found(fs::read_dir(self.folder(first)))?.into_iter().flatten() {
-                let entry = entry?;
-                if let Ok(name) = entry.file_name().to_string_lossy().parse() {
-                    all.extend(found(entry.metadata())?.map(|file| (name, file.len())));
+        for form in self.all_forms()? {
+            for folder in (0..=u8::MAX).map(|first| self.root(form).join(format!("{first:02x}"))) {
+                for entry in found(fs::read_dir(folder))?.into_iter().flatten() {
+                    let entry = entry?;
+                    if let Ok(name) = entry.file_name().to_string_lossy().parse() {
+                        let part = Part { name, form };
+                        all.extend(found(entry.metadata())?.map(|file| (part, file.len())));
+                    }
                 }
             }
         }

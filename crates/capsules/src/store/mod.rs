@@ -2,27 +2,39 @@
 //!
 //! ```text
 //!   write      bytes -> chunks                     read       chunks -> bytes
-//!   copies     sends chunks to the keepers, and fetches them
+//!   spread     chunks -> parts on members          gather     parts on members -> a chunk
+//!   part       a copy or a shard of a chunk        shard      the bytes of shards
+//!   exchange   parts from node to node             rebuild    makes missing parts again
+//!   pulse      the members that answer late
 //!   placement  the keepers                         ledger     prints for dedupe, and holds
-//!   shelf      the chunks of this node: disk, or bucket
+//!   shelf      the parts of this node: disk, or bucket
 //!   workers    the threads that compute for puts
 //! ```
 
 mod bucket;
-mod copies;
 mod disk;
+mod exchange;
+mod gather;
 mod ledger;
+mod part;
 mod placement;
+mod pulse;
 mod read;
+mod rebuild;
+mod shard;
 mod shelf;
+mod spread;
 mod workers;
 mod write;
 
 pub use bucket::BucketOptions;
 pub(crate) use disk::{Disk, found, write_whole};
+pub(crate) use exchange::PartRequest;
 pub(crate) use ledger::{Hold, Witness};
+pub(crate) use part::Part;
 pub(crate) use placement::Placement;
 pub use placement::{KEEPS, LABEL, PASSES};
+pub(crate) use read::{lost, within};
 pub(crate) use shelf::Shelf;
 pub use write::Content;
 
@@ -36,10 +48,13 @@ use crate::{
 use althing_protocol::{Hash, Result};
 use althing_realm::Realm;
 use bytes::Bytes;
+use gather::Trail;
 use ledger::Ledger;
+use part::PART_BYTES_MAX;
+use pulse::Pulses;
 use std::{
     collections::HashMap,
-    sync::{Arc, Mutex, atomic::AtomicU64},
+    sync::{Arc, Mutex},
 };
 use tokio::sync::Semaphore;
 
@@ -53,12 +68,12 @@ const QUESTIONS_MAX: usize = 32;
 /// Stored bytes, and their hash.
 #[derive(Clone)]
 pub(crate) struct Chunk {
-    name: Hash,
-    bytes: Bytes,
+    pub(crate) name: Hash,
+    pub(crate) bytes: Bytes,
 }
 
 impl Chunk {
-    fn of(bytes: impl Into<Bytes>) -> Self {
+    pub(crate) fn of(bytes: impl Into<Bytes>) -> Self {
         let bytes = bytes.into();
         Self { name: Hash::of(&bytes), bytes }
     }
@@ -78,8 +93,9 @@ pub(crate) struct Store {
     fetches: Arc<Semaphore>,
     /// Bounds the pipes that operations open.
     pub(crate) questions: Arc<Semaphore>,
-    /// The member that gave the last chunk. It is asked first, so a dead member costs one wait.
-    source: AtomicU64,
+    /// The members that gave the last chunk.
+    trail: Trail,
+    pub(crate) pulses: Pulses,
 }
 
 impl Store {
@@ -95,9 +111,10 @@ impl Store {
             puts: Arc::new(Semaphore::new(PUTS_MAX)),
             batches: Arc::new(Semaphore::new(BATCHES_MAX)),
             lanes: Mutex::default(),
-            fetches: Arc::new(Semaphore::new(copies::FETCHES_MAX)),
+            fetches: Arc::new(Semaphore::new(gather::FETCHES_MAX)),
             questions: Arc::new(Semaphore::new(QUESTIONS_MAX)),
-            source: AtomicU64::default(),
+            trail: Trail::default(),
+            pulses: Pulses::default(),
         })
     }
 

@@ -12,8 +12,10 @@ pub const PASSES: &str = "passes";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Placement {
-    /// Each of these members keeps all chunks, so each can run any transform on its own data.
+    /// Each of these members keeps all chunks of the capsules that have no layout.
     pub(crate) keepers: Vec<u64>,
+    /// All members that offer to keep chunks, the keepers first.
+    pub(crate) willing: Vec<u64>,
     /// All members that know capsules, the keepers first.
     pub(crate) members: Vec<u64>,
 }
@@ -30,7 +32,8 @@ impl Placement {
         ranked.sort_unstable();
         let willing = ranked.iter().filter(|(passes, ..)| !passes).count();
         let members: Vec<_> = ranked.into_iter().map(|(.., id)| id).collect();
-        Self { keepers: members[..willing.min(COPIES_MAX)].to_vec(), members }
+        let keepers = members[..willing.min(COPIES_MAX)].to_vec();
+        Self { keepers, willing: members[..willing].to_vec(), members }
     }
 }
 
@@ -60,6 +63,7 @@ mod tests {
             }
         });
         let placement = Placement::of(&members.collect::<Vec<_>>());
-        assert_eq!(placement, Placement { keepers: vec![5, 6, 3], members: vec![5, 6, 3, 4, 2] });
+        let (keepers, willing, members) = (vec![5, 6, 3], vec![5, 6, 3, 4], vec![5, 6, 3, 4, 2]);
+        assert_eq!(placement, Placement { keepers, willing, members });
     }
 }

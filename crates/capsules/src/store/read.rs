@@ -1,6 +1,6 @@
 //! From links to a stream of bytes.
 
-use super::Store;
+use super::{Store, Trail};
 use crate::{
     Body,
     chunk::{self, Link},
@@ -32,9 +32,16 @@ impl Store {
             }
         });
         let (store, keys) = (Arc::clone(self), Arc::clone(keys));
+        // Reads of capsules with different layouts would mislead each other, so each read has its own trail.
+        let trail = self.trail.branch();
         let loads = leaves.try_flatten().map_ok(move |(link, range)| {
             let _until_the_stream_ends = &hold;
-            store.tasks.spawn(Arc::clone(&store).load(Arc::clone(&keys), link, range))
+            store.tasks.spawn(Arc::clone(&store).load(
+                Arc::clone(&keys),
+                trail.clone(),
+                link,
+                range,
+            ))
         });
         loads.try_buffered(AHEAD).boxed()
     }
@@ -42,10 +49,11 @@ impl Store {
     async fn load(
         self: Arc<Self>,
         keys: Arc<Keys>,
+        trail: Trail,
         link: Link,
         range: Range<u64>,
     ) -> Result<Bytes> {
-        let stored = self.get(link.name).await?.ok_or_else(|| lost(&link))?;
+        let stored = self.get_along(&trail, link.name).await?.ok_or_else(|| lost(&link))?;
         let plain = blocking(move || chunk::unpack(&keys, stored, link.size)).await?;
         self.counters.read_bytes.add(range.end - range.start);
         Ok(plain.slice(range.start as usize..range.end as usize))
@@ -58,22 +66,10 @@ impl Store {
             false => Ok(Some(vec![link])),
         }
     }
-
-    /// All chunks of a record, lists included. None if a list is lost.
-    pub(crate) async fn expand(&self, links: &[Link]) -> Result<Option<Vec<Link>>> {
-        let mut all = links.to_vec();
-        for link in links {
-            if link.is_list {
-                let Some(leaves) = self.leaves(*link).await? else { return Ok(None) };
-                all.extend(leaves);
-            }
-        }
-        Ok(Some(all))
-    }
 }
 
 /// The links that `range` touches, each with the part of the range inside the link.
-fn within(links: &[Link], range: &Range<u64>) -> Vec<(Link, Range<u64>)> {
+pub(crate) fn within(links: &[Link], range: &Range<u64>) -> Vec<(Link, Range<u64>)> {
     let mut start = 0;
     let part = |link: &Link| {
         let inside =
@@ -85,9 +81,9 @@ fn within(links: &[Link], range: &Range<u64>) -> Vec<(Link, Range<u64>)> {
 }
 
 /// Not `not-found`: a client that mirrors a folder would take the capsule for deleted.
-fn lost(link: &Link) -> Error {
+pub(crate) fn lost(link: &Link) -> Error {
     Error::internal(format!(
-        "chunk {}: is missing or damaged on every node; put the file again, and run `althing capsule verify`",
+        "chunk {}: is missing or damaged on every node, or too many of its shards are; put the file again, and run `althing capsule verify`",
         link.name
     ))
 }

@@ -1,22 +1,27 @@
-//! The chunks of this node, on its disk or in a bucket.
+//! The copies and shards of this node, on its disk or in a bucket.
 //!
 //! With a bucket, new chunks go there, and the disk still serves the chunks from before.
 
-use super::{Chunk, bucket::Bucket, disk::Disk};
-use crate::Options;
+use super::{Part, bucket::Bucket, disk::Disk};
+use crate::{Options, layout::Form};
 use althing_protocol::{Hash, RealmId, Result};
 use althing_realm::blocking;
+use bytes::Bytes;
+use std::collections::HashSet;
+use tokio::sync::Mutex;
 
 pub(crate) struct Shelf {
     pub(crate) disk: Disk,
     bucket: Option<Bucket>,
+    /// Surplus parts that may go. Work that begins to rely on a part takes the part out of this set.
+    doomed: Mutex<HashSet<Part>>,
 }
 
 impl Shelf {
     pub(crate) fn open(options: &Options, realm: &RealmId, member: u64) -> Result<Self> {
         let bucket = options.bucket.as_ref().map(|bucket| Bucket::open(bucket, realm, member));
-        let disk = Disk { dir: options.dir.clone(), free_bytes_min: options.free_bytes_min };
-        Ok(Self { disk, bucket: bucket.transpose()? })
+        let disk = Disk::new(options.dir.clone(), options.free_bytes_min);
+        Ok(Self { disk, bucket: bucket.transpose()?, doomed: Mutex::default() })
     }
 
     async fn on_disk<T: Send + 'static>(
@@ -27,51 +32,101 @@ impl Shelf {
         blocking(move || work(&disk)).await
     }
 
-    /// Stores and flushes `chunks`.
-    pub(crate) async fn put(&self, chunks: Vec<Chunk>) -> Result<()> {
+    /// Stores and flushes `parts`.
+    pub(super) async fn put(&self, parts: Vec<(Part, Bytes)>) -> Result<()> {
+        self.pardon(parts.iter().map(|(part, _)| *part).collect()).await;
         match &self.bucket {
-            _ if chunks.is_empty() => Ok(()),
-            Some(bucket) => bucket.put(chunks).await,
-            None => self.on_disk(move |disk| disk.put(&chunks)).await,
+            _ if parts.is_empty() => Ok(()),
+            Some(bucket) => bucket.put(parts).await,
+            None => self.on_disk(move |disk| disk.put(&parts)).await,
         }
     }
 
-    /// None if the chunk is missing, or if its bytes do not have its name.
+    /// This node's copy of a chunk.
     pub(crate) async fn get(&self, name: Hash) -> Result<Option<Vec<u8>>> {
-        let whole = move |bytes: Option<Vec<u8>>| Ok(bytes.filter(|bytes| Hash::of(bytes) == name));
-        match (self.on_disk(move |disk| whole(disk.get(&name)?)).await?, &self.bucket) {
+        self.read(Part::copy(name)).await
+    }
+
+    /// None if the part is missing, or if its file has other bytes.
+    pub(crate) async fn read(&self, part: Part) -> Result<Option<Vec<u8>>> {
+        let whole = move |bytes: Option<Vec<u8>>| Ok(bytes.filter(|bytes| part.is(bytes)));
+        match (self.on_disk(move |disk| whole(disk.get(part)?)).await?, &self.bucket) {
             (None, Some(bucket)) => {
-                let bytes = bucket.get(&name).await?;
+                let bytes = bucket.get(part).await?;
                 blocking(move || whole(bytes)).await
             }
             (bytes, _) => Ok(bytes),
         }
     }
 
-    /// Those of `names` that are not here. No chunk is read.
-    pub(crate) async fn lacking(&self, names: Vec<Hash>) -> Result<Vec<Hash>> {
-        let names: Vec<_> = self
-            .on_disk(|disk| Ok(names.into_iter().filter(|name| !disk.has(name)).collect()))
+    /// The size of the part, if the medium itself gives it back whole.
+    pub(super) async fn read_back(&self, part: Part) -> Result<Option<u64>> {
+        self.pardon(vec![part]).await;
+        let uncache = move |disk: &Disk| {
+            disk.uncache(part);
+            Ok(())
+        };
+        self.on_disk(uncache).await?;
+        Ok(self.read(part).await?.map(|bytes| bytes.len() as u64))
+    }
+
+    /// The forms in which this node has each of `names`. No part is read.
+    pub(super) async fn forms(&self, names: Vec<Hash>) -> Result<Vec<Vec<Form>>> {
+        let (mut all, names) = self.on_disk(|disk| Ok((disk.forms(&names)?, names))).await?;
+        let Some(bucket) = &self.bucket else { return Ok(all) };
+        for (forms, name) in all.iter_mut().zip(names) {
+            forms.extend(bucket.forms(name).await?);
+            forms.sort_unstable();
+            forms.dedup();
+        }
+        Ok(all)
+    }
+
+    /// Those of `parts` that are not here. No part is read.
+    pub(crate) async fn lacking(&self, parts: Vec<Part>) -> Result<Vec<Part>> {
+        self.pardon(parts.clone()).await;
+        let parts: Vec<_> = self
+            .on_disk(|disk| Ok(parts.into_iter().filter(|part| !disk.has(*part)).collect()))
             .await?;
-        let Some(bucket) = &self.bucket else { return Ok(names) };
+        let Some(bucket) = &self.bucket else { return Ok(parts) };
         let mut lacking = Vec::new();
-        for name in names {
-            if !bucket.has(&name).await? {
-                lacking.push(name);
+        for part in parts {
+            if !bucket.has(part).await? {
+                lacking.push(part);
             }
         }
         Ok(lacking)
     }
 
-    pub(crate) async fn remove(&self, name: Hash) -> Result<()> {
+    pub(crate) async fn remove(&self, part: Part) -> Result<()> {
         if let Some(bucket) = &self.bucket {
-            bucket.remove(&name).await?;
+            bucket.remove(part).await?;
         }
-        self.on_disk(move |disk| disk.remove(&name)).await
+        self.on_disk(move |disk| disk.remove(part)).await
     }
 
-    /// Name and stored size of each chunk.
-    pub(crate) async fn list(&self) -> Result<Vec<(Hash, u64)>> {
+    /// Names the parts that [`remove_doomed`](Self::remove_doomed) may remove, in place of the earlier ones.
+    pub(crate) async fn doom(&self, parts: HashSet<Part>) {
+        *self.doomed.lock().await = parts;
+    }
+
+    /// Removes a doomed part. False if some work has begun to rely on the part.
+    pub(crate) async fn remove_doomed(&self, part: Part) -> Result<bool> {
+        // The lock lasts through the removal, so that work which comes now finds no file.
+        let mut doomed = self.doomed.lock().await;
+        if !doomed.remove(&part) {
+            return Ok(false);
+        }
+        self.remove(part).await.map(|()| true)
+    }
+
+    async fn pardon(&self, parts: Vec<Part>) {
+        let mut doomed = self.doomed.lock().await;
+        parts.iter().for_each(|part| _ = doomed.remove(part));
+    }
+
+    /// Each part, with its stored size.
+    pub(crate) async fn list(&self) -> Result<Vec<(Part, u64)>> {
         let mut all = self.on_disk(|disk| disk.list().map_err(|error| disk.failed(&error))).await?;
         if let Some(bucket) = &self.bucket {
             all.extend(bucket.list().await?);

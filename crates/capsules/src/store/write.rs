@@ -2,7 +2,7 @@
 
 use super::{BATCH_BYTES, BATCHES_MAX, Chunk, Hold, LABEL, Store, workers::compute};
 use crate::{
-    Body,
+    Body, Layout,
     chunk::{self, Link, Packing},
     keys::Keys,
     limits::{CAPSULE_BYTES_MAX, CHUNK_BYTES_MAX},
@@ -39,15 +39,17 @@ impl Content {
 }
 
 impl Store {
-    /// Stores all of `body` on a majority of the keepers.
+    /// Stores all of `body` as `layout` says. Without a layout, a majority of the keepers gets copies.
     pub(crate) async fn write(
         self: &Arc<Self>,
         keys: Arc<Keys>,
         packing: Packing,
+        layout: Option<&Layout>,
         mut body: Body,
     ) -> Result<Content> {
         let _place = turn(&self.puts, "puts").await?;
-        let writer = Writer { store: Arc::clone(self), keys, packing, hold: self.ledger.hold(&[]) };
+        let (layout, hold) = (layout.cloned(), self.ledger.hold(&[]));
+        let writer = Writer { store: Arc::clone(self), keys, packing, layout, hold };
         let (mut cutter, mut batches, mut links) =
             (Box::<Cutter>::default(), VecDeque::new(), Vec::new());
         while !cutter.has_ended {
@@ -135,6 +137,7 @@ struct Writer {
     store: Arc<Store>,
     keys: Arc<Keys>,
     packing: Packing,
+    layout: Option<Layout>,
     hold: Arc<Hold>,
 }
 
@@ -148,7 +151,7 @@ impl Writer {
             }
             links.push(link);
         }
-        self.store.spread(chunks).await?;
+        self.store.spread(self.layout.as_ref(), chunks).await?;
         self.hold.share(&links);
         Ok(links)
     }
@@ -182,7 +185,7 @@ impl Writer {
             let size = part.iter().map(|link| link.size).sum();
             let link = Link { name: chunk.name, print: None, size, is_list: true };
             self.hold.add(link);
-            self.store.spread(vec![chunk]).await?;
+            self.store.spread_list(self.layout.as_ref(), chunk).await?;
             lists.push(link);
         }
         Ok(lists)

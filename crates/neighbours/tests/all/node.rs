@@ -79,6 +79,8 @@ impl Node {
             cache_bytes: 0,
             chains_max: 1,
             background_bytes_per_second: None,
+            gone_after: std::time::Duration::MAX,
+            steady_for: std::time::Duration::MAX,
             collect_every: None,
             scrub_every: None,
         };

@@ -7,7 +7,7 @@ use super::{
     only, only_output,
 };
 use crate::{GrantNeeded, Operation, text};
-use althing_protocol::{Error, Result, SYS, sys, v1};
+use althing_protocol::{Error, Result, SYS, capsules, sys, v1};
 use inputs::{
     CasInput, Comparison, Condition, DeleteInput, Expected, Op, PutInput, PutStep, TxnInput,
 };
@@ -52,6 +52,14 @@ pub(super) fn actions() -> Vec<Operation> {
             "success": [{"put": {"key": "/stock", "value": "0"}}, {"get": {"key": "/buyer"}}],
             "failure": [{"get": {"key": "/stock"}}],
         })),
+        Operation::action(
+            "action:capsule.write.v1",
+            "Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it.",
+            GrantNeeded::new(SYS, "get, put and delete").at("each key"),
+            plan_write,
+            txn_output,
+        )
+        .example(json!({"success": [{"delete": {"key": "/zfs/photos/a.jpg"}}]})),
     ]
 }
 
@@ -95,6 +103,8 @@ pub enum OpOutput {
         /// Whether the key existed.
         existed: bool,
     },
+    /// The key lies in a mount, and the mount's program did the step.
+    Mounted {},
     /// The result of a get.
     Get {
         /// Null when the key does not exist.
@@ -169,15 +179,26 @@ fn compare_and_swap(input: CasInput) -> Result<v1::CompareAndSwap> {
 }
 
 fn plan_txn(input: TxnInput) -> Result<Vec<v1::Instruction>> {
+    Ok(vec![match txn(input)? {
+        (txn, Some(lease)) => lease.txn(txn),
+        (txn, None) => sys::txn(&txn),
+    }])
+}
+
+fn plan_write(input: TxnInput) -> Result<Vec<v1::Instruction>> {
+    match txn(input)? {
+        (txn, None) => Ok(vec![capsules::write(&txn)]),
+        _ => Err(Error::invalid("lease: a write to a mount takes none; use action:kv.txn.v1")),
+    }
+}
+
+fn txn(input: TxnInput) -> Result<(v1::Txn, Option<Required>)> {
     let txn = v1::Txn {
         conditions: each("conditions", input.conditions, condition)?,
         success: each("success", input.success, op)?,
         failure: each("failure", input.failure, op)?,
     };
-    Ok(vec![match Required::of(input.lease, input.fence, input.bind)? {
-        Some(lease) => lease.txn(txn),
-        None => sys::txn(&txn),
-    }])
+    Ok((txn, Required::of(input.lease, input.fence, input.bind)?))
 }
 
 /// Converts a list; an error says at which position.
@@ -247,17 +268,17 @@ fn revision(written: &v1::Written) -> PutOutput {
 
 fn txn_output(outcomes: &[v1::Outcome]) -> Result<TxnOutput> {
     let (index, result): (_, v1::TxnResult) = only_output(outcomes)?;
-    let results = result.results.into_iter().map(op_output).collect::<Result<_>>()?;
+    let results = result.results.into_iter().map(op_output).collect();
     Ok(TxnOutput { succeeded: result.succeeded, results, index })
 }
 
-fn op_output(result: v1::OpResult) -> Result<OpOutput> {
+fn op_output(result: v1::OpResult) -> OpOutput {
     use v1::op_result::Result as Wire;
     match result.result {
-        Some(Wire::Put(written)) => Ok(OpOutput::Put(revision(&written))),
-        Some(Wire::Delete(deleted)) => Ok(OpOutput::Delete { existed: deleted.existed }),
-        Some(Wire::Get(found)) => Ok(OpOutput::Get { pair: found.pair.map(pair) }),
-        None => Err(Error::internal("output of sys/txn: an operation has no result")),
+        Some(Wire::Put(written)) => OpOutput::Put(revision(&written)),
+        Some(Wire::Delete(deleted)) => OpOutput::Delete { existed: deleted.existed },
+        Some(Wire::Get(found)) => OpOutput::Get { pair: found.pair.map(pair) },
+        None => OpOutput::Mounted {},
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::{done, only, only_output, output};
 use crate::{GrantNeeded, Operation, text};
-use althing_protocol::{Error, Result, SYS, sys, v1};
+use althing_protocol::{Error, Result, SYS, capsules, sys, v1};
 use data_encoding::HEXLOWER_PERMISSIVE;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -190,6 +190,9 @@ struct CallInput {
     args: Option<Value>,
     /// The args, as bytes in base64.
     args_base64: Option<String>,
+    /// The capsules that the contract may open: paths, or ids of held capsules. With this field, even if
+    /// the list is empty, the contract may also write capsules.
+    capsules: Option<Vec<String>>,
 }
 
 /// The result of a call.
@@ -272,7 +275,10 @@ fn call(input: CallInput) -> Result<v1::Instruction> {
              or action:instruction.submit.v1",
         ));
     }
-    Ok(instruction)
+    Ok(match input.capsules {
+        Some(named) => capsules::call(instruction, named),
+        None => instruction,
+    })
 }
 
 fn called(outcomes: &[v1::Outcome]) -> Result<CallOutput> {

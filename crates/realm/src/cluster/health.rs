@@ -5,7 +5,7 @@
 //!
 //! A node that cannot lead well hands over, and does not stand for election until it can again: one
 //! whose clock the majority does not share, since the log's clock is the leader's; one whose apply
-//! waits for an image; one without disk.
+//! waits for an image or a capsule; one without disk.
 
 use super::{clock, kind};
 use crate::{door::now_us, realm::Core};
@@ -157,7 +157,8 @@ impl Core {
         if self.disk.is_low() {
             return Some("too little of its disk is free".into());
         }
-        self.images.waits_for().or_else(|| self.cluster.pulse.clock())
+        let waits = self.images.waits_for().or_else(|| self.contents.waits.waits_for());
+        waits.or_else(|| self.cluster.pulse.clock())
     }
 
     /// What this node says of itself.

@@ -45,6 +45,9 @@ pub(crate) const BULK: Kind = Kind(17);
 /// A question about work that only the leader does. The realm does not read it.
 pub(crate) const DESK: Kind = Kind(18);
 
+/// A pipe: the chunks and keys that entries need. The realm does not read it.
+pub(crate) const SUPPLY: Kind = Kind(19);
+
 /// What the logs of members say to each other.
 pub(crate) const OF_THE_LOG: [Kind; 3] = [RAFT, APPENDS, SNAPSHOT];
 

@@ -95,7 +95,7 @@ impl Links {
         peers.call(&peer, &self.0.realm, kind, body, deadline).boxed().await
     }
 
-    pub(super) async fn pipe(&self, id: u64, kind: Kind) -> Result<Pipe> {
+    pub(crate) async fn pipe(&self, id: u64, kind: Kind) -> Result<Pipe> {
         let (peers, peer) = self.to(id)?;
         peers.pipe(&peer, &self.0.realm, kind, PIPE_WAIT).await
     }

@@ -1,7 +1,7 @@
 //! How the members are, as one of them sees it: best the one that leads, which hears of all.
 
 use super::{health::Health, kind};
-use crate::realm::Core;
+use crate::{Realm, realm::Core};
 use althing_log::Standing;
 use althing_protocol::{Result, decode};
 use bytes::Bytes;
@@ -54,6 +54,24 @@ pub(crate) enum InLog {
     Not = 0,
     Learner = 1,
     Voter = 2,
+}
+
+impl LiveMember {
+    fn silence(&self) -> Option<Duration> {
+        self.heard_ms_ago.filter(|ms| *ms > SILENT_MS_MAX).map(Duration::from_millis)
+    }
+}
+
+impl Realm {
+    /// The members that do not answer, and for how long, by the word of the leader. A new leader counts from
+    /// its election.
+    ///
+    /// # Errors
+    /// `unavailable` while the realm starts or stops.
+    pub async fn silences(&self) -> Result<BTreeMap<u64, Duration>> {
+        let silence = |(id, member): (u64, LiveMember)| Some((id, member.silence()?));
+        Ok(self.core.live().await?.members.into_iter().filter_map(silence).collect())
+    }
 }
 
 impl Core {

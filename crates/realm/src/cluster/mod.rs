@@ -75,7 +75,7 @@ use arc_swap::ArcSwapOption;
 use book::Book;
 use prost::Message;
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
     sync::{
         Arc, OnceLock, Weak,
@@ -111,6 +111,8 @@ pub(crate) struct Cluster {
     /// Raft id of this node.
     pub(crate) me: u64,
     pub(crate) identity: Option<Identity>,
+    /// Labels that features set while the node runs. None takes a label away.
+    changing: std::sync::Mutex<BTreeMap<String, Option<String>>>,
     pub(crate) links: Links,
     /// Told whenever an entry may have changed who is a member, or another member said so.
     pub(crate) members_changed: watch::Sender<()>,
@@ -155,6 +157,7 @@ impl Cluster {
         Ok(Self {
             me,
             identity,
+            changing: std::sync::Mutex::default(),
             links: Links::new(realm, book, outbox),
             members_changed: watch::Sender::new(()),
             knocked: AtomicBool::new(false),

@@ -1,16 +1,28 @@
 //! What this node says of itself, kept in the state for the others to find it.
 
 use crate::{Realm, realm::Core};
-use althing_protocol::{Result, sys, v1};
-use std::{sync::Arc, time::Duration};
+use althing_protocol::{Result, limits::LABELS_MAX, sys, v1};
+use std::{
+    sync::{Arc, PoisonError},
+    time::Duration,
+};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 /// Until it is tried again, when nothing tells to.
 const TICK: Duration = Duration::from_millis(500);
 /// For what this node says to come into the state, when nothing hinders it.
 const ANNOUNCED_WAIT: Duration = Duration::from_secs(1);
+/// The labels that [`Realm::set_label`] sets. After a start, each keeps its value in the state until it is set.
+const CHANGING: [&str; 1] = ["capsules_free"];
 
 impl Realm {
+    /// Sets a label that changes while the node runs. Each change costs an entry. If the node has too many labels,
+    /// this one is left out.
+    pub fn set_label(&self, name: &str, value: Option<String>) {
+        let changing = &self.core.cluster.changing;
+        changing.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned(), value);
+    }
+
     /// Where others reach this node; empty when they cannot.
     pub fn peer_address(&self) -> String {
         self.core.cluster.address()
@@ -57,13 +69,28 @@ async fn report(core: &Arc<Core>) -> Result<()> {
 /// What is to be said and is not in the state.
 fn news(core: &Core) -> Result<Option<v1::MemberReport>> {
     let Some(identity) = &core.cluster.identity else { return Ok(None) };
-    let said =
-        v1::MemberReport { address: core.cluster.address(), labels: identity.labels.clone() };
-    let is_news =
-        |member: &v1::Member| (&member.address, &member.labels) != (&said.address, &said.labels);
     let members = core.machine.members(&core.store.view()).map_err(crate::halt::internal)?;
     let own = members.iter().find(|member| member.id == core.cluster.me && member.is_current());
-    Ok(own.is_some_and(is_news).then_some(said))
+    let Some(own) = own else { return Ok(None) };
+    let labels = with_changing(core, identity.labels.clone(), &own.labels);
+    let said = v1::MemberReport { address: core.cluster.address(), labels };
+    Ok(((&own.address, &own.labels) != (&said.address, &said.labels)).then_some(said))
+}
+
+/// Adds the labels that change to `labels`, which are in the order of their names.
+fn with_changing(core: &Core, mut labels: Vec<v1::Label>, stored: &[v1::Label]) -> Vec<v1::Label> {
+    let mut changing = core.cluster.changing.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    for label in stored.iter().filter(|label| CHANGING.contains(&label.name.as_str())) {
+        changing.entry(label.name.clone()).or_insert_with(|| Some(label.value.clone()));
+    }
+    for (name, value) in changing {
+        if let Some(value) = value.filter(|_| labels.len() < LABELS_MAX)
+            && let Err(at) = labels.binary_search_by(|label| label.name.cmp(&name))
+        {
+            labels.insert(at, v1::Label { name, value });
+        }
+    }
+    labels
 }
 
 #[cfg(test)]

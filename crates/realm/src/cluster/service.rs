@@ -62,6 +62,10 @@ impl Handler for Service {
     fn pipe(&self, from: PublicKey, _: RealmId, kind: Kind, pipe: Pipe) -> BoxFuture<'static, ()> {
         let core = Arc::clone(&self.0);
         async move {
+            // Also while the log opens: two nodes that replay may each need a chunk of the other.
+            if kind == kind::SUPPLY {
+                return core.contents.serve(pipe).await;
+            }
             let Ok((log, id)) = core.cluster.log().and_then(|log| Ok((log, core.member(&from)?)))
             else {
                 return;

@@ -2,8 +2,10 @@
 
 use super::{Nothing, blocking, need_sys, on_sys};
 use crate::{Realm, halt::internal};
+use althing_machine::capsules::holdings;
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, Result, v1};
+use althing_state::View;
 use data_encoding::HEXLOWER;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -62,6 +64,16 @@ pub struct Program {
     /// Present while the program is disabled: it refuses calls and queries.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disabled: Option<Disabled>,
+    /// Number of the capsules that the program holds. Absent if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub held_capsules: u64,
+    /// Bytes of their content. A capsule that is held several times counts once. Absent if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub held_bytes: u64,
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 /// A version of a program: a component and its manifest.
@@ -69,7 +81,7 @@ pub struct Program {
 pub struct Image {
     /// BLAKE3 of the component.
     pub image: String,
-    /// `contract`, or `actor`.
+    /// `contract`, `actor` or `placement`.
     pub kind: String,
     /// The manifest with which the image was staged.
     #[serde(flatten)]
@@ -100,6 +112,7 @@ pub(super) fn kind(info: &v1::ImageInfo) -> &'static str {
     match info.kind() {
         v1::image_info::Kind::Contract => "contract",
         v1::image_info::Kind::Actor => "actor",
+        v1::image_info::Kind::Placement => "placement",
     }
 }
 
@@ -115,9 +128,12 @@ fn image(info: v1::ImageInfo) -> Image {
     }
 }
 
-fn program(info: v1::ProgramInfo) -> Program {
+fn program(view: &View, info: v1::ProgramInfo) -> Result<Program> {
     let publishers = info.publishers.unwrap_or_default().keys;
-    Program {
+    let held = holdings(view, &info.program).map_err(internal)?;
+    Ok(Program {
+        held_capsules: held.capsules,
+        held_bytes: held.bytes,
         program: info.program,
         active: info.active.map(image),
         staged: info.staged.map(image),
@@ -130,14 +146,15 @@ fn program(info: v1::ProgramInfo) -> Program {
             key: HEXLOWER.encode(&disabled.author),
             removing: disabled.removing,
         }),
-    }
+    })
 }
 
 async fn list(realm: Arc<Realm>, context: Context) -> Result<Programs> {
     let view = realm.view(context.read).await?;
     blocking(move || {
         let programs = realm.core.machine.programs(&view).map_err(internal)?;
-        Ok(Programs { programs: programs.into_iter().map(program).collect() })
+        let programs = programs.into_iter().map(|info| program(&view, info));
+        Ok(Programs { programs: programs.collect::<Result<_>>()? })
     })
     .await
 }
@@ -182,7 +199,7 @@ async fn show(realm: Arc<Realm>, context: Context, input: ShowInput) -> Result<S
         let info = info.ok_or_else(|| unknown(&input.program))?;
         let counted = input.count_keys.then(|| machine.program_keys(&view, &info.program));
         let (keys, keys_more) = counted.transpose().map_err(internal)?.unzip();
-        Ok(Shown { program: program(info), keys, keys_more })
+        Ok(Shown { program: program(&view, info)?, keys, keys_more })
     })
     .await
 }

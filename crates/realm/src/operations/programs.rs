@@ -2,7 +2,6 @@
 
 use super::{actors, blocking, catalog, need_sys, on_sys, page_limit};
 use crate::{LoggedLine, Realm, halt::internal};
-use althing_machine::Fault;
 use althing_operations::{Context, GrantNeeded, Need, Operation, text};
 use althing_protocol::{
     Error, Hash, Result,
@@ -60,7 +59,7 @@ pub struct Description {
     pub program: String,
     /// The version that runs.
     pub version: String,
-    /// `contract`, or `actor`.
+    /// `contract`, `actor` or `placement`.
     pub kind: String,
     /// What the version that runs says of itself; `null` if it says nothing. For a contract, an object
     /// with the lists `calls` and `queries`: each method has a `name`, the JSON schema `args`, and
@@ -81,7 +80,7 @@ async fn describe(
     let kind = catalog::kind(&image).to_owned();
     let description = match image.kind() {
         Kind::Actor => actors::description(realm, view, program.clone()).await?,
-        Kind::Contract => {
+        Kind::Contract | Kind::Placement => {
             let hash = Hash::try_from(image.image.as_slice())?;
             let json = blocking(move || realm.core.images.description(&hash)).await?;
             json.and_then(|json| serde_json::from_str(&json).ok())
@@ -146,13 +145,8 @@ async fn query(realm: Arc<Realm>, context: Context, input: QueryInput) -> Result
     let caller = context.caller.key;
     let core = Arc::clone(&realm.core);
     let ask = move |deadline| {
-        let machine = &realm.core.machine;
-        let asked = machine.query(view, caller, &input.program, &input.method, &args, deadline);
-        let (output, fuel, lines) = asked.map_err(|fault| match fault {
-            Fault::Outcome(error) => error,
-            Fault::Halt(halt) => internal(halt),
-        })?;
-        realm.core.logs.extend(lines);
+        let method = (input.program.as_str(), input.method.as_str());
+        let (output, fuel) = realm.core.query(view, caller, method, &args, deadline)?;
         Ok(match serde_json::from_slice(&output) {
             Ok(json) => Answer { output: Some(json), output_base64: None, fuel, index },
             Err(_) => {

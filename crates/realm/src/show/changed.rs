@@ -4,7 +4,9 @@
 //! keys of `sys`, this file must know the method.
 
 use crate::{LogEntry, halt::internal};
-use althing_protocol::{Batch, Error, PublicKey, Result, SYS, decode, leases::KEY_DELETED, v1};
+use althing_protocol::{
+    Batch, Error, PublicKey, Result, SYS, capsules::WRITE, decode, leases::KEY_DELETED, v1,
+};
 use prost::Message;
 use std::collections::BTreeMap;
 
@@ -94,7 +96,7 @@ fn writes(instruction: &v1::Instruction, output: &[u8]) -> Result<Vec<Write>, pr
         "delete" if v1::Deleted::decode(output)?.existed => {
             vec![(v1::Delete::decode(args)?.key, None)]
         }
-        "txn" => ran(Some(v1::Txn::decode(args)?))?,
+        "txn" | WRITE => ran(Some(v1::Txn::decode(args)?))?,
         "leases.txn" => ran(v1::LeaseTxn::decode(args)?.txn)?,
         "jobs.complete" => ran(v1::JobComplete::decode(args)?.txn)?,
         _ => Vec::new(),
@@ -105,7 +107,8 @@ fn writes_of_txn(txn: v1::Txn, ran: v1::TxnResult) -> Vec<Write> {
     use v1::{op::Op, op_result::Result::Delete};
     let ops = if ran.succeeded { txn.success } else { txn.failure };
     let write = |(op, result): (v1::Op, v1::OpResult)| match (op.op?, result.result) {
-        (Op::Put(put), _) => Some((put.key, Some(put.value))),
+        // A key in a mount has no result: the mount's program got it.
+        (Op::Put(put), Some(_)) => Some((put.key, Some(put.value))),
         (Op::Delete(delete), Some(Delete(done))) if done.existed => Some((delete.key, None)),
         _ => None,
     };

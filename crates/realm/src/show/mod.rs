@@ -1,6 +1,7 @@
 //! Entries as JSON shows them, to people and to programs that follow the log.
 
 mod actor;
+mod capsules;
 mod changed;
 mod explain;
 mod jobs;

@@ -1,8 +1,8 @@
 //! Args and outputs of `sys`, which are messages and not JSON.
 
-use super::{jobs, leases, members};
+use super::{capsules, jobs, leases, members};
 use althing_operations::text::text_or_base64;
-use althing_protocol::v1;
+use althing_protocol::{capsules::WRITE, v1};
 use data_encoding::HEXLOWER;
 use prost::Message;
 use serde_json::{Map, Value, json};
@@ -43,7 +43,10 @@ pub(super) fn args(method: &str, bytes: &[u8]) -> Option<Value> {
         "semantics" => {
             decode(bytes, |switch: v1::Semantics| json!({"to": switch.to, "anyway": switch.anyway}))
         }
-        _ => [members::args, jobs::args, leases::args].iter().find_map(|of| of(method, bytes)),
+        _ => {
+            let families = [members::args, jobs::args, leases::args, capsules::args];
+            families.iter().find_map(|of| of(method, bytes))
+        }
     }
 }
 
@@ -52,7 +55,7 @@ pub(super) fn output(method: &str, bytes: &[u8]) -> Option<Value> {
     match method {
         "put" | "compare_and_swap" => decode(bytes, written),
         "delete" => decode(bytes, deleted),
-        "txn" => decode(bytes, txn_result),
+        "txn" | WRITE => decode(bytes, txn_result),
         "session_open" => {
             decode(bytes, |opened: v1::SessionOpened| json!({"session": opened.session}))
         }

@@ -18,6 +18,7 @@ mod lifecycle;
 mod members;
 mod merging;
 mod moved;
+mod new_worlds;
 #[path = "common/nodes.rs"]
 mod nodes;
 mod programs;

@@ -5,7 +5,7 @@ use crate::{
     common::{call, output},
     nodes::{found_at, founder, join, join_as, key, options, run, until, value},
 };
-use althing_protocol::{Batch, Kind, Result, decode, sign, sys, v1};
+use althing_protocol::{Batch, Kind, Result, capsules, decode, sign, sys, v1};
 use althing_realm::{Freshness, Options, Realm, show_entry};
 use serde_json::{Value, json};
 use std::{
@@ -183,6 +183,18 @@ async fn members_are_repaired_and_join_across_the_switch() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_call_with_capsules_and_a_write_to_a_mount_name_the_switch() {
+    let dir = tempfile::tempdir().unwrap();
+    let realm = found_at(dir.path(), 1).await;
+    let call = capsules::call(v1::Instruction::new("wc", "count", Vec::new()), vec!["/a".into()]);
+    for instruction in [call, capsules::write(&v1::Txn::default())] {
+        let error = realm.submit_as(&founder(), vec![instruction]).await.unwrap_err();
+        assert!(error.message.contains("`althing semantics 2` switches it"), "{error}");
+    }
+    end(realm).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn full_and_light_observers_follow_the_switch() {
     let dir = tempfile::tempdir().unwrap();
     let realm = found_at(dir.path(), 1).await;
@@ -194,7 +206,7 @@ async fn full_and_light_observers_follow_the_switch() {
         Realm::observe(&options, &realm.genesis()).unwrap();
         let observer = Realm::open(options).await.unwrap();
         assert_eq!(number(&observer), 1);
-        observer.follow(records).await.unwrap();
+        observer.follow(records, observer.keeps().is_some()).await.unwrap();
         until("the last entry", async || observer.head().index == last).await;
         assert_eq!(Some(observer.head()), realm.head_at(last).unwrap());
         assert_eq!(number(&observer), 2);

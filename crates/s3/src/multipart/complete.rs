@@ -7,7 +7,7 @@ use crate::{
     payload::{Algorithm, Payload, mismatch},
     refusal::{Answer, Refusal},
 };
-use althing_capsules::Attributes;
+use althing_capsules::{Announced, Attributes};
 use data_encoding::{BASE64, HEXLOWER};
 use futures::{StreamExt, stream};
 use hyper::HeaderMap;
@@ -41,7 +41,10 @@ pub(crate) async fn complete(
     let body = stream::iter(parts).flat_map(move |part| reader.read_part(&part.content)).boxed();
     // Hashing is the slowest stage, and each part has been hashed already.
     let body = if claims.is_empty() { body } else { payload.watch(body) };
-    let received = capsules.receive(context, &write.place.path, write.place.is_raw, body).await?;
+    let (place, attributes) = (&write.place, plan.attributes.clone());
+    let announced = Announced { size: Some(size), attributes, upload: Some(name.id.clone()) };
+    let received =
+        capsules.receive_announced(context, &place.path, place.is_raw, announced, body).await?;
     payload.verify()?;
     let attributes = Attributes { etag: Some(etag.clone()), ..plan.attributes };
     write.commit(&call, capsules.seal(context, &received, attributes).await?).await?;

@@ -15,7 +15,7 @@ use crate::{
     place::Place,
     refusal::{Answer, Refusal},
 };
-use althing_capsules::{Body, WHOLE, path, write_need};
+use althing_capsules::{Announced, Body, WHOLE, path, write_need};
 use s3s::{
     S3ErrorCode as Code, S3Request,
     dto::{
@@ -115,11 +115,14 @@ async fn store(
         let message = format!("part {number}: wants a number from 1 to {PART_NUMBER_MAX}");
         return Err(Refusal::new(Code::InvalidArgument, message));
     }
-    if let Some(algorithm) = call.uploads.read(name, |upload| upload.plan.algorithm)? {
+    let Plan { attributes, algorithm } = call.uploads.read(name, |upload| upload.plan.clone())?;
+    if let Some(algorithm) = algorithm {
         payload.compute(algorithm);
     }
+    let (size, body) = (payload.claimed_length(), payload.watch(body));
+    let announced = Announced { size, attributes, upload: Some(name.id.clone()) };
     let content =
-        call.capsules.receive_part(&call.context, &name.place().path, payload.watch(body)).await?;
+        call.capsules.receive_part(&call.context, &name.place().path, announced, body).await?;
     let part = Arc::new(Part { content, digests: payload.verify()?, time: SystemTime::now() });
     call.uploads.add(name, number, Arc::clone(&part))?;
     Ok(part)

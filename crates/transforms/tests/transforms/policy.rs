@@ -114,3 +114,30 @@ fn a_wrong_field_is_named() {
         says(&Policy::parse(&filled().replace(right, wrong)).unwrap_err(), named);
     }
 }
+
+#[test]
+fn placement_is_a_name_or_a_program_with_arguments() {
+    let read = |text: &str| {
+        let placement = Policy::parse(text).unwrap().placement.unwrap();
+        (placement.program, placement.args.get("scheme").cloned())
+    };
+    assert_eq!(read("placement: stowage"), ("stowage".into(), None));
+    assert_eq!(read("placement: {program: stowage}"), ("stowage".into(), None));
+    for scheme in ["2+1", "3", "007"] {
+        let text = format!("placement:\n  program: stowage\n  args: {{scheme: {scheme}}}");
+        assert_eq!(read(&text), ("stowage".into(), Some(scheme.into())));
+    }
+    let long = "a".repeat(althing_transforms::limits::PLACEMENT_ARGS_BYTES_MAX);
+    for (text, words) in [
+        ("placement: Stowage", "placement: program \"Stowage\": not a program id"),
+        ("placement: [a]", "the name of a placement program"),
+        ("placement: {program: a, arg: {}}", "unknown field `arg`"),
+        ("placement: {args: {}}", "missing field `program`"),
+        (&format!("placement: {{program: a, args: {{b: {long}}}}}"), "placement.args: have 1025"),
+    ] {
+        let error = Policy::parse(text).unwrap_err();
+        assert!(error.message.contains(words), "{error}");
+    }
+    // A node that does not know the field refuses a rule that has it.
+    assert!(!serde_json::to_string(&Policy::default()).unwrap().contains("placement"));
+}

@@ -22,6 +22,17 @@ enum Write {
     Delete,
 }
 
+/// The call of a contract that names capsules.
+pub(super) fn call(args: &Value) -> Option<Deed> {
+    let method = named(&format!("{}/{}", args["program"].as_str()?, args["method"].as_str()?));
+    let object = match &args["capsules"].as_array()?[..] {
+        [] => method,
+        [only] => format!("{method} with the capsule {}", named(only.as_str()?)),
+        many => format!("{method} with {} capsules", many.len()),
+    };
+    Some(Deed::new("called", "call", object))
+}
+
 /// The deed that all of `ops` make up together. None if the words would leave a write out.
 pub(super) fn deed(ops: &[Value]) -> Option<Deed> {
     let mut writes = ops.iter().map(write).collect::<Option<Vec<_>>>()?;

@@ -6,7 +6,10 @@ mod jobs;
 
 use super::{ShownEntry, ShownInstruction};
 use althing_operations::text::on_one_line;
-use althing_protocol::{ACTOR, SYS, TOKEN_ROLE};
+use althing_protocol::{
+    ACTOR, SYS, TOKEN_ROLE,
+    capsules::{CALL, WRITE},
+};
 use serde_json::Value;
 
 /// Characters of one thing that is named.
@@ -127,6 +130,7 @@ fn deed(instruction: &ShownInstruction) -> Deed {
         SYS if instruction.method == "semantics" => {
             Some(Deed::new("raised", "raise", format!("the semantics to {}", args["to"])))
         }
+        SYS if instruction.method == CALL => capsules::call(args),
         SYS => of_keys(&instruction.method, args, output)
             .or_else(|| jobs::of_jobs(&instruction.method, args, output))
             .or_else(|| jobs::of_leases(&instruction.method, args, output))
@@ -147,7 +151,7 @@ fn of_keys(method: &str, args: &Value, output: &Value) -> Option<Deed> {
         "put" => Deed::new("put", "put", text(args, "key")).many("keys"),
         "delete" => Deed::new("deleted", "delete", text(args, "key")).many("keys"),
         "compare_and_swap" => Deed::new("changed", "change", text(args, "key")).many("keys"),
-        "txn" => {
+        "txn" | WRITE => {
             let taken =
                 if output["succeeded"] == Value::Bool(false) { "failure" } else { "success" };
             if let Some(deed) = args[taken].as_array().and_then(|ops| capsules::deed(ops)) {

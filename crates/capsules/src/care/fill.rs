@@ -1,0 +1,255 @@
+//! Gets the parts that the layouts give this node. A quick check finds the work, and a paced job does the work.
+
+use super::{
+    census::Job,
+    known::{Known, PAGE_CAPSULES},
+    queue::Ticket,
+};
+use crate::{Capsules, chunk::Link, layout::Form, store::Part, tasks::lock};
+use althing_protocol::{Error, Hash, Kind, Result};
+use althing_realm::Freshness;
+use futures::{StreamExt, TryStreamExt, stream};
+use std::{collections::HashSet, sync::Arc};
+use tokio::time::Instant;
+
+/// Parts that a node obtains at once. One at a time would leave network and disk idle by turns.
+pub(super) const OBTAINS_MAX: usize = 4;
+
+/// The work since this node last had none.
+pub(super) struct Progress {
+    pub(super) began: Instant,
+    pub(super) done_bytes: u64,
+    /// The error of the last job that failed.
+    pub(super) obstacle: Option<String>,
+}
+
+impl Default for Progress {
+    fn default() -> Self {
+        Self { began: Instant::now(), done_bytes: 0, obstacle: None }
+    }
+}
+
+/// The parts of one capsule on this node.
+pub(super) struct Survey {
+    /// The parts that the layout gives this node, each with the bytes of the capsule in it.
+    pub(super) wanted: Vec<(Part, u64)>,
+    /// A list of chunks that no member has.
+    pub(super) lost: Option<Hash>,
+    /// False if a collection has overtaken the state, so that the prints need another try.
+    is_learned: bool,
+}
+
+impl Capsules {
+    /// Learns the prints of new capsules, and finds out which parts this node lacks or has too many.
+    pub(super) async fn check_backlog(self: Arc<Self>) -> Result<()> {
+        self.catch_up(Freshness::Local).await?;
+        let mut after = None;
+        loop {
+            let tickets = self.catalog.index().census.to_check.page(after, PAGE_CAPSULES);
+            let Some(last) = tickets.last() else { return Ok(()) };
+            if after.replace(last.id).is_none() {
+                // After a start, the state may still have records whose chunks a collection has deleted.
+                self.realm.view(Freshness::Linearizable).await?;
+            }
+            let all = self.known(tickets.iter().map(|ticket| ticket.id).collect()).await?;
+            for (ticket, known) in tickets.into_iter().zip(all) {
+                // A capsule that fails holds up no other one. Its job tries again, and tells the reason.
+                let failed = |_| Some(Job::new(0, false, known.row.moving_from.is_some()));
+                let job = self.check_one(&known).await.unwrap_or_else(failed);
+                let census = &mut self.catalog.index().census;
+                let since = census.to_check.since(ticket.id);
+                if let (Some(()), Some(job)) = (census.to_check.finish(ticket), job) {
+                    census.to_obtain.push_since(ticket.id, since, job);
+                }
+            }
+        }
+    }
+
+    async fn check_one(&self, known: &Known) -> Result<Option<Job>> {
+        let is_move = known.row.moving_from.is_some();
+        let Survey { wanted, lost, is_learned } = self.survey(known).await?;
+        let due = if is_move { wanted } else { self.lacking(wanted).await? };
+        let bytes = due.iter().map(|(_, bytes)| bytes).sum();
+        Ok((!due.is_empty() || lost.is_some() || !is_learned)
+            .then(|| Job::new(bytes, is_move, is_move)))
+    }
+
+    /// Also lets puts share the chunks, and notes the parts that the layout does not give this node.
+    pub(super) async fn survey(&self, known: &Known) -> Result<Survey> {
+        let (mut links, mut lost) = (known.links(), None);
+        for list in links.clone().into_iter().filter(|link| link.is_list) {
+            match self.store.leaves(list).await? {
+                Some(leaves) => links.extend(leaves),
+                None => lost = Some(list.name),
+            }
+        }
+        let is_learned = self.store.ledger.learn(&links, known.index);
+        let mut seen = HashSet::new();
+        links.retain(|link| seen.insert(link.name));
+        let me = self.realm.me();
+        if known.row.moving_from.is_none() {
+            let names: Vec<_> = links.iter().map(|link| link.name).collect();
+            let here = links.iter().zip(self.store.forms_at(me, &names).await?);
+            self.care.surplus.note(here.flat_map(|(link, forms)| {
+                let (name, wanted) = (link.name, known.part(link, me));
+                let parts = forms.into_iter().map(move |form| Part { name, form });
+                parts.filter(move |part| Some(*part) != wanted)
+            }));
+        }
+        let weigh =
+            |link: &Link| Some((known.part(link, me)?, if link.is_list { 0 } else { link.size }));
+        Ok(Survey { wanted: links.iter().filter_map(weigh).collect(), lost, is_learned })
+    }
+
+    async fn lacking(&self, mut parts: Vec<(Part, u64)>) -> Result<Vec<(Part, u64)>> {
+        let lacking =
+            self.store.shelf.lacking(parts.iter().map(|(part, _)| *part).collect()).await?;
+        let lacking: HashSet<Part> = lacking.into_iter().collect();
+        parts.retain(|(part, _)| lacking.contains(part));
+        Ok(parts)
+    }
+
+    /// Does the jobs. A job that fails stays, and holds up no other one.
+    pub(super) async fn obtain_backlog(self: Arc<Self>) -> Result<()> {
+        let is_idle = {
+            let census = &self.catalog.index().census;
+            census.to_obtain.len() + census.to_check.len() == 0
+        };
+        if is_idle {
+            *lock(&self.care.progress) = Progress::default();
+            return Ok(());
+        }
+        let this = Arc::clone(&self);
+        let next = move |after| {
+            let ticket = this.catalog.index().census.to_obtain.page(after, 1).pop();
+            std::future::ready(ticket.map(|ticket| (ticket, Some(ticket.id))))
+        };
+        let this = Arc::clone(&self);
+        let jobs = stream::unfold(None, next).map(move |ticket| Arc::clone(&this).do_job(ticket));
+        let worse = |so_far: Result<()>, one: Result<()>| std::future::ready(so_far.and(one));
+        let outcome = jobs.buffer_unordered(OBTAINS_MAX).fold(Ok(()), worse).await;
+        if outcome.is_ok() {
+            lock(&self.care.progress).obstacle = None;
+        }
+        outcome
+    }
+
+    async fn do_job(self: Arc<Self>, ticket: Ticket) -> Result<()> {
+        let outcome = self.obtain_all(ticket).await;
+        let census = &mut self.catalog.index().census;
+        let Some(job) = census.to_obtain.get(ticket) else {
+            // The layout changed during the work, so a part that came late may be surplus.
+            census.check(ticket.id);
+            return Ok(());
+        };
+        match outcome {
+            Ok(lost) => {
+                // Only a job that read all parts can clear the finding of a scrub.
+                if job.reads_back || lost.is_some() {
+                    census.set_damaged(ticket.id, lost);
+                }
+                census.to_obtain.remove(ticket.id);
+                Ok(())
+            }
+            Err(error) => {
+                job.is_stuck = true;
+                lock(&self.care.progress).obstacle = Some(error.message.clone());
+                Err(error)
+            }
+        }
+    }
+
+    /// Gives a chunk that no member has.
+    async fn obtain_all(self: &Arc<Self>, ticket: Ticket) -> Result<Option<Hash>> {
+        let Some(known) = self.known(vec![ticket.id]).await?.pop() else { return Ok(None) };
+        let Some(reads_back) = self.with_job(ticket, |job| job.reads_back) else { return Ok(None) };
+        let Survey { wanted, lost, .. } = self.survey(&known).await?;
+        let due = if reads_back { wanted } else { self.lacking(wanted).await? };
+        self.with_job(ticket, |job| job.left_bytes = due.iter().map(|(_, bytes)| bytes).sum());
+        let this = Arc::clone(self);
+        let parts = stream::iter(due).map(move |(part, bytes)| {
+            Arc::clone(&this).obtain_one(ticket, part, bytes, reads_back)
+        });
+        let first = |lost: Option<Hash>, one| std::future::ready(Ok(lost.or(one)));
+        parts.buffer_unordered(OBTAINS_MAX).try_fold(lost, first).await
+    }
+
+    /// Gives the name of the chunk if no member has the chunk.
+    async fn obtain_one(
+        self: Arc<Self>,
+        ticket: Ticket,
+        part: Part,
+        bytes: u64,
+        reads_back: bool,
+    ) -> Result<Option<Hash>> {
+        let _place = self.care.obtains.acquire().await;
+        if self.with_job(ticket, |_| ()).is_none() {
+            return Ok(None);
+        }
+        let spent = match self.provide(part, reads_back).await {
+            Ok(Provided::Was(bytes) | Provided::Mended(bytes)) => Some(bytes),
+            Ok(Provided::Lost) => None,
+            Err(error) => {
+                let is_unreadable =
+                    error.kind == Kind::Unavailable && self.store.get(part.name).await.is_err();
+                self.with_job(ticket, |job| job.is_unreadable = is_unreadable);
+                return Err(error);
+            }
+        };
+        self.with_job(ticket, |job| {
+            (job.is_stuck, job.is_unreadable) = (false, false);
+            job.left_bytes = job.left_bytes.saturating_sub(bytes);
+        });
+        lock(&self.care.progress).done_bytes += bytes;
+        self.care.pace.spend(spent.unwrap_or(0)).await;
+        Ok(spent.is_none().then_some(part.name))
+    }
+
+    /// Rebuilds `part` here. With `reads_back`, a part that is whole stays, and a new part is read from the disk.
+    pub(super) async fn provide(&self, part: Part, reads_back: bool) -> Result<Provided> {
+        if reads_back && let Some(bytes) = self.read_back(part).await? {
+            return Ok(Provided::Was(bytes));
+        }
+        if self.store.shelf.is_full() {
+            return Err(Error::exhausted(
+                "disk: is too full for further parts; make room, or lower capsules.reserve_bytes",
+            ));
+        }
+        let Some(written) = self.store.obtain(part).await? else { return Ok(Provided::Lost) };
+        if reads_back && self.read_back(part).await?.is_none() {
+            return Err(Error::unavailable(format!("{part}: reads back damaged; check this disk")));
+        }
+        let read = match part.form {
+            Form::Copy => written,
+            Form::Shard { stripe, .. } => written * u64::from(stripe.data),
+        };
+        self.store.counters.repaired_bytes.add(read);
+        Ok(Provided::Mended(read))
+    }
+
+    async fn read_back(&self, part: Part) -> Result<Option<u64>> {
+        Ok(self.store.check_at(self.realm.me(), &[part]).await?.pop().flatten())
+    }
+
+    fn with_job<T>(&self, ticket: Ticket, work: impl FnOnce(&mut Job) -> T) -> Option<T> {
+        self.catalog.index().census.to_obtain.get(ticket).map(work)
+    }
+
+    /// A lost chunk may come back with a disk or a backup.
+    pub(super) async fn look_for_lost(self: Arc<Self>) -> Result<()> {
+        let damaged = self.catalog.index().census.damaged.clone();
+        for (id, chunk) in damaged {
+            if let Ok(Some(_)) = self.store.get(chunk).await {
+                self.catalog.index().census.doubt(id);
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The fate of a part, with the bytes that were read for it.
+pub(super) enum Provided {
+    Was(u64),
+    Mended(u64),
+    Lost,
+}

@@ -1,0 +1,220 @@
+//! The members as repair sees them. The leader writes down the members that are gone, so all nodes agree.
+
+use super::{Question, space};
+use crate::{
+    Capsules, Change, KEEPS, LABEL, Layout, decide::NodeFacts, json, limits::COPIES_MAX,
+    store::Placement,
+};
+use althing_protocol::{Error, Result, v1};
+use althing_realm::{Freshness, View, kv, now_us};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+const ROSTER: &str = "/.althing/nodes/roster";
+/// A member counts as leaving for this long after the last request. So a command that was stopped leaves no mark.
+const LEAVING_US: u64 = 120_000_000;
+
+/// The members that get no data for the time being.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Roster {
+    pub(super) gone: BTreeSet<u64>,
+    /// Members that answer again. They keep their parts until the leader has decided again.
+    pub(super) returning: BTreeSet<u64>,
+    /// Each member with the end of its mark.
+    pub(super) leaving: BTreeMap<u64, u64>,
+}
+
+impl Roster {
+    /// The roster, and its revision. The next change replaces a value that cannot be read. Blocks.
+    fn get(view: &View) -> Result<(Self, u64)> {
+        let read = |stored: kv::Stored| {
+            (json::decode(ROSTER, &stored.value).unwrap_or_default(), stored.modify)
+        };
+        Ok(kv::get(view, ROSTER)?.map(read).unwrap_or_default())
+    }
+
+    fn is_absent(&self, member: u64) -> bool {
+        self.gone.contains(&member) || self.leaving.contains_key(&member)
+    }
+
+    fn note_silences(&mut self, silences: &BTreeMap<u64, Duration>, gone_after: Duration) {
+        self.returning.extend(self.gone.iter().filter(|member| !silences.contains_key(member)));
+        self.gone.retain(|member| silences.contains_key(member));
+        self.gone
+            .extend(silences.iter().filter(|(_, time)| **time >= gone_after).map(|(id, _)| id));
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Fleet {
+    /// All members that know capsules, in the order in which they become keepers.
+    pub(super) members: Vec<u64>,
+    /// Those of them that offer to keep chunks.
+    willing: Vec<u64>,
+    pub(super) roster: Roster,
+}
+
+impl Fleet {
+    /// `layout`, or else the default. In the default, the next member stands in for an absent keeper.
+    pub(super) fn resolve(&self, layout: Option<&Layout>) -> Layout {
+        layout.cloned().unwrap_or_else(|| {
+            let mut members = self.willing.clone();
+            if members.iter().any(|member| !self.roster.is_absent(*member)) {
+                members.retain(|member| !self.roster.is_absent(*member));
+            }
+            members.truncate(COPIES_MAX);
+            Layout { stripe: None, members }
+        })
+    }
+
+    /// The copies of the default while no member is gone.
+    pub(super) fn default_copies(&self) -> usize {
+        self.willing.iter().filter(|member| self.stays(**member)).count().min(COPIES_MAX)
+    }
+
+    /// False if `member` is leaving, has left, or offers no room any more.
+    pub(super) fn stays(&self, member: u64) -> bool {
+        self.willing.contains(&member) && !self.roster.leaving.contains_key(&member)
+    }
+
+    /// Whether `member` is a member, and is not gone.
+    pub(super) fn is_there(&self, member: u64) -> bool {
+        self.members.contains(&member) && !self.roster.gone.contains(&member)
+    }
+
+    /// Layouts leave an absent member out only for the time being, so such a member keeps its parts.
+    pub(super) fn may_shed(&self, member: u64) -> bool {
+        !self.roster.is_absent(member) && !self.roster.returning.contains(&member)
+    }
+
+    #[cfg(test)]
+    pub(super) fn of(members: &[u64], gone: &[u64]) -> Self {
+        let roster = Roster { gone: gone.iter().copied().collect(), ..Roster::default() };
+        Self { members: members.to_vec(), willing: members.to_vec(), roster }
+    }
+}
+
+/// The members that `layout` can still lose if only those that pass `has` give their parts. Below 0, data is lost.
+pub(super) fn spare(layout: &Layout, has: impl Fn(u64) -> bool) -> isize {
+    let givers = layout.members.iter().filter(|member| has(**member)).count();
+    givers.cast_signed() - layout.stripe.map_or(1, |stripe| isize::from(stripe.data))
+}
+
+fn offers(member: &v1::Member) -> bool {
+    member.labels.iter().any(|label| label.name == LABEL && label.value == KEEPS)
+}
+
+impl Capsules {
+    /// Blocks.
+    pub(crate) fn fleet(&self, view: &View) -> Result<Fleet> {
+        let Placement { members, willing, .. } = self.store.placement()?;
+        Ok(Fleet { members, willing, roster: Roster::get(view)?.0 })
+    }
+
+    /// The members that offer to keep chunks, as a placement program sees them. Blocks.
+    pub(crate) fn nodes(&self, view: &View) -> Result<Vec<NodeFacts>> {
+        let (roster, _) = Roster::get(view)?;
+        let facts = |member: v1::Member| {
+            let mut labels: BTreeMap<_, _> =
+                member.labels.into_iter().map(|label| (label.name, label.value)).collect();
+            let free = labels.remove(space::LABEL).and_then(|free| free.parse().ok());
+            let (id, free_bytes) = (member.id, free.unwrap_or(u64::MAX));
+            NodeFacts { id, labels, free_bytes, is_absent: roster.is_absent(id) }
+        };
+        Ok(self.realm.members()?.into_iter().filter(offers).map(facts).collect())
+    }
+
+    /// The leader writes down the members that are gone, and those that are back.
+    pub(super) async fn watch_members(self: Arc<Self>) -> Result<()> {
+        let is_idle = {
+            let census = &self.catalog.index().census;
+            census.is_empty() && census.fleet.roster == Roster::default()
+        };
+        if is_idle || !self.realm.leads() {
+            return Ok(());
+        }
+        self.catch_up(Freshness::Local).await?;
+        let (gone_after, members) = (self.options.gone_after, self.store.placement()?.members);
+        let mut silences = self.realm.silences().await?;
+        // A new leader has not missed anybody yet, so a member is back only if it answers.
+        let mut back = Vec::from_iter(self.catalog.index().census.fleet.roster.gone.clone());
+        back.retain(|member| !silences.contains_key(member));
+        let answers = self.ask_each::<()>(back, Question::Doubt { ids: Vec::new() }).await;
+        let failed = answers.into_iter().filter(|(_, answer)| answer.is_err());
+        silences.extend(failed.map(|(member, _)| (member, Duration::ZERO)));
+        self.change_roster(Freshness::Local, move |roster| {
+            roster.note_silences(&silences, gone_after);
+            let (ended, going): (BTreeMap<_, _>, _) =
+                roster.leaving.iter().partition(|(_, until_us)| **until_us < now_us());
+            roster.leaving = going;
+            roster.returning.extend(ended.into_keys());
+            roster.gone.retain(|member| members.contains(member));
+            roster.returning.retain(|member| members.contains(member));
+        })
+        .await
+    }
+
+    /// Makes the layouts leave `member` out, for the next minute at least.
+    pub(crate) async fn mark_leaving(self: &Arc<Self>, member: u64) -> Result<()> {
+        self.catch_up(Freshness::Linearizable).await?;
+        if !self.realm.members()?.iter().any(|known| known.id == member) {
+            return Err(Error::not_found(format!(
+                "member {member}: does not exist; `althing members` lists the members"
+            )));
+        }
+        if self.catalog.index().census.is_empty() {
+            return Ok(());
+        }
+        let mark = self.change_roster(Freshness::Local, move |roster| {
+            let until_us = roster.leaving.entry(member).or_default();
+            if *until_us < now_us() + LEAVING_US / 2 {
+                *until_us = now_us() + LEAVING_US;
+            }
+        });
+        // The command line takes a conflict for a node that cannot drain, and would let the member go.
+        mark.await.map_err(|error| Error::unavailable(error.message))
+    }
+
+    pub(super) async fn change_roster(
+        self: &Arc<Self>,
+        read: Freshness,
+        change: impl FnOnce(&mut Roster),
+    ) -> Result<()> {
+        let (before, revision) = self.look(read, |_, view| Roster::get(view)).await?;
+        let mut roster = before.clone();
+        change(&mut roster);
+        if roster == before {
+            return Ok(());
+        }
+        let change = Change::default().expect(ROSTER, Some(revision));
+        self.commit_as_node(change.put(ROSTER, json::encode(&roster))).await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_member_stands_in_for_a_keeper_that_is_gone() {
+        let keepers = |members, gone| Fleet::of(members, gone).resolve(None).members;
+        assert_eq!(keepers(&[1, 2, 3, 4], &[]), [1, 2, 3]);
+        assert_eq!(keepers(&[1, 2, 3, 4], &[2]), [1, 3, 4]);
+        assert_eq!(keepers(&[1], &[1]), [1]);
+    }
+
+    #[test]
+    fn a_member_stays_gone_under_a_new_leader_until_it_answers() {
+        let (mut roster, limit) = (Roster::default(), Duration::from_secs(600));
+        roster.note_silences(&[(2, limit), (3, limit / 2)].into(), limit);
+        roster.note_silences(&[(2, Duration::ZERO)].into(), limit);
+        assert_eq!((&roster.gone, roster.returning.len()), (&[2].into(), 0));
+        roster.note_silences(&BTreeMap::new(), limit);
+        assert_eq!((roster.gone.len(), &roster.returning), (0, &[2].into()));
+    }
+}

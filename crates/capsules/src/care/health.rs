@@ -1,0 +1,137 @@
+//! The health of all capsules, as `query:capsule.health.v1` gives it.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// The state of a capsule. A later state is worse.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "CapsuleState")]
+pub enum State {
+    /// All copies or shards are there.
+    #[default]
+    Whole,
+    /// Copies or shards are missing, and members are making new ones.
+    BeingRepaired,
+    /// Copies or shards are missing, and no member can make new ones now. The capsule is readable.
+    Degraded,
+    /// The members that answer have too little to give the capsule.
+    Lost,
+}
+
+impl fmt::Display for State {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Whole => "whole",
+            Self::BeingRepaired => "being repaired",
+            Self::Degraded => "degraded",
+            Self::Lost => "lost",
+        })
+    }
+}
+
+/// The health of all capsules of the realm.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "CapsuleHealth")]
+pub struct Health {
+    /// The worst state of any capsule.
+    pub state: State,
+    /// Whether all capsules are whole, and nothing is left to check, decide, move or delete.
+    pub is_settled: bool,
+    /// Capsules, held ones too. A capsule with several paths counts once.
+    pub capsules: u64,
+    /// The sum of their sizes.
+    pub bytes: u64,
+    /// The capsules that are degraded.
+    pub degraded: Affected,
+    /// The capsules that are being repaired.
+    pub being_repaired: Affected,
+    /// The capsules that are lost.
+    pub lost: Affected,
+    /// Capsules on their way to another layout.
+    pub moving: u64,
+    /// Capsules that move if the answer of their placement program stays the same.
+    pub waiting: u64,
+    /// Capsules whose parts a member has yet to look for.
+    pub to_check: u64,
+    /// Capsules for which the leader has yet to decide.
+    pub to_decide: u64,
+    /// Copies and shards that members have yet to delete.
+    pub surplus: u64,
+    /// Bytes of capsules that the running repairs and moves have done, summed over the members.
+    pub done_bytes: u64,
+    /// Bytes that they have left.
+    pub left_bytes: u64,
+    /// The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left.
+    pub seconds_left: Option<u64>,
+    /// The rate limit of the node that answers. Null for no limit.
+    pub bytes_per_second_max: Option<u64>,
+    /// The members, in the order of their numbers.
+    pub members: Vec<MemberHealth>,
+    /// The most frequent warnings of placement programs.
+    pub warnings: Vec<Warning>,
+}
+
+/// The capsules that are in one state.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "AffectedCapsules")]
+pub struct Affected {
+    /// Their number.
+    pub count: u64,
+    /// Up to 100 of their paths. A held capsule has the path of its first hold.
+    pub paths: Vec<String>,
+}
+
+/// The part of one member in the health of the capsules.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct MemberHealth {
+    /// The number of the member.
+    pub member: u64,
+    /// Whether the member takes part.
+    pub state: Presence,
+    /// Bytes of capsules that the member has yet to obtain or to read back.
+    pub left_bytes: u64,
+    /// The reason why the member does not answer, or does not get on.
+    pub obstacle: Option<String>,
+}
+
+/// Whether a member takes part.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "MemberPresence")]
+pub enum Presence {
+    /// The member answers.
+    Answers,
+    /// The member does not answer, and the others still wait for it.
+    Silent,
+    /// The member has been silent for so long that other members take its place.
+    Gone,
+    /// The member is handing its data over.
+    Leaving,
+}
+
+/// A warning of a placement program.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "PlacementWarning")]
+pub struct Warning {
+    /// The id of the program.
+    pub program: String,
+    /// The reason why its answer does not hold.
+    pub warning: String,
+    /// The capsules with this warning.
+    pub count: u64,
+    /// The path of one of them.
+    pub path: String,
+}
+
+/// How far a member has handed its data over.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Drained {
+    /// Capsules that would be lost without the member.
+    pub dependent: u64,
+    /// The health of all capsules.
+    pub health: Health,
+}

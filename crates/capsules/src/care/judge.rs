@@ -1,0 +1,262 @@
+//! Makes one health out of the layouts and the standings of the members.
+
+use super::{
+    Affected, Census, Drained, Fleet, Health, MemberHealth, Presence, Question, State, Warning,
+    census::Shape,
+    fleet::spare,
+    standing::{Sample, Standing},
+};
+use crate::{Capsules, Layout, limits::PATHS_SHOWN_MAX};
+use althing_protocol::Result;
+use althing_realm::{Freshness, blocking};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
+use uuid::Uuid;
+
+/// Warnings that one answer shows.
+const WARNINGS_MAX: usize = 16;
+
+type Standings = BTreeMap<u64, Result<Standing>>;
+
+impl Capsules {
+    /// Asks all members.
+    pub(crate) async fn health(self: &Arc<Self>, read: Freshness) -> Result<Health> {
+        self.survey_members(read, |_, _, health| health).await
+    }
+
+    /// Begins or continues to move the data of `member` away.
+    pub(crate) async fn drain(self: &Arc<Self>, member: u64) -> Result<Drained> {
+        self.mark_leaving(member).await?;
+        let count = move |census: &Census, standings: &Standings, health| Drained {
+            dependent: dependent(census, standings, member),
+            health,
+        };
+        self.survey_members(Freshness::Linearizable, count).await
+    }
+
+    async fn survey_members<T: Send + 'static>(
+        self: &Arc<Self>,
+        read: Freshness,
+        finish: impl FnOnce(&Census, &Standings, Health) -> T + Send + 'static,
+    ) -> Result<T> {
+        self.keyring.check_is_member()?;
+        let index = self.realm.view(read).await?.applied().index;
+        self.catch_up(Freshness::AtLeast(index)).await?;
+        // A move that ends while the members answer leaves a surplus that they have not seen yet.
+        let was_moving = self.catalog.index().census.moving.len() > 0;
+        let standings: Standings =
+            self.ask_members(Question::Standing { index }).await.into_iter().collect();
+        let this = Arc::clone(self);
+        blocking(move || {
+            let census = &this.catalog.index().census;
+            let mut health = health(census, &standings);
+            health.is_settled &= !was_moving;
+            health.bytes_per_second_max = this.options.background_bytes_per_second;
+            Ok(finish(census, &standings, health))
+        })
+        .await
+    }
+}
+
+/// The state of the capsules with `shape`, if each member that passes `has` has its parts.
+pub(super) fn state(fleet: &Fleet, shape: &Shape, has: &impl Fn(u64) -> bool) -> State {
+    let of = |layout: Option<&Layout>| {
+        let resolved = fleet.resolve(layout);
+        let is_short = layout.is_none() && resolved.members.len() < fleet.default_copies();
+        match spare(&resolved, has) {
+            ..0 => State::Lost,
+            _ if is_short || !resolved.members.iter().all(|member| has(*member)) => State::Degraded,
+            _ => State::Whole,
+        }
+    };
+    let target = of(shape.layout.as_ref());
+    match shape.moving_from.as_ref().map(|from| of(from.layout.as_ref())) {
+        None => target,
+        Some(State::Whole) => State::Whole,
+        // If the source has too little, the members of the target find that out, and say so.
+        Some(_) if target == State::Whole => State::BeingRepaired,
+        Some(source) => source,
+    }
+}
+
+fn health(census: &Census, standings: &Standings) -> Health {
+    let answered = || standings.values().flatten();
+    let sum = |field: fn(&Standing) -> u64| answered().map(field).sum::<u64>();
+    let most = |field: fn(&Standing) -> u64| answered().map(field).max().unwrap_or(0);
+    let verdicts = Verdicts::new(census, standings);
+    let count = |test: fn(&Shape) -> bool| -> u64 {
+        census.tally.iter().filter(|(shape, _)| test(shape)).map(|(_, count)| count).sum()
+    };
+    let busy = answered().filter(|standing| standing.left_bytes > 0);
+    let seconds: Option<Vec<u64>> = busy.map(|standing| standing.seconds_left).collect();
+    let mut health = Health {
+        capsules: count(|_| true),
+        bytes: census.bytes,
+        degraded: verdicts.affected(State::Degraded),
+        being_repaired: verdicts.affected(State::BeingRepaired),
+        lost: verdicts.affected(State::Lost),
+        moving: most(|it| it.moving),
+        waiting: count(|shape| shape.is_waiting),
+        to_check: most(|it| it.to_check),
+        to_decide: most(|it| it.to_decide),
+        surplus: sum(|it| it.surplus),
+        done_bytes: sum(|it| it.done_bytes),
+        left_bytes: sum(|it| it.left_bytes),
+        seconds_left: seconds.and_then(|all| all.into_iter().max()),
+        members: standings.iter().map(|(id, it)| member(&census.fleet, *id, it)).collect(),
+        warnings: warnings(census),
+        ..Health::default()
+    };
+    let worst_first = [
+        (State::Lost, &health.lost),
+        (State::Degraded, &health.degraded),
+        (State::BeingRepaired, &health.being_repaired),
+    ];
+    let worst = worst_first.into_iter().find(|(_, affected)| affected.count > 0);
+    health.state = worst.map_or(State::Whole, |(state, _)| state);
+    let work = health.moving
+        + health.to_check
+        + health.to_decide
+        + health.surplus
+        + sum(|it| it.to_obtain);
+    let is_decided =
+        answered().any(|standing| standing.leads) && census.fleet.roster.returning.is_empty();
+    health.is_settled =
+        health.state == State::Whole && work == 0 && (is_decided || census.is_empty());
+    health
+}
+
+fn member(fleet: &Fleet, member: u64, standing: &Result<Standing>) -> MemberHealth {
+    let (state, left_bytes, obstacle) = match standing {
+        Ok(it) if fleet.roster.leaving.contains_key(&member) => {
+            (Presence::Leaving, it.left_bytes, it.obstacle.clone())
+        }
+        Ok(it) => (Presence::Answers, it.left_bytes, it.obstacle.clone()),
+        Err(_) if !fleet.is_there(member) => (Presence::Gone, 0, None),
+        Err(error) => (Presence::Silent, 0, Some(error.message.clone())),
+    };
+    MemberHealth { member, state, left_bytes, obstacle }
+}
+
+/// The state of each capsule: by its shape, unless a member knows worse.
+struct Verdicts<'a> {
+    census: &'a Census,
+    by_shape: HashMap<&'a Shape, State>,
+    by_members: BTreeMap<Uuid, State>,
+    /// For each state, the most capsules that one member has counted and not named.
+    unnamed: BTreeMap<State, u64>,
+}
+
+impl<'a> Verdicts<'a> {
+    fn new(census: &'a Census, standings: &Standings) -> Self {
+        let answers = |member| standings.get(&member).is_some_and(Result::is_ok);
+        let by_shape =
+            census.tally.keys().map(|shape| (&**shape, state(&census.fleet, shape, &answers)));
+        let mut verdicts = Self {
+            census,
+            by_shape: by_shape.collect(),
+            by_members: BTreeMap::new(),
+            unnamed: BTreeMap::new(),
+        };
+        for standing in standings.values().flatten() {
+            verdicts.add(State::BeingRepaired, &standing.repairing);
+            verdicts.add(State::Degraded, &standing.stuck);
+            verdicts.add(State::Lost, &standing.damaged);
+            // If all members answer again, the next try will tell.
+            if standings.values().any(Result::is_err) {
+                verdicts.add(State::Lost, &standing.unreadable);
+            }
+        }
+        verdicts
+    }
+
+    fn add(&mut self, state: State, sample: &Sample) {
+        for id in &sample.ids {
+            if self.of(*id).is_some_and(|known| known < state) {
+                self.by_members.insert(*id, state);
+            }
+        }
+        let unnamed = self.unnamed.entry(state).or_default();
+        *unnamed = sample.more.max(*unnamed);
+    }
+
+    fn of_shape(&self, id: Uuid) -> Option<State> {
+        self.by_shape.get(&**self.census.shape(id)?).copied()
+    }
+
+    fn of(&self, id: Uuid) -> Option<State> {
+        self.by_members.get(&id).copied().or_else(|| self.of_shape(id))
+    }
+
+    fn affected(&self, state: State) -> Affected {
+        let tally = self.census.tally.iter();
+        let shaped: u64 =
+            tally.filter(|(shape, _)| self.by_shape[&***shape] == state).map(|(_, n)| n).sum();
+        let worse =
+            self.by_members.keys().filter(|id| self.of_shape(**id) == Some(state)).count() as u64;
+        let named = || self.by_members.iter().filter(|(_, it)| **it == state).map(|(id, _)| *id);
+        let count =
+            shaped - worse + named().count() as u64 + self.unnamed.get(&state).unwrap_or(&0);
+        let is_shaped = |(id, shape): &(Uuid, &Arc<Shape>)| {
+            self.by_shape[&***shape] == state && !self.by_members.contains_key(id)
+        };
+        let others = self
+            .census
+            .shapes()
+            .filter(is_shaped)
+            .map(|(id, _)| id)
+            .take((shaped - worse) as usize);
+        let mut paths: Vec<_> =
+            named().chain(others).take(PATHS_SHOWN_MAX).map(|id| path(self.census, id)).collect();
+        paths.sort_unstable();
+        Affected { count: count.min(self.census.tally.values().sum()), paths }
+    }
+}
+
+fn path(census: &Census, id: Uuid) -> String {
+    census.names(id).next().map(|name| name.path.to_string()).unwrap_or_default()
+}
+
+fn warnings(census: &Census) -> Vec<Warning> {
+    let mut counts = BTreeMap::new();
+    for (shape, count) in &census.tally {
+        if let Some(fault) = &shape.fault {
+            *counts.entry(fault).or_insert(0) += count;
+        }
+    }
+    let mut counts = Vec::from_iter(counts);
+    counts.sort_by_key(|(_, count)| Reverse(*count));
+    let shown = counts.into_iter().take(WARNINGS_MAX).map(|(fault, count)| {
+        let example = census.shapes().find(|(_, shape)| shape.fault.as_ref() == Some(fault));
+        let path = example.map(|(id, _)| path(census, id)).unwrap_or_default();
+        Warning { program: fault.program.clone(), warning: fault.warning.clone(), count, path }
+    });
+    shown.collect()
+}
+
+/// The capsules that are readable with the member `leaving`, and perhaps not without it. A member with work left
+/// counts as empty, because it does not name all capsules that it lacks.
+fn dependent(census: &Census, standings: &Standings, leaving: u64) -> u64 {
+    let answers = |member| standings.get(&member).is_some_and(Result::is_ok);
+    let is_done = |member| {
+        let standing = standings.get(&member).and_then(|standing| standing.as_ref().ok());
+        member != leaving && standing.is_some_and(|it| it.to_check + it.to_obtain == 0)
+    };
+    let depends = |shape: &Shape| {
+        // The default has left the member out already, and its other members may not have the data yet.
+        let was_there = |layout: &Option<Layout>| {
+            layout.as_ref().is_none_or(|it| it.members.contains(&leaving))
+        };
+        let from = shape.moving_from.as_ref().map(|from| &from.layout);
+        let is_readable =
+            shape.layout.is_none() || state(&census.fleet, shape, &answers) != State::Lost;
+        (was_there(&shape.layout) || from.is_some_and(was_there))
+            && is_readable
+            && spare(&census.fleet.resolve(shape.layout.as_ref()), is_done) < 0
+    };
+    let all = census.tally.iter().filter(|(shape, _)| answers(leaving) && depends(shape));
+    all.map(|(_, count)| count).sum()
+}

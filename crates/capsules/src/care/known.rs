@@ -1,0 +1,122 @@
+//! Reads the records and the row of a capsule that the census names.
+
+use super::{Fleet, Name, Row};
+use crate::{
+    Capsules, Change, Layout, catalog::Path, chunk::Link, keys::Keys, record::Record, store::Part,
+};
+use althing_machine::{Halt, capsules as holds};
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, View, kv};
+use std::{collections::HashSet, ops::ControlFlow, sync::Arc};
+use uuid::Uuid;
+
+/// Capsules that are read from the state at once. Their rows fit into one transaction.
+pub(super) const PAGE_CAPSULES: usize = 64;
+/// Names of one capsule that count for its layout.
+const NAMES_MAX: usize = 64;
+
+/// A capsule in one state.
+pub(super) struct Known {
+    pub(super) id: Uuid,
+    /// The records with their paths. Empty if the capsule is gone.
+    pub(super) records: Vec<(Path, Record)>,
+    /// The row in force, which may come from the first record.
+    pub(super) row: Row,
+    /// The revision of the row's key. 0 if there is no such key.
+    pub(super) revision: u64,
+    pub(super) layout: Layout,
+    /// The last entry of the state.
+    pub(super) index: u64,
+}
+
+impl Known {
+    /// The links of the records. Copies of a capsule have the same links.
+    pub(super) fn links(&self) -> Vec<Link> {
+        let mut seen = HashSet::new();
+        let all = self.records.iter().flat_map(|(_, record)| &record.links);
+        all.copied().filter(|link| seen.insert(link.name)).collect()
+    }
+
+    /// The change that puts `row` in force. A row that only repeats the record is not stored.
+    pub(super) fn replace_row(&self, keys: &Keys, row: &Row) -> Result<Change> {
+        let is_needed = self.records.iter().any(|(_, record)| Row::of(record) != *row);
+        Row::write(keys, self.id, self.revision, is_needed.then_some(row))
+    }
+
+    /// The part of the chunk `link` that the layout gives `member`.
+    pub(super) fn part(&self, link: &Link, member: u64) -> Option<Part> {
+        let (_, form) = self.layout.forms(link.is_list).find(|(holder, _)| *holder == member)?;
+        Some(Part { name: link.name, form })
+    }
+}
+
+impl Capsules {
+    /// The capsules `ids` in this node's state of now.
+    pub(super) async fn known(self: &Arc<Self>, ids: Vec<Uuid>) -> Result<Vec<Known>> {
+        self.look(Freshness::Local, move |this, view| {
+            let (keys, fleet) = (this.keys(view)?, this.fleet(view)?);
+            ids.into_iter().map(|id| this.known_in(view, &keys, &fleet, id)).collect()
+        })
+        .await
+    }
+
+    /// The keys of a realm that has capsules. Blocks.
+    pub(super) fn keys(&self, view: &View) -> Result<Arc<Keys>> {
+        self.keyring.get(view)?.ok_or_else(|| Error::unavailable("realm keys: are not here yet"))
+    }
+
+    /// Blocks.
+    pub(super) fn known_in(
+        &self,
+        view: &View,
+        keys: &Keys,
+        fleet: &Fleet,
+        id: Uuid,
+    ) -> Result<Known> {
+        let names: Vec<Name> =
+            self.catalog.index().census.names(id).take(NAMES_MAX).cloned().collect();
+        let mut records = Vec::new();
+        for Name { path, held } in names {
+            let value = match held {
+                Some(held) => holds::find(view, &held).map_err(halted)?.map(|held| held.record),
+                None => kv::get(view, &path)?.map(|stored| stored.value),
+            };
+            let record =
+                value.and_then(|value| Record::open(keys, path.as_bytes(), &value).ok()?);
+            // The state may be ahead of the census.
+            records.extend(record.filter(|it| it.details.id == id).map(|record| (path, record)));
+        }
+        let (row, revision) = Row::get(view, keys, id)?;
+        let row = row.or_else(|| Some(Row::of(&records.first()?.1))).unwrap_or_default();
+        let (layout, index) = (fleet.resolve(row.layout()), view.applied().index);
+        Ok(Known { id, records, row, revision, layout, index })
+    }
+}
+
+/// Hands each held capsule to `take`. Blocks.
+pub(crate) fn each_held(
+    view: &View,
+    mut take: impl FnMut(&holds::Capsule) -> Result<()>,
+) -> Result<()> {
+    let mut after = 0;
+    loop {
+        let page = holds::list(view, after).map_err(halted)?;
+        let Some((last, _)) = page.last() else { return Ok(()) };
+        after = *last;
+        page.iter().try_for_each(|(_, capsule)| take(capsule))?;
+    }
+}
+
+/// Hands the path and the value of everything that may be a record to `take`: keys, then holds. Blocks.
+pub(super) fn each_value(
+    view: &View,
+    mut take: impl FnMut(&[u8], &[u8]) -> Result<()>,
+) -> Result<()> {
+    kv::each(view, "/", None, |key, stored| take(&key, &stored.value).map(ControlFlow::Continue))?;
+    each_held(view, |held| take(held.path.as_bytes(), &held.record))
+}
+
+#[expect(clippy::needless_pass_by_value, reason = "for map_err")]
+pub(crate) fn halted(halt: Halt) -> Error {
+    Error::internal(format!("held capsules: {halt}"))
+}

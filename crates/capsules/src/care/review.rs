@@ -1,0 +1,270 @@
+//! The leader asks the placement programs again, and writes the rows that begin moves.
+
+use super::{
+    Fleet, Row,
+    known::{Known, PAGE_CAPSULES},
+    queue::{Queue, Ticket},
+    reads::DAY,
+    step::Situation,
+};
+use crate::{
+    Capsules, Change, Layout, Rule,
+    decide::{CapsuleFacts, Draw, Facts, NodeFacts, Placed, Recorded},
+    json,
+    path::POLICIES,
+    tasks::lock,
+};
+use althing_protocol::{Hash, Result};
+use althing_realm::{Freshness, View, kv, now_us};
+use althing_transforms::Placement;
+use std::{collections::HashMap, ops::ControlFlow, sync::Arc, time::Duration};
+use tokio::time::Instant;
+use uuid::Uuid;
+
+/// However short the wait for a steady answer is, so much time lies between two reviews without a cause.
+const PERIOD_MIN: Duration = Duration::from_secs(5);
+/// The first pause before a program that failed is asked again. The pause doubles each time.
+const RETRY_FIRST: Duration = Duration::from_secs(2);
+
+/// The facts whose change makes the leader decide for all capsules again.
+#[derive(Clone, Default, PartialEq)]
+pub(super) struct Basis {
+    /// Each prefix with a policy, its placement program and the program's active image.
+    policies: Vec<(String, Option<Placement>, Option<Hash>)>,
+    /// Of the free space, only a full disk counts here.
+    nodes: Vec<NodeFacts>,
+    fleet: Fleet,
+}
+
+impl Basis {
+    pub(super) fn has_programs(&self) -> bool {
+        self.policies.iter().any(|(_, placement, _)| placement.is_some())
+    }
+}
+
+/// The state of the reviews on this node.
+#[derive(Default)]
+pub(super) struct Reviews {
+    pub(super) basis: Arc<Basis>,
+    /// The entry at which the basis was read.
+    index: u64,
+    /// When all capsules were queued last. None if the basis has changed since, or another node has led.
+    queued: Option<Instant>,
+    /// The time of the next try for programs that failed, and the pause before that try.
+    retry: Option<(Instant, Duration)>,
+    /// None until the members have been asked for this review.
+    reads: Option<Arc<HashMap<Uuid, u32>>>,
+}
+
+impl Capsules {
+    /// Reads the basis. On the leader, queues the capsules whose decision is due.
+    pub(super) async fn queue_decisions(self: &Arc<Self>) -> Result<()> {
+        self.catch_up(Freshness::Local).await?;
+        self.look(Freshness::Local, |this, view| {
+            let index = view.applied().index;
+            let is_new =
+                lock(&this.care.reviews).index < index && this.keyring.get(view)?.is_some();
+            let basis = is_new.then(|| this.basis(view)).transpose()?;
+            let mut reviews = lock(&this.care.reviews);
+            if let Some(basis) = basis.filter(|_| reviews.index < index) {
+                reviews.index = index;
+                if *reviews.basis != basis {
+                    (reviews.basis, reviews.queued) = (Arc::new(basis), None);
+                }
+            }
+            this.queue_due(&mut reviews);
+            Ok(())
+        })
+        .await
+    }
+
+    fn basis(&self, view: &View) -> Result<Basis> {
+        let mut policies = Vec::new();
+        kv::each(view, POLICIES, None, |_, stored| {
+            if let Ok(Rule { prefix, policy, .. }) = json::decode(POLICIES, &stored.value) {
+                let image = policy
+                    .placement
+                    .as_ref()
+                    .and_then(|it| self.placement_image(view, &it.program).ok());
+                policies.push((prefix, policy.placement, image));
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        let mut nodes = self.nodes(view)?;
+        nodes.iter_mut().for_each(|node| node.free_bytes = node.free_bytes.min(1));
+        Ok(Basis { policies, nodes, fleet: self.fleet(view)? })
+    }
+
+    fn queue_due(&self, reviews: &mut Reviews) {
+        let (census, now) = (&mut self.catalog.index().census, Instant::now());
+        if !self.realm.leads() {
+            reviews.queued = None;
+            census.to_decide = Queue::default();
+            return;
+        }
+        let period = self.options.steady_for.clamp(PERIOD_MIN, DAY);
+        let is_idle = census.to_decide.len() == 0;
+        if reviews.queued.is_none_or(|queued| is_idle && now >= queued + period) {
+            census.decide_all(reviews.basis.has_programs());
+            (reviews.queued, reviews.reads) = (Some(now), None);
+            reviews.retry = Some((now + RETRY_FIRST, RETRY_FIRST));
+        }
+        // A program may fail only because its image has not reached this node yet.
+        if let Some((_, pause)) = reviews.retry.filter(|(time, _)| now >= *time) {
+            if census.tally.keys().any(|shape| shape.fault.is_some()) {
+                let failed = census.select(|shape| shape.fault.is_some());
+                failed.into_iter().for_each(|id| census.to_decide.push(id, ()));
+            }
+            reviews.retry = Some((now + 2 * pause, 2 * pause));
+        }
+        let steady_since_us = now_us().saturating_sub(self.steady_us());
+        while let Some(&(_, id)) =
+            census.waiting.first().filter(|(since, _)| *since <= steady_since_us)
+        {
+            census.waiting.pop_first();
+            census.to_decide.push(id, ());
+        }
+    }
+
+    fn steady_us(&self) -> u64 {
+        self.options.steady_for.as_micros().try_into().unwrap_or(u64::MAX)
+    }
+
+    /// Decides for the capsules in the queue.
+    pub(super) async fn review(self: Arc<Self>) -> Result<()> {
+        self.queue_decisions().await?;
+        let (basis, mut after) = (self.care.basis(), None);
+        while self.realm.leads() {
+            let tickets = self.catalog.index().census.to_decide.page(after, PAGE_CAPSULES);
+            let Some(last) = tickets.last() else { return self.end_returns(&basis).await };
+            after = Some(last.id);
+            self.review_page(&basis, &tickets).await?;
+            let census = &mut self.catalog.index().census;
+            tickets.into_iter().for_each(|ticket| _ = census.to_decide.finish(ticket));
+        }
+        Ok(())
+    }
+
+    /// The review has given the members that are back their places, so their other parts are surplus.
+    async fn end_returns(self: &Arc<Self>, basis: &Basis) -> Result<()> {
+        let returned = &basis.fleet.roster.returning;
+        if returned.is_empty() || lock(&self.care.reviews).queued.is_none() {
+            return Ok(());
+        }
+        self.change_roster(Freshness::Local, |roster| {
+            roster.returning.retain(|id| !returned.contains(id))
+        })
+        .await
+    }
+
+    async fn review_page(self: &Arc<Self>, basis: &Basis, tickets: &[Ticket]) -> Result<()> {
+        let mut ids: Vec<_> = tickets.iter().map(|ticket| ticket.id).collect();
+        if !basis.has_programs() {
+            let census = &self.catalog.index().census;
+            ids.retain(|id| {
+                census.has_row(*id) || census.shape(*id).is_some_and(|it| it.is_placed)
+            });
+        }
+        if ids.is_empty() {
+            return Ok(());
+        }
+        let reads = self.reads_for_review().await;
+        let changes = self.look(Freshness::Local, move |this, view| {
+            let (keys, fleet, nodes) = (this.keys(view)?, this.fleet(view)?, this.nodes(view)?);
+            let situation =
+                Situation { fleet: &fleet, now_us: now_us(), steady_us: this.steady_us() };
+            let review = Review { capsules: this, view, nodes, reads: &reads, situation };
+            let mut changes = Vec::new();
+            for id in ids {
+                let known = this.known_in(view, &keys, &fleet, id)?;
+                if known.records.is_empty() {
+                    // If the census still has a name, the capsule may only have been renamed.
+                    if known.revision != 0 && this.catalog.index().census.shape(id).is_none() {
+                        changes.push(Row::write(&keys, id, known.revision, None)?);
+                    }
+                } else if let Some(row) = review.next_row(&known).filter(|row| *row != known.row) {
+                    changes.push(known.replace_row(&keys, &row)?);
+                }
+            }
+            Ok(changes)
+        });
+        self.write_rows(changes.await?).await
+    }
+
+    async fn reads_for_review(self: &Arc<Self>) -> Arc<HashMap<Uuid, u32>> {
+        if let Some(reads) = &lock(&self.care.reviews).reads {
+            return Arc::clone(reads);
+        }
+        let reads = Arc::new(self.reads_a_day().await);
+        Arc::clone(lock(&self.care.reviews).reads.insert(reads))
+    }
+
+    /// Returns once the census has the rows, so health never misses a move that has just begun.
+    pub(super) async fn write_rows(self: &Arc<Self>, changes: Vec<Change>) -> Result<()> {
+        let Some(change) = changes.into_iter().reduce(Change::and) else { return Ok(()) };
+        self.commit_as_node(change).await?;
+        self.catch_up(Freshness::Linearizable).await
+    }
+}
+
+/// The things that the decisions of one page share.
+struct Review<'a> {
+    capsules: &'a Capsules,
+    view: &'a View,
+    nodes: Vec<NodeFacts>,
+    reads: &'a HashMap<Uuid, u32>,
+    situation: Situation<'a>,
+}
+
+impl Review<'_> {
+    /// None if a policy cannot be read. The data then stays where it is. Blocks.
+    fn next_row(&self, known: &Known) -> Option<Row> {
+        let (row, reads) = (&known.row, self.reads.get(&known.id).copied().unwrap_or(0));
+        let unblocked = self.without_full_targets(row);
+        let old = unblocked.as_ref().or(row.layout());
+        let mut answers = Vec::new();
+        for (path, record) in known.records.iter().rev() {
+            let (rule, facts) =
+                (Rule::of(self.view, path).ok()?, CapsuleFacts::of(path, record, reads));
+            let answer =
+                self.capsules.decide(self.view, &rule, facts.clone(), &self.nodes, known.id, old);
+            let has_failed = answer.as_ref().is_some_and(|placed| placed.warning.is_some());
+            let kept = has_failed.then(|| self.keep_decision(known, facts)).flatten();
+            answers.push(kept.or(answer));
+        }
+        // All paths of a capsule share its parts, so the safest answer holds for all.
+        let answer = answers.into_iter().max_by_key(|answer| {
+            let layout = answer.as_ref().and_then(|placed| placed.layout.as_ref());
+            (self.situation.tolerance(layout), layout.is_some())
+        })?;
+        Some(self.situation.step(row, answer, unblocked.is_some()))
+    }
+
+    /// While a program fails, its last decision still finds a successor for a member that is gone.
+    fn keep_decision(&self, known: &Known, capsule: CapsuleFacts) -> Option<Placed> {
+        let Known { id, row, .. } = known;
+        if !self.situation.misses_member(row) && !self.situation.loses_member(row) {
+            return None;
+        }
+        let placed = row.placed.clone()?;
+        let args = placed.facts.as_ref().and_then(Recorded::open).map(|facts| facts.args);
+        let facts = Facts { capsule, nodes: self.nodes.clone(), args: args.unwrap_or_default() };
+        let draw = Draw { seed: *id, old: row.layout(), ..Draw::default() };
+        let layout = Some(draw.layout(placed.decision.as_ref()?, &facts).ok()?);
+        Some(Placed { layout, facts: Recorded::of(&facts), ..placed })
+    }
+
+    /// If a move waits for a full member, the target with a vacancy in the place of each such member.
+    fn without_full_targets(&self, row: &Row) -> Option<Layout> {
+        /// No member has this number.
+        const VACANT: u64 = 0;
+        let from = self.situation.fleet.resolve(row.moving_from.as_ref()?.layout.as_ref());
+        let target = row.layout()?;
+        let is_full = |id| self.nodes.iter().any(|node| node.id == id && node.free_bytes == 0);
+        let is_blocked =
+            |place: (u64, _)| is_full(place.0) && !from.forms(false).any(|had| had == place);
+        let members =
+            target.forms(false).map(|place| if is_blocked(place) { VACANT } else { place.0 });
+        Some(Layout { stripe: target.stripe, members: members.collect() }).filter(|it| it != target)
+    }
+}

@@ -1,0 +1,122 @@
+//! The layout in force. A record names the layout of its put, and a row of the leader overrides that layout.
+//!
+//! The key of a row has the capsule's UUID. So a capsule keeps its layout when it is copied, renamed or held.
+
+use crate::{Capsules, Change, Layout, decide::Placed, json, keys::Keys, record::Record};
+use althing_protocol::Result;
+use althing_realm::{View, kv};
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+/// The row of a capsule lies at this path and the UUID.
+pub(crate) const LAYOUTS: &str = "/.althing/nodes/layouts/";
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Row {
+    /// None for the default.
+    pub(super) placed: Option<Placed>,
+    /// Present until each member of the layout has read its parts back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) moving_from: Option<Source>,
+    /// Present while the placement program gives another answer, which has yet to last.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) next: Option<Next>,
+}
+
+/// The last layout that was complete.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Source {
+    /// None for the default.
+    pub(super) layout: Option<Layout>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Next {
+    /// None for the default.
+    pub(super) layout: Option<Layout>,
+    /// The time of the first such answer, by the leader's clock. A new leader goes on from there.
+    pub(super) since_us: u64,
+    pub(super) warning: Option<Fault>,
+}
+
+/// A placement program, and its warning.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct Fault {
+    pub(super) program: String,
+    pub(super) warning: String,
+}
+
+impl Fault {
+    pub(super) fn of(placed: Option<&Placed>) -> Option<Self> {
+        Some(Self { warning: placed?.warning.clone()?, program: placed?.program.clone() })
+    }
+}
+
+/// The decision that holds for a capsule now.
+pub(crate) struct InForce {
+    /// None for the default.
+    pub(crate) placed: Option<Placed>,
+    /// False while the data is on its way.
+    pub(crate) is_settled: bool,
+}
+
+impl Row {
+    /// The row that a capsule has while the leader has written none.
+    pub(super) fn of(record: &Record) -> Self {
+        Self { placed: record.details.placed.clone(), ..Self::default() }
+    }
+
+    /// None for the default.
+    pub(super) fn layout(&self) -> Option<&Layout> {
+        self.placed.as_ref()?.layout.as_ref()
+    }
+
+    /// The UUID in the key of a row.
+    pub(crate) fn id(key: &str) -> Option<Uuid> {
+        key.strip_prefix(LAYOUTS)?.parse().ok()
+    }
+
+    /// None if no node has sealed `value` for this key.
+    pub(crate) fn open(keys: &Keys, key: &str, value: &[u8]) -> Option<Self> {
+        json::decode(key, &keys.unseal(key.as_bytes(), value).ok()??).ok()
+    }
+
+    /// The row of the capsule `id`, and the revision of its key. Blocks.
+    pub(super) fn get(view: &View, keys: &Keys, id: Uuid) -> Result<(Option<Self>, u64)> {
+        let key = key(id);
+        let stored = kv::get(view, &key)?;
+        Ok(stored
+            .map_or((None, 0), |stored| (Self::open(keys, &key, &stored.value), stored.modify)))
+    }
+
+    /// Replaces the row at `revision`. None deletes the row.
+    pub(super) fn write(
+        keys: &Keys,
+        id: Uuid,
+        revision: u64,
+        row: Option<&Self>,
+    ) -> Result<Change> {
+        let key = key(id);
+        let change = Change::default().expect(&key, Some(revision));
+        Ok(match row {
+            Some(row) => change.put(&key, keys.seal(key.as_bytes(), &json::encode(row))?),
+            None => change.delete(&key),
+        })
+    }
+}
+
+fn key(id: Uuid) -> String {
+    format!("{LAYOUTS}{id}")
+}
+
+impl Capsules {
+    /// The decision in force for `record`. Blocks.
+    pub(crate) fn placed(&self, view: &View, record: &Record) -> Result<InForce> {
+        let row = match self.keyring.get(view)? {
+            Some(keys) => Row::get(view, &keys, record.details.id)?.0,
+            None => None,
+        };
+        let Row { placed, moving_from, .. } = row.unwrap_or_else(|| Row::of(record));
+        Ok(InForce { placed, is_settled: moving_from.is_none() })
+    }
+}

@@ -1,0 +1,67 @@
+//! The leader records the end of a move, once each member of the new layout has read its parts back.
+
+use super::{
+    Question, Row,
+    known::{Known, PAGE_CAPSULES},
+};
+use crate::{Capsules, tasks::lock};
+use althing_protocol::Result;
+use althing_realm::Freshness;
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+};
+use uuid::Uuid;
+
+impl Capsules {
+    /// Goes on until a page has no move that has ended. The next round begins behind that page, so moves that are
+    /// stuck hide no others.
+    pub(super) async fn settle(self: Arc<Self>) -> Result<()> {
+        while self.realm.leads() {
+            let after = lock(&self.care.settled_up_to).take();
+            let tickets = self.catalog.index().census.moving.page(after, PAGE_CAPSULES);
+            *lock(&self.care.settled_up_to) = tickets.get(PAGE_CAPSULES - 1).map(|last| last.id);
+            let ids: Vec<_> = tickets.iter().map(|ticket| ticket.id).collect();
+            if ids.is_empty() || !self.settle_page(ids).await? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether any move has ended.
+    async fn settle_page(self: &Arc<Self>, ids: Vec<Uuid>) -> Result<bool> {
+        let mut all = self.known(ids.clone()).await?;
+        all.retain(|known| known.row.moving_from.is_some() && !known.records.is_empty());
+        let Some(index) = all.first().map(|known| known.index) else { return Ok(false) };
+        let targets: HashSet<_> =
+            all.iter().flat_map(|known| known.layout.members.clone()).collect();
+        let answers =
+            self.ask_each(Vec::from_iter(targets), Question::Complete { index, ids }).await;
+        let complete: HashMap<u64, HashSet<Uuid>> =
+            answers.into_iter().map(|(member, ids)| (member, ids.unwrap_or_default())).collect();
+        all.retain(|Known { id, layout, .. }| {
+            let has = |member| complete.get(member).is_some_and(|ids| ids.contains(id));
+            !layout.members.is_empty() && layout.members.iter().all(has)
+        });
+        let has_ended = !all.is_empty();
+        let changes = self.look(Freshness::Local, move |this, view| {
+            let keys = this.keys(view)?;
+            let settled = |known: &Known| Row { moving_from: None, ..known.row.clone() };
+            all.iter().map(|known| known.replace_row(&keys, &settled(known))).collect()
+        });
+        self.write_rows(changes.await?).await.map(|()| has_ended)
+    }
+
+    /// Those of `ids` for which this node has done its work, by the rows at entry `index` or later.
+    pub(super) async fn complete(
+        self: &Arc<Self>,
+        index: u64,
+        mut ids: Vec<Uuid>,
+    ) -> Result<Vec<Uuid>> {
+        self.catch_up(Freshness::AtLeast(index)).await?;
+        let census = &self.catalog.index().census;
+        ids.retain(|id| census.is_complete(*id));
+        Ok(ids)
+    }
+}

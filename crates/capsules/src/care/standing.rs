@@ -1,0 +1,119 @@
+//! The work that one node has left. Health is made of the standings of all members.
+
+use super::{census::Job, queue::Mark};
+use crate::{Capsules, tasks::lock};
+use althing_protocol::Result;
+use althing_realm::{Freshness, blocking};
+use serde::{Deserialize, Serialize};
+use std::{sync::Arc, time::Duration};
+use tokio::time::{Instant, sleep};
+use uuid::Uuid;
+
+/// Capsules of each kind that a standing names.
+const NAMED_MAX: usize = 1_000;
+/// A standing waits so long for the checks and decisions that are due, and looks so often.
+const CHECK_WAIT: Duration = Duration::from_secs(1);
+const CHECK_LOOK: Duration = Duration::from_millis(25);
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Standing {
+    pub(super) leads: bool,
+    pub(super) to_check: u64,
+    pub(super) to_obtain: u64,
+    pub(super) to_decide: u64,
+    pub(super) moving: u64,
+    pub(super) surplus: u64,
+    pub(super) done_bytes: u64,
+    pub(super) left_bytes: u64,
+    pub(super) seconds_left: Option<u64>,
+    pub(super) obstacle: Option<String>,
+    /// Capsules whose parts this node is fetching again. Moves do not count.
+    pub(super) repairing: Sample,
+    /// The same, if the last try failed.
+    pub(super) stuck: Sample,
+    /// Capsules with a chunk of which the members that answered had too little.
+    pub(super) unreadable: Sample,
+    /// Capsules with a chunk that no member has.
+    pub(super) damaged: Sample,
+}
+
+/// Some capsules, and the number of further ones.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Sample {
+    pub(super) ids: Vec<Uuid>,
+    pub(super) more: u64,
+}
+
+impl FromIterator<Uuid> for Sample {
+    fn from_iter<T: IntoIterator<Item = Uuid>>(ids: T) -> Self {
+        let mut ids = ids.into_iter().fuse();
+        Self { ids: ids.by_ref().take(NAMED_MAX).collect(), more: ids.count() as u64 }
+    }
+}
+
+impl Capsules {
+    /// The standing once this node has noted the capsules up to entry `index`.
+    pub(super) async fn standing(self: &Arc<Self>, index: u64) -> Result<Standing> {
+        self.catch_up(Freshness::AtLeast(index)).await?;
+        self.queue_decisions().await?;
+        let this = Arc::clone(self);
+        blocking(move || {
+            this.notice_new_disk();
+            Ok(())
+        })
+        .await?;
+        let (mark, until) = (Mark::now(), Instant::now() + CHECK_WAIT);
+        while self.has_due(mark) && Instant::now() < until {
+            sleep(CHECK_LOOK).await;
+        }
+        let this = Arc::clone(self);
+        blocking(move || Ok(this.standing_at(mark))).await
+    }
+
+    fn has_due(&self, mark: Mark) -> bool {
+        let census = &self.catalog.index().census;
+        census.to_check.before(mark).chain(census.to_decide.before(mark)).next().is_some()
+    }
+
+    fn standing_at(&self, mark: Mark) -> Standing {
+        let (census, leads) = (&self.catalog.index().census, self.realm.leads());
+        let jobs = |test: fn(&Job) -> bool| {
+            census.to_obtain.iter().filter(|(_, job)| test(job)).map(|(id, _)| id).collect()
+        };
+        let left_bytes = census.to_obtain.iter().map(|(_, job)| job.left_bytes).sum();
+        let is_stuck = census.to_obtain.iter().any(|(_, job)| job.is_stuck);
+        let progress = lock(&self.care.progress);
+        let seen = progress.done_bytes as f64 / progress.began.elapsed().as_secs_f64();
+        let limit = self.options.background_bytes_per_second.map(|limit| limit as f64);
+        let rate = if progress.done_bytes > 0 { Some(seen) } else { limit };
+        Standing {
+            leads,
+            to_check: census.to_check.before(mark).count() as u64,
+            to_obtain: census.to_obtain.len(),
+            to_decide: census.to_decide.before(mark).count() as u64,
+            moving: census.moving.len(),
+            surplus: self.care.surplus.count(),
+            done_bytes: progress.done_bytes,
+            left_bytes,
+            seconds_left: rate
+                .filter(|_| !is_stuck)
+                .map(|rate| (left_bytes as f64 / rate).ceil() as u64),
+            obstacle: progress.obstacle.clone().filter(|_| is_stuck),
+            repairing: jobs(|job| !job.is_move && !job.is_stuck),
+            stuck: jobs(|job| !job.is_move && job.is_stuck),
+            unreadable: jobs(|job| job.is_unreadable),
+            damaged: census.damaged.keys().copied().collect(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_sample_counts_the_capsules_that_it_does_not_name() {
+        let sample: Sample = (0..NAMED_MAX as u128 + 5).map(Uuid::from_u128).collect();
+        assert_eq!((sample.ids.len(), sample.more), (NAMED_MAX, 5));
+    }
+}

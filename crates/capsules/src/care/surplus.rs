@@ -1,0 +1,321 @@
+//! Deletes the parts that no layout gives this node, although capsules need their chunks.
+//!
+//! The order of the steps keeps each chunk readable; `docs/internals/capsules.md` says why.
+
+use super::{Question, Row, ask::ANSWER_WAIT, known::each_value, row::Source};
+use crate::{
+    Capsules, Layout,
+    chunk::Link,
+    record::Record,
+    store::{Part, Witness},
+    tasks::lock,
+    wire::{Line, Request},
+};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::{Freshness, View, blocking};
+use futures::future::join_all;
+use std::{
+    collections::{HashMap, HashSet},
+    mem,
+    sync::{Arc, Mutex},
+};
+use tokio::time::{Instant, timeout};
+use uuid::Uuid;
+
+/// A pass reads all records. The pause behind the pass is so many times as long as that took.
+const PAUSE_FACTOR: u32 = 20;
+
+/// The parts that may be surplus.
+#[derive(Default)]
+pub(super) struct Surplus {
+    parts: Mutex<Parts>,
+    /// One pass runs at a time. The value is the earliest time for the next pass.
+    turn: tokio::sync::Mutex<Option<Instant>>,
+}
+
+#[derive(Default)]
+struct Parts {
+    new: HashSet<Part>,
+    /// The parts of the pass that runs.
+    taken: usize,
+    /// Parts that a put or a read needed in the last pass.
+    held: HashSet<Part>,
+}
+
+impl Surplus {
+    pub(super) fn note(&self, parts: impl IntoIterator<Item = Part>) {
+        lock(&self.parts).new.extend(parts);
+    }
+
+    /// A transfer may take hours, so the parts that wait for one do not count.
+    pub(super) fn count(&self) -> u64 {
+        let parts = lock(&self.parts);
+        (parts.new.len() + parts.taken) as u64
+    }
+}
+
+/// The claim of one capsule on a chunk.
+#[derive(Clone)]
+struct Claim {
+    id: Uuid,
+    layout: Arc<Layout>,
+    is_settled: bool,
+    is_list: bool,
+}
+
+/// The parts that must lie elsewhere before a part goes, each with its member and one capsule that needs it.
+type Proofs = HashMap<(u64, Part), Uuid>;
+
+/// The result of a pass.
+#[derive(Default)]
+struct Pass {
+    freed: Vec<Part>,
+    held: HashSet<Part>,
+    /// Parts whose successors are not all there yet.
+    early: Vec<Part>,
+    /// Members that did not answer, or lacked a part. They are not asked again in this pass.
+    failed: HashSet<u64>,
+}
+
+impl Capsules {
+    pub(super) async fn shed_backlog(self: Arc<Self>) -> Result<()> {
+        let is_due = self
+            .care
+            .surplus
+            .turn
+            .try_lock()
+            .is_ok_and(|next| next.is_none_or(|at| Instant::now() >= at));
+        if is_due { self.shed(Vec::new()).await.map(drop) } else { Ok(()) }
+    }
+
+    /// Looks at the parts that were noted and at `more`, and gives those that it has deleted.
+    pub(super) async fn shed(self: &Arc<Self>, more: Vec<Part>) -> Result<Vec<Part>> {
+        let surplus = &self.care.surplus;
+        let mut next = surplus.turn.lock().await;
+        if !self.catalog.index().census.fleet.may_shed(self.realm.me()) {
+            return Ok(Vec::new());
+        }
+        let parts = {
+            let mut parts = lock(&surplus.parts);
+            let mut all = mem::take(&mut parts.new);
+            parts.taken = all.len();
+            all.extend(mem::take(&mut parts.held).into_iter().chain(more));
+            all
+        };
+        if parts.is_empty() {
+            return Ok(Vec::new());
+        }
+        self.store.shelf.doom(parts.clone()).await;
+        let outcome = self.pass(&parts, &mut next).await;
+        self.store.shelf.doom(HashSet::new()).await;
+        let mut left = lock(&surplus.parts);
+        left.taken = 0;
+        let pass = outcome.inspect_err(|_| left.new.extend(parts))?;
+        left.new.extend(pass.early);
+        left.held = pass.held;
+        Ok(pass.freed)
+    }
+
+    async fn pass(
+        self: &Arc<Self>,
+        parts: &HashSet<Part>,
+        next: &mut Option<Instant>,
+    ) -> Result<Pass> {
+        let mut pass = Pass::default();
+        let (witness, lines) = (self.store.ledger.witness(), self.call_witnesses(&mut pass).await?);
+        let names: HashSet<Hash> = parts.iter().map(|part| part.name).collect();
+        let view = self.realm.view(Freshness::Linearizable).await?;
+        let began = Instant::now();
+        let (claims, unread) = self.claims(view, names.clone()).await?;
+        *next = Some(Instant::now() + began.elapsed() * PAUSE_FACTOR);
+        let mut free = names;
+        self.strike(&mut free, hear_witnesses(witness, lines).await?).await?;
+        for &part in parts {
+            let claims = claims.get(&part.name).map_or(&[][..], Vec::as_slice);
+            let Some(proofs) = proofs(self.realm.me(), part, claims) else { continue };
+            if !free.contains(&part.name) {
+                pass.held.insert(part);
+            } else if self.is_proven(&proofs, &mut pass.failed).await
+                && self.store.shelf.remove_doomed(part).await?
+            {
+                self.store.counters.surplus_parts.add(1);
+                pass.freed.push(part);
+            } else {
+                pass.early.push(part);
+            }
+        }
+        if !pass.freed.is_empty() {
+            // These capsules may share a chunk with the others, and then need its part again.
+            let census = &mut self.catalog.index().census;
+            unread.into_iter().for_each(|id| census.check(id));
+        }
+        Ok(pass)
+    }
+
+    /// The claims on the chunks `names`, and the capsules whose lists of chunks cannot be read now.
+    async fn claims(
+        self: &Arc<Self>,
+        view: View,
+        names: HashSet<Hash>,
+    ) -> Result<(HashMap<Hash, Vec<Claim>>, Vec<Uuid>)> {
+        let (this, names) = (Arc::clone(self), Arc::new(names));
+        let wanted = Arc::clone(&names);
+        let linked = blocking(move || this.linked(&view, &wanted)).await?;
+        let (mut claims, mut unread) = (HashMap::new(), Vec::new());
+        for (link, claim) in linked {
+            let leaves = self.store.leaves(link).await.ok().flatten();
+            unread.extend(leaves.is_none().then_some(claim.id));
+            let all = leaves.into_iter().flatten().chain(link.is_list.then_some(link));
+            for link in all.filter(|link| names.contains(&link.name)) {
+                let known: &mut Vec<Claim> = claims.entry(link.name).or_default();
+                let claim = Claim { is_list: link.is_list, ..claim.clone() };
+                if !known
+                    .iter()
+                    .any(|it| (&it.layout, it.is_settled) == (&claim.layout, claim.is_settled))
+                {
+                    known.push(claim);
+                }
+            }
+        }
+        Ok((claims, unread))
+    }
+
+    /// The links of all records that are lists, or that name one of `names`. Blocks.
+    fn linked(&self, view: &View, names: &HashSet<Hash>) -> Result<Vec<(Link, Claim)>> {
+        let (fleet, mut linked) = (self.fleet(view)?, Vec::new());
+        if !fleet.may_shed(self.realm.me()) {
+            return Err(Error::unavailable(
+                "node: counts as absent, so it keeps its files for now",
+            ));
+        }
+        let Some(keys) = self.keyring.get(view)? else { return Ok(linked) };
+        each_value(view, |path, value| {
+            let mut links = Record::claimed_links(value).unwrap_or_default();
+            links.retain(|link| link.is_list || names.contains(&link.name));
+            if links.is_empty() {
+                return Ok(());
+            }
+            let (id, row) = match Record::open(&keys, path, value) {
+                Ok(Some(record)) => {
+                    let id = record.details.id;
+                    (id, Row::get(view, &keys, id)?.0.unwrap_or_else(|| Row::of(&record)))
+                }
+                Ok(None) => return Ok(()),
+                // Without the key, the layout is unknown. So the chunks count as moving, and all their parts stay.
+                Err(_) => (
+                    Uuid::nil(),
+                    Row { moving_from: Some(Source { layout: None }), ..Row::default() },
+                ),
+            };
+            let (layout, is_settled) =
+                (Arc::new(fleet.resolve(row.layout())), row.moving_from.is_none());
+            let claim = Claim { id, layout, is_settled, is_list: false };
+            linked.extend(links.into_iter().map(|link| (link, claim.clone())));
+            Ok(())
+        })?;
+        Ok(linked)
+    }
+
+    /// Whether each member has read its part back just now. A member whose part is bad is told to mend it.
+    async fn is_proven(self: &Arc<Self>, proofs: &Proofs, failed: &mut HashSet<u64>) -> bool {
+        if proofs.keys().any(|(member, _)| failed.contains(member)) {
+            return false;
+        }
+        let all: Vec<_> = proofs.iter().map(|(&(member, part), &id)| (member, part, id)).collect();
+        let check = |&(member, part, _): &(u64, Part, Uuid)| {
+            let store = Arc::clone(&self.store);
+            async move { store.check_at(member, &[part]).await.map(|mut read| read.pop().flatten()) }
+        };
+        let checks: Vec<_> = all.iter().map(check).collect();
+        let mut largest = 0;
+        for ((member, _, id), read) in all.into_iter().zip(join_all(checks).await) {
+            if let Ok(Some(bytes)) = read {
+                largest = largest.max(bytes);
+                continue;
+            }
+            failed.insert(member);
+            if read.is_ok() {
+                self.ask_each::<()>(vec![member], Question::Doubt { ids: vec![id] }).await;
+            }
+        }
+        self.care.pace.spend(largest).await;
+        !proofs.keys().any(|(member, _)| failed.contains(member))
+    }
+
+    /// Has the other members note their holds. Without the holds of a silent member, each chunk still stays readable.
+    async fn call_witnesses(self: &Arc<Self>, pass: &mut Pass) -> Result<Vec<Line>> {
+        let (mut others, fleet) =
+            (self.store.placement()?.members, self.catalog.index().census.fleet.clone());
+        others.retain(|member| *member != self.realm.me() && fleet.is_there(*member));
+        let call = |member| {
+            let store = Arc::clone(&self.store);
+            timeout(ANSWER_WAIT, async move {
+                let mut line = store.ask(member, &Request::Care(Question::Holds)).await?;
+                line.hear::<()>().await.map(|()| line)
+            })
+        };
+        let calls: Vec<_> = others.iter().copied().map(call).collect();
+        let mut lines = Vec::new();
+        for (member, line) in others.into_iter().zip(join_all(calls).await) {
+            match line {
+                Ok(Ok(line)) => lines.push(line),
+                _ => _ = pass.failed.insert(member),
+            }
+        }
+        Ok(lines)
+    }
+
+    pub(super) async fn serve_holds(&self, line: &mut Line) -> Result<()> {
+        let witness = self.store.ledger.witness();
+        line.say(&()).await?;
+        line.hear_at_last::<()>().await?;
+        line.send_list(Link::encode_all(&witness.retire(&HashSet::new(), 0))).await
+    }
+}
+
+/// The links that were held on any member since the witnesses began.
+async fn hear_witnesses(own: Witness, lines: Vec<Line>) -> Result<HashSet<Link>> {
+    let mut held = HashSet::from_iter(own.retire(&HashSet::new(), 0));
+    for mut line in lines {
+        line.say(&()).await?;
+        let links = Link::decode_all(&line.list().await?);
+        held.extend(links.ok_or_else(|| Error::invalid("list of chunks: is cut off"))?);
+    }
+    Ok(held)
+}
+
+/// None if `part` is no surplus on the member `me`. A chunk without a claim is the business of gc.
+fn proofs(me: u64, part: Part, claims: &[Claim]) -> Option<Proofs> {
+    let mut proofs = Proofs::new();
+    for claim in claims {
+        if !claim.is_settled || claim.layout.members.is_empty() {
+            return None;
+        }
+        let forms = claim.layout.forms(claim.is_list);
+        proofs.extend(forms.map(|(member, form)| ((member, Part { form, ..part }), claim.id)));
+    }
+    (!proofs.is_empty() && !proofs.contains_key(&(me, part))).then_some(proofs)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Stripe;
+
+    #[test]
+    fn a_copy_is_surplus_only_if_all_capsules_of_its_chunk_have_settled_elsewhere() {
+        let claim = |stripe, members: &[u64], is_settled| {
+            let layout = Arc::new(Layout { stripe, members: members.to_vec() });
+            Claim { id: Uuid::nil(), layout, is_settled, is_list: false }
+        };
+        let coded = claim(Some(Stripe { data: 2, parity: 1 }), &[1, 2, 3], true);
+        let needs =
+            |claims: &[Claim]| proofs(1, Part::copy(Hash([7; 32])), claims).map(|all| all.len());
+        assert_eq!(needs(&[coded.clone(), claim(None, &[2, 3], true)]), Some(5));
+        assert_eq!(needs(&[coded.clone(), claim(None, &[1, 2], true)]), None);
+        assert_eq!(needs(&[coded.clone(), claim(None, &[2, 3], false)]), None);
+        assert_eq!(needs(&[Claim { is_list: true, ..coded }]), None);
+        assert_eq!(needs(&[claim(None, &[], true)]), None);
+        assert_eq!(needs(&[]), None);
+    }
+}

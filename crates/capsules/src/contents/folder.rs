@@ -1,0 +1,191 @@
+//! The chunks that entries need: `contents/ID/NAME`, a directory for each capsule. All functions block.
+//!
+//! The file `entry` in a directory has the index of the last entry that opened the capsule. The directory's time of
+//! change is the time of the last use.
+
+use crate::{
+    chunk::STORED_BYTES_MAX,
+    store::{found, write_whole},
+    tasks::lock,
+};
+use althing_protocol::{Error, Hash, Result};
+use std::{
+    fs::{self, File},
+    io::{self, Read},
+    os::unix::fs::MetadataExt,
+    path::{Path, PathBuf},
+    sync::Mutex,
+    time::{Duration, SystemTime},
+};
+
+const ENTRY: &str = "entry";
+/// A directory gets this name before it is deleted.
+const LEAVING: &str = "leaving";
+/// A capsule stays this long after its last use: its entry may be on the way, or a slow node may borrow it.
+pub(super) const GRACE: Duration = Duration::from_secs(10 * 60);
+
+pub(super) struct Folder {
+    dir: PathBuf,
+    /// Keeps a use from falling between the last look at a directory and its removal.
+    using: Mutex<()>,
+}
+
+/// Why a capsule is in the folder.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Need {
+    /// The log has an entry that opened the capsule.
+    Entry,
+    /// The capsule was used within [`GRACE`].
+    Recent,
+    Nothing,
+}
+
+impl Folder {
+    pub(super) fn new(dir: PathBuf) -> Self {
+        Self { dir, using: Mutex::default() }
+    }
+
+    fn of(&self, id: &Hash) -> PathBuf {
+        self.dir.join(id.to_string())
+    }
+
+    fn file(&self, id: &Hash, name: &Hash) -> PathBuf {
+        self.of(id).join(name.to_string())
+    }
+
+    fn checked<T>(&self, result: io::Result<T>) -> Result<T> {
+        let dir = self.dir.display();
+        result.map_err(|error| Error::unavailable(format!("{dir}: {error}; check this disk")))
+    }
+
+    /// Notes a use, if the capsule is here.
+    pub(super) fn touch(&self, id: &Hash) -> Result<()> {
+        let _using = lock(&self.using);
+        let touched = File::open(self.of(id)).and_then(|dir| dir.set_modified(SystemTime::now()));
+        self.checked(found(touched).map(drop))
+    }
+
+    /// Notes durably that the entry `index` opens the capsule.
+    pub(super) fn note(&self, id: &Hash, index: u64) -> Result<()> {
+        self.touch(id)?;
+        if self.entry(id)? >= Some(index) {
+            return Ok(());
+        }
+        self.checked(write_whole(&self.of(id).join(ENTRY), index.to_string().as_bytes()))
+    }
+
+    fn entry(&self, id: &Hash) -> Result<Option<u64>> {
+        let text = self.checked(found(fs::read(self.of(id).join(ENTRY))))?;
+        Ok(text.and_then(|text| String::from_utf8(text).ok()?.parse().ok()))
+    }
+
+    /// None if the chunk is missing or damaged.
+    pub(super) fn get(&self, id: &Hash, name: &Hash) -> Option<Vec<u8>> {
+        read_checked(&self.file(id, name), name)
+    }
+
+    pub(super) fn put(&self, id: &Hash, name: &Hash, stored: &[u8]) -> Result<()> {
+        self.checked(write_whole(&self.file(id, name), stored))
+    }
+
+    /// Gives a file of the shelf a second name here, which costs no space. [`flush`](Self::flush) makes it durable.
+    pub(super) fn link(&self, id: &Hash, name: &Hash, shelved: &Path) -> io::Result<()> {
+        fs::create_dir_all(self.of(id))?;
+        found(fs::remove_file(self.file(id, name)))?;
+        fs::hard_link(shelved, self.file(id, name))
+    }
+
+    pub(super) fn flush(&self, id: &Hash) -> Result<()> {
+        let flush = |dir: &Path| found(File::open(dir).and_then(|dir| dir.sync_all())).map(drop);
+        self.checked(flush(&self.of(id)).and_then(|()| flush(&self.dir)))
+    }
+
+    /// A number that changes if somebody writes or deletes a chunk of the capsule. No chunk is read.
+    pub(super) fn stamp(&self, id: &Hash) -> Result<u64> {
+        let mut stamp = 0_u64;
+        for (name, file) in self.checked(named_by_hashes(&self.of(id)))? {
+            let Some(file) = self.checked(found(file.metadata()))? else { continue };
+            let facts = format!("{name} {} {} {}", file.len(), file.mtime(), file.mtime_nsec());
+            let hash = Hash::of(facts.as_bytes()).0;
+            stamp ^= u64::from_le_bytes(std::array::from_fn(|at| hash[at]));
+        }
+        Ok(stamp)
+    }
+
+    /// The ids of the capsules here.
+    pub(super) fn list(&self) -> Result<Vec<Hash>> {
+        Ok(self.checked(named_by_hashes(&self.dir))?.map(|(id, _)| id).collect())
+    }
+
+    /// The log begins with the entry `first_kept`.
+    pub(super) fn need(&self, id: &Hash, first_kept: u64) -> Result<Need> {
+        if self.entry(id)? >= Some(first_kept) {
+            return Ok(Need::Entry);
+        }
+        let used = self.checked(fs::metadata(self.of(id)).and_then(|dir| dir.modified()))?;
+        Ok(if used.elapsed().is_ok_and(|age| age >= GRACE) { Need::Nothing } else { Need::Recent })
+    }
+
+    /// Deletes the capsule, unless it is needed by now.
+    pub(super) fn remove(&self, id: &Hash, first_kept: u64) -> Result<()> {
+        let leaving = self.dir.join(LEAVING);
+        let delete = || self.checked(found(fs::remove_dir_all(&leaving)).map(drop));
+        delete()?;
+        let using = lock(&self.using);
+        if self.need(id, first_kept)? == Need::Nothing {
+            self.checked(fs::rename(self.of(id), &leaving))?;
+        }
+        // Apply does not wait while thousands of files are deleted.
+        drop(using);
+        delete()
+    }
+}
+
+/// The bytes of a file, if they have the hash `name`. A file that cannot be read counts as damaged.
+pub(super) fn read_checked(file: &Path, name: &Hash) -> Option<Vec<u8>> {
+    let file = File::open(file).ok()?;
+    let length = file.metadata().ok()?.len().min(STORED_BYTES_MAX as u64);
+    let mut bytes = Vec::with_capacity(length as usize);
+    file.take(length).read_to_end(&mut bytes).ok()?;
+    (Hash::of(&bytes) == *name).then_some(bytes)
+}
+
+fn named_by_hashes(dir: &Path) -> io::Result<impl Iterator<Item = (Hash, fs::DirEntry)> + use<>> {
+    let entries = found(fs::read_dir(dir))?.into_iter().flatten().flatten();
+    Ok(entries.filter_map(|entry| Some((entry.file_name().to_str()?.parse().ok()?, entry))))
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn a_capsule_goes_when_no_entry_and_no_recent_use_needs_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let (folder, id, name) =
+            (Folder::new(dir.path().into()), Hash([1; 32]), Hash::of(b"chunk"));
+        let age = || File::open(folder.of(&id)).unwrap().set_modified(SystemTime::now() - GRACE);
+        folder.put(&id, &name, b"chunk").unwrap();
+        assert_eq!(folder.need(&id, 0), Ok(Need::Recent));
+        age().unwrap();
+        assert_eq!(folder.need(&id, 0), Ok(Need::Nothing), "no entry has opened it");
+
+        let stamp = folder.stamp(&id).unwrap();
+        folder.note(&id, 7).unwrap();
+        folder.note(&id, 5).unwrap();
+        assert_eq!(folder.stamp(&id), Ok(stamp));
+        age().unwrap();
+        folder.remove(&id, 7).unwrap();
+        folder.touch(&id).unwrap();
+        folder.remove(&id, 8).unwrap();
+        assert_eq!(folder.get(&id, &name).unwrap(), b"chunk");
+
+        fs::write(folder.file(&id, &name), b"rot").unwrap();
+        assert_eq!(folder.get(&id, &name), None);
+        assert_ne!(folder.stamp(&id), Ok(stamp));
+        age().unwrap();
+        folder.remove(&id, 8).unwrap();
+        assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0);
+    }
+}

@@ -1,0 +1,126 @@
+//! The bytes that contracts read and write. `docs/internals/contents.md` has the reasons.
+//!
+//! ```text
+//!   quorum   the leader waits for the voters       stock    a member fetches and checks a whole capsule
+//!   read     a contract's reader                   write    a contract's writer
+//!   sources  finds chunks and keys                 serve    lends them to other nodes
+//!   folder   the chunks that entries need          sweep    deletes them when the log begins behind the entries
+//! ```
+
+mod folder;
+mod quorum;
+mod read;
+mod serve;
+mod sources;
+mod stock;
+mod sweep;
+mod write;
+
+pub use sources::Outside;
+
+use crate::{Capsules, Options, keys::Known, store::Disk};
+use althing_machine::capsules::{Capsule, NewCapsule, Reader, Writer};
+use althing_peers::Pipe;
+use althing_protocol::{Error, Result, SecretKey};
+use althing_realm::{Fellows, Opening, Patience, Supply};
+use folder::Folder;
+use futures::{FutureExt, future::BoxFuture};
+use std::{
+    collections::BTreeSet,
+    path::PathBuf,
+    sync::{Arc, OnceLock, Weak, atomic::AtomicU64},
+};
+
+/// The method of `sys` whose grant gives an observer the realm keys and all chunks.
+pub const GET_KEYS: &str = "get_keys";
+
+/// Supplies the entries of one node with chunks and keys. It exists before [`Capsules`], because a node that starts
+/// runs entries again.
+pub struct Supplier {
+    fellows: Fellows,
+    /// Of an observer.
+    outside: Option<Arc<dyn Outside>>,
+    /// Weak, because the capsules hold the realm, and the realm holds the supplier.
+    capsules: OnceLock<Weak<Capsules>>,
+    /// The disk of the shelf, without its reserve: apply cannot refuse a committed entry.
+    shelf: Disk,
+    folder: Folder,
+    known: Known,
+    /// The keyring's copy of the wrapped keys.
+    spare: PathBuf,
+    /// The source of the last chunk. It is asked first, so a dead member costs one wait.
+    source: AtomicU64,
+    stock: stock::Stock,
+    asks: quorum::Asks,
+}
+
+impl Supplier {
+    /// Supplies the realm that is `opening`. `node` is this node's own key. An observer has an `outside`.
+    pub fn open(
+        opening: &Opening,
+        node: SecretKey,
+        options: &Options,
+        outside: Option<Arc<dyn Outside>>,
+    ) -> Arc<Self> {
+        let (fellows, dir) = (opening.fellows(), options.dir.join("contents"));
+        let supplier = Arc::new(Self {
+            known: Known::open(fellows.realm, node, dir.join("keys.json")),
+            fellows,
+            outside,
+            capsules: OnceLock::new(),
+            shelf: Disk::new(options.dir.clone(), 0),
+            folder: Folder::new(dir),
+            spare: options.dir.join("keys.json"),
+            source: AtomicU64::default(),
+            stock: stock::Stock::default(),
+            asks: quorum::Asks::default(),
+        });
+        opening.supplied_by(Arc::<Self>::clone(&supplier));
+        supplier
+    }
+
+    /// From now on, the supplier also reaches the store, and works in the background until `capsules` stop.
+    pub fn attach(self: &Arc<Self>, capsules: &Arc<Capsules>) {
+        self.capsules.get_or_init(|| Arc::downgrade(capsules));
+        capsules.tasks.detach(sweep::run(Arc::clone(self), Arc::clone(&capsules.realm)));
+    }
+
+    /// An observer has no store and no keyring.
+    fn member(&self) -> Result<Arc<Capsules>> {
+        let capsules = self.capsules.get().and_then(Weak::upgrade);
+        let capsules = capsules.filter(|_| self.outside.is_none());
+        capsules.ok_or_else(|| Error::unavailable("node: starts, stops or only observes"))
+    }
+}
+
+impl Supply for Supplier {
+    fn serve(self: Arc<Self>, pipe: Pipe) -> BoxFuture<'static, ()> {
+        serve::serve(self, pipe).boxed()
+    }
+
+    fn prepare(
+        self: Arc<Self>,
+        capsules: Vec<Capsule>,
+        voters: BTreeSet<u64>,
+    ) -> BoxFuture<'static, Result<Vec<u8>>> {
+        quorum::prepare(self, capsules, voters).boxed()
+    }
+
+    fn open(
+        self: Arc<Self>,
+        capsule: &Capsule,
+        entry: Option<u64>,
+        patience: Patience,
+    ) -> Result<Box<dyn Reader>> {
+        Ok(Box::new(read::Reading::open(self, capsule, entry, patience)?))
+    }
+
+    fn create(
+        self: Arc<Self>,
+        new: NewCapsule,
+        stores: bool,
+        patience: Patience,
+    ) -> Result<Box<dyn Writer>> {
+        Ok(Box::new(write::Writing::create(self, new, stores, patience)?))
+    }
+}

@@ -1,0 +1,140 @@
+//! The leader's part: no entry names a capsule before a quorum of the voters can read it.
+
+use super::{Supplier, serve::Request, stock::Order};
+use crate::{
+    Capsules,
+    record::Record,
+    tasks::{lock, turn},
+    wire::of_member,
+};
+use althing_machine::capsules::Capsule;
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::blocking;
+use futures::{FutureExt, StreamExt, stream::FuturesUnordered};
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+use tokio::{
+    sync::Semaphore,
+    time::{Instant, sleep, timeout_at},
+};
+
+/// How long a quorum may take. The voters work on after that, so a later try finds more.
+const QUORUM_WAIT: Duration = Duration::from_secs(60);
+/// Before a member that was not reached is asked again.
+const ASK_AGAIN: Duration = Duration::from_millis(200);
+/// Open questions to one member. Pipes share the connection of the log, so their number is bounded.
+const ASKS_MAX: usize = 8;
+
+/// Bounds the questions to each member.
+#[derive(Default)]
+pub(super) struct Asks(Mutex<HashMap<u64, Arc<Semaphore>>>);
+
+/// See [`althing_realm::Supply::prepare`].
+pub(super) async fn prepare(
+    supplier: Arc<Supplier>,
+    named: Vec<Capsule>,
+    voters: BTreeSet<u64>,
+) -> Result<Vec<u8>> {
+    let capsules = supplier.member()?;
+    let (_, keys) = capsules.keyring.provide().await?;
+    let key = keys.newest_id();
+    let order = blocking(move || {
+        for capsule in &named {
+            Record::open(&keys, capsule.path.as_bytes(), &capsule.record)?
+                .ok_or_else(|| unsealed(&capsule.path))?;
+        }
+        Ok(Arc::new(Order::new(keys.newest_id(), &named)))
+    });
+    let leader = Leader { supplier, capsules, order: order.await? };
+    leader.wait_for(&voters).await.map(|()| key)
+}
+
+pub(super) fn unsealed(path: &str) -> Error {
+    Error::invalid(format!(
+        "capsule {path}: no node sealed this record for this path; store files with `althing capsule put`"
+    ))
+}
+
+#[derive(Clone)]
+struct Leader {
+    supplier: Arc<Supplier>,
+    capsules: Arc<Capsules>,
+    order: Arc<Order>,
+}
+
+impl Leader {
+    /// Learners are asked too, so that they fetch ahead. Their answers do not count.
+    async fn wait_for(&self, voters: &BTreeSet<u64>) -> Result<()> {
+        let until = Instant::now() + QUORUM_WAIT;
+        let mut members = voters.clone();
+        members.extend(self.supplier.fellows.others());
+        let ask = |member| self.insist(member, until).map(move |answer| (member, answer));
+        let mut answers: FuturesUnordered<_> = members.into_iter().map(ask).collect();
+        let (needed, mut ready, mut failures) = (voters.len() / 2 + 1, 0, Vec::new());
+        while ready < needed && failures.len() + needed <= voters.len() {
+            match answers.next().await {
+                Some((member, _)) if !voters.contains(&member) => {}
+                Some((_, Ok(()))) => ready += 1,
+                Some((member, Err(error))) if voters.len() > 1 => {
+                    failures.push(of_member(member)(error))
+                }
+                Some((_, Err(error))) => return Err(error),
+                None => break,
+            }
+        }
+        if ready >= needed {
+            return Ok(());
+        }
+        let reasons: Vec<_> = failures.iter().map(|error| error.message.clone()).collect();
+        let message = format!(
+            "capsules of the call: {needed} of {} voters must have them: {}",
+            voters.len(),
+            reasons.join("; ")
+        );
+        Err(Error { message, ..failures.pop().unwrap_or_else(|| Error::unavailable("")) })
+    }
+
+    /// Asks until `member` is ready, cannot become ready, or the time is over.
+    async fn insist(&self, member: u64, until: Instant) -> Result<()> {
+        let mut last = still_fetches();
+        let ask_on = async {
+            loop {
+                match self.ask(member).await {
+                    Ok(true) => return Ok(()),
+                    Ok(false) => last = still_fetches(),
+                    Err(error) if error.kind == Kind::Unavailable => {
+                        last = error;
+                        sleep(ASK_AGAIN).await;
+                    }
+                    Err(error) => return Err(error),
+                }
+            }
+        };
+        let answer = timeout_at(until, ask_on).await;
+        answer.unwrap_or_else(|_| Err(last.retry_after_ms(5_000)))
+    }
+
+    /// A question that has its turn goes on when the leader no longer waits for it. So a slow member fetches too.
+    async fn ask(&self, member: u64) -> Result<bool> {
+        if member == self.capsules.realm.me() {
+            return self.supplier.has_soon(&self.order).await;
+        }
+        let new_room = || Arc::new(Semaphore::new(ASKS_MAX));
+        let room = Arc::clone(lock(&self.supplier.asks.0).entry(member).or_insert_with(new_room));
+        let (place, this) = (turn(&room, "calls with capsules").await?, self.clone());
+        let ask = async move {
+            let (_place, request) = (place, Request::Stock(Order::clone(&this.order)));
+            this.supplier.ask(member, &request).await?.hear().await
+        };
+        self.capsules.tasks.spawn(ask).await
+    }
+}
+
+fn still_fetches() -> Error {
+    Error::unavailable(
+        "the node still fetches or checks the capsules of the call, and goes on; try again",
+    )
+}

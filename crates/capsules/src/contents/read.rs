@@ -1,0 +1,67 @@
+//! A contract's reader. It holds no bytes: the machine keeps the one chunk that the contract is in.
+
+use super::{Supplier, quorum::unsealed, sources::Wanted};
+use crate::{chunk::Link, record::Record, store::within};
+use althing_machine::capsules::{Capsule, Piece, Reader};
+use althing_protocol::{Error, Result};
+use althing_realm::Patience;
+use std::{future::ready, sync::Arc};
+
+pub(super) struct Reading {
+    supplier: Arc<Supplier>,
+    patience: Patience,
+    wanted: Wanted,
+    /// The capsule, in messages.
+    thing: String,
+    links: Vec<Link>,
+}
+
+impl Reading {
+    pub(super) fn open(
+        supplier: Arc<Supplier>,
+        capsule: &Capsule,
+        entry: Option<u64>,
+        patience: Patience,
+    ) -> Result<Self> {
+        let Capsule { id, path, record, .. } = capsule;
+        let thing = format!("capsule {path}");
+        let links = match entry {
+            // The leader has checked the seal.
+            Some(index) => {
+                patience.wait(&thing, || ready(supplier.folder.note(id, index)))?;
+                Record::claimed_links(record)
+            }
+            // A forged record could name the chunks of any capsule.
+            None => {
+                let open = |keys: Arc<_>| ready(Record::open(&keys, path.as_bytes(), record));
+                patience.wait(&thing, || supplier.with_keys(open))?.map(|record| record.links)
+            }
+        };
+        let links = links.ok_or_else(|| unsealed(path))?;
+        Ok(Self {
+            supplier,
+            patience,
+            wanted: Wanted { id: *id, stays: entry.is_some() },
+            thing,
+            links,
+        })
+    }
+
+    async fn load(&self, offset: u64) -> Result<Piece> {
+        let (link, inside) = locate(&self.links, offset)?;
+        let (leaf, inside) = locate(&self.supplier.leaves(self.wanted, link).await?, inside)?;
+        Ok(Piece { start: offset - inside, bytes: self.supplier.plain(self.wanted, leaf).await? })
+    }
+}
+
+impl Reader for Reading {
+    fn piece(&mut self, offset: u64) -> Result<Piece> {
+        self.patience.wait(&self.thing, || self.load(offset))
+    }
+}
+
+/// The link that has the byte at `offset`, and the offset of that byte in the link.
+fn locate(links: &[Link], offset: u64) -> Result<(Link, u64)> {
+    let found = within(links, &(offset..offset + 1)).pop().map(|(link, part)| (link, part.start));
+    found.ok_or_else(|| Error::internal(format!("byte {offset}: lies behind the last chunk")))
+}

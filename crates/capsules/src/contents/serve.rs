@@ -1,0 +1,76 @@
+//! Lends chunks and keys to other members, and to observers.
+
+use super::{Supplier, sources::Wanted, stock::Order};
+use crate::wire::Line;
+use althing_peers::Pipe;
+use althing_protocol::{Hash, PublicKey, Result};
+use althing_realm::blocking;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+
+/// The first frame of a pipe.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub(super) enum Request {
+    /// Send a chunk of a capsule, or an empty frame.
+    Chunk { id: String, name: String },
+    /// Send the realm keys, wrapped for all members.
+    Keys,
+    /// Fetch these things, and say soon whether you have them.
+    Stock(Order),
+}
+
+pub(super) async fn serve(supplier: Arc<Supplier>, pipe: Pipe) {
+    let mut line = supplier.line(pipe);
+    let outcome = supplier.answer(&mut line).await;
+    // The other node may have hung up.
+    drop(line.end(outcome).await);
+}
+
+impl Supplier {
+    fn line(&self, pipe: Pipe) -> Line {
+        let counters = self.member().map(|capsules| Arc::clone(&capsules.store.counters));
+        Line::new(pipe, counters.unwrap_or_default())
+    }
+
+    /// Opens a line to another member, and says the request.
+    pub(super) async fn ask(&self, member: u64, request: &Request) -> Result<Line> {
+        let mut line = self.line(self.fellows.pipe(member).await?);
+        line.say(request).await.map(|()| line)
+    }
+
+    async fn answer(self: &Arc<Self>, line: &mut Line) -> Result<()> {
+        match line.hear().await? {
+            Request::Chunk { id, name } => {
+                let stored = self.lend_chunk(id.parse()?, name.parse()?).await?;
+                line.send(stored.unwrap_or_default().into()).await
+            }
+            Request::Keys => {
+                let members = self.member()?.keyring.members()?;
+                line.send(self.lend_keys(members).await?.into()).await
+            }
+            Request::Stock(order) => line.say(&self.has_soon(&order).await?).await,
+        }
+    }
+
+    /// The stored chunk `name` of the capsule `id`. None if it is lost. The caller checks the grant.
+    ///
+    /// # Errors
+    /// `unavailable` if the chunk may lie on a member that does not answer.
+    pub async fn lend_chunk(self: &Arc<Self>, id: Hash, name: Hash) -> Result<Option<Vec<u8>>> {
+        match self.stored_here(Wanted { id, stays: false }, name).await? {
+            None => self.member()?.store.get(name).await,
+            stored => Ok(stored),
+        }
+    }
+
+    /// The realm keys, so that only `nodes` can read them. The caller checks the grant.
+    ///
+    /// # Errors
+    /// `unavailable` if this node has no keys.
+    pub async fn lend_keys(self: &Arc<Self>, nodes: Vec<PublicKey>) -> Result<Vec<u8>> {
+        self.learn_own_keys().await?;
+        let this = Arc::clone(self);
+        blocking(move || this.known.wrap(&nodes)).await
+    }
+}

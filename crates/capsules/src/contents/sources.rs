@@ -1,0 +1,206 @@
+//! Finds chunks and keys: on this node first, then on the others. Each function makes one attempt.
+
+use super::{Supplier, folder::read_checked, serve::Request};
+use crate::{
+    chunk::{self, Link},
+    keys::Keys,
+    store::lost,
+    wire::of_member,
+};
+use althing_protocol::{Error, Hash, Kind, PublicKey, Result};
+use althing_realm::{Freshness, blocking};
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use std::sync::{Arc, atomic::Ordering};
+
+/// Stands for this node's store among the sources. No member has this number.
+const STORE: u64 = 0;
+
+/// The way of an observer to the members.
+pub trait Outside: Send + Sync {
+    /// The stored chunk `name` of the capsule `id`, with its hash checked.
+    fn chunk(&self, id: Hash, name: Hash) -> BoxFuture<'_, Result<Vec<u8>>>;
+
+    /// The realm keys, wrapped for `node`. `denied` only if the observer lacks the grant for them.
+    fn keys(&self, node: PublicKey) -> BoxFuture<'_, Result<Vec<u8>>>;
+}
+
+/// A capsule whose chunks are wanted.
+#[derive(Clone, Copy)]
+pub(super) struct Wanted {
+    pub(super) id: Hash,
+    /// Whether an entry needs the chunks, so that they stay in the folder.
+    pub(super) stays: bool,
+}
+
+impl Supplier {
+    /// The plaintext of a chunk of data.
+    pub(super) async fn plain(self: &Arc<Self>, wanted: Wanted, link: Link) -> Result<Bytes> {
+        // Unpacking works in place, so a try with other keys reads the chunk again.
+        let mut stored = Some(self.stored(wanted, link).await?);
+        self.with_keys(move |keys| {
+            let (this, stored) = (Arc::clone(self), stored.take());
+            async move {
+                let stored = match stored {
+                    Some(stored) => stored,
+                    None => this.stored(wanted, link).await?,
+                };
+                blocking(move || Ok(chunk::unpack(&keys, stored, link.size).ok())).await
+            }
+        })
+        .await?
+        .ok_or_else(|| {
+            Error::conflict(format!(
+                "chunk {}: no member has its realm key; run `althing keys import FILE`",
+                link.name
+            ))
+        })
+    }
+
+    /// The chunks of data that `link` stands for.
+    pub(super) async fn leaves(self: &Arc<Self>, wanted: Wanted, link: Link) -> Result<Vec<Link>> {
+        if !link.is_list {
+            return Ok(vec![link]);
+        }
+        chunk::unpack_list(&self.stored(wanted, link).await?).ok_or_else(|| lost(&link))
+    }
+
+    async fn stored(self: &Arc<Self>, wanted: Wanted, link: Link) -> Result<Vec<u8>> {
+        let name = link.name;
+        if let Some(stored) = self.stored_here(wanted, name).await? {
+            return Ok(stored);
+        }
+        let stored = match &self.outside {
+            Some(outside) => outside.chunk(wanted.id, name).await?,
+            None => self.stored_elsewhere(wanted.id, name).await?.ok_or_else(|| lost(&link))?,
+        };
+        if !wanted.stays {
+            return Ok(stored);
+        }
+        let this = Arc::clone(self);
+        blocking(move || this.folder.put(&wanted.id, &name, &stored).map(|()| stored)).await
+    }
+
+    /// A whole copy in the folder or on the shelf's disk.
+    pub(super) async fn stored_here(
+        self: &Arc<Self>,
+        Wanted { id, stays }: Wanted,
+        name: Hash,
+    ) -> Result<Option<Vec<u8>>> {
+        let this = Arc::clone(self);
+        blocking(move || {
+            this.folder.touch(&id)?;
+            if let Some(stored) = this.folder.get(&id, &name) {
+                return Ok(Some(stored));
+            }
+            let shelved = this.shelf.whole_file(&name);
+            let Some(stored) = read_checked(&shelved, &name) else { return Ok(None) };
+            // Some file systems have no hard links.
+            if stays && this.folder.link(&id, &name, &shelved).is_err() {
+                this.folder.put(&id, &name, &stored)?;
+            }
+            Ok(Some(stored))
+        })
+        .await
+    }
+
+    /// None if all members say that they lack the chunk.
+    async fn stored_elsewhere(&self, id: Hash, name: Hash) -> Result<Option<Vec<u8>>> {
+        let (mut sources, last) = (self.fellows.others(), self.source.load(Ordering::Relaxed));
+        sources.insert(0, STORE);
+        sources.sort_by_key(|source| *source != last);
+        let mut answer = Ok(None);
+        for source in sources {
+            let fetched = match source {
+                STORE => async { self.member()?.store.get(name).await }.await,
+                member => self.borrow(member, id, name).await.map_err(of_member(member)),
+            };
+            match fetched {
+                Ok(Some(stored)) => {
+                    self.source.store(source, Ordering::Relaxed);
+                    return Ok(Some(stored));
+                }
+                Ok(None) => {}
+                Err(error) => answer = Err(Error::unavailable(error.message)),
+            }
+        }
+        answer
+    }
+
+    async fn borrow(&self, member: u64, id: Hash, name: Hash) -> Result<Option<Vec<u8>>> {
+        let request = Request::Chunk { id: id.to_string(), name: name.to_string() };
+        let stored = self.ask(member, &request).await?.frame().await?;
+        blocking(move || Ok((Hash::of(&stored) == name).then(|| stored.into()))).await
+    }
+
+    /// Tries `work` with the known keys, then with the keys of this node's keyring, then with those of other nodes.
+    /// None if `work` gives nothing with all keys that the realm has.
+    pub(super) async fn with_keys<T, F: Future<Output = Result<Option<T>>>>(
+        self: &Arc<Self>,
+        mut work: impl FnMut(Arc<Keys>) -> F,
+    ) -> Result<Option<T>> {
+        let mut trouble = None;
+        for round in 0..3 {
+            match round {
+                0 => {}
+                1 => self.learn_own_keys().await?,
+                _ => trouble = self.learn_other_keys().await.err(),
+            }
+            if let Some(keys) = self.known.get()
+                && let Some(done) = work(keys).await?
+            {
+                return Ok(Some(done));
+            }
+        }
+        trouble.map_or(Ok(None), Err)
+    }
+
+    /// Only the key `id`, with salts that follow from `seed`.
+    pub(super) async fn key(self: &Arc<Self>, id: &[u8], seed: Hash) -> Result<Keys> {
+        let found = self.with_keys(|keys| std::future::ready(Ok(keys.seeded(id, seed)))).await?;
+        found.ok_or_else(|| {
+            Error::conflict("realm key: no member has it; run `althing keys import FILE`")
+        })
+    }
+
+    pub(super) async fn learn_own_keys(self: &Arc<Self>) -> Result<()> {
+        let own = async {
+            self.member()?.look(Freshness::Local, |this, view| this.keyring.get(view)).await
+        };
+        let (own, this) = (own.await.ok().flatten(), Arc::clone(self));
+        blocking(move || {
+            let own = own.or_else(|| this.known.read(&this.spare).map(Arc::new));
+            own.map_or(Ok(()), |keys| this.known.learn(&keys))
+        })
+        .await
+    }
+
+    /// Asks every member, because a member that is behind may lack the newest key.
+    async fn learn_other_keys(self: &Arc<Self>) -> Result<()> {
+        if let Some(outside) = &self.outside {
+            return self.learn_wrapped(outside.keys(self.known.node()).await?.into()).await;
+        }
+        let learn = |member| async move {
+            let wrapped = async { self.ask(member, &Request::Keys).await?.frame().await };
+            let learned = async { self.learn_wrapped(wrapped.await?).await };
+            learned.await.map_err(of_member(member))
+        };
+        let answers = futures::future::join_all(self.fellows.others().into_iter().map(learn)).await;
+        // A member must never take a refusal for final: only an observer can do without the keys.
+        answers
+            .into_iter()
+            .collect::<Result<()>>()
+            .map_err(|error| Error { kind: Kind::Unavailable, ..error })
+    }
+
+    async fn learn_wrapped(self: &Arc<Self>, wrapped: Bytes) -> Result<()> {
+        let this = Arc::clone(self);
+        blocking(move || {
+            let keys = this.known.unwrap(&wrapped).ok_or_else(|| {
+                Error::unavailable("realm keys: the other node does not know this node yet")
+            })?;
+            this.known.learn(&keys)
+        })
+        .await
+    }
+}

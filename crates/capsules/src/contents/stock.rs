@@ -1,0 +1,188 @@
+//! Brings whole capsules into the folder, and reads each chunk once, before an entry names them.
+
+use super::{Supplier, sources::Wanted};
+use crate::{
+    Capsules,
+    chunk::Link,
+    tasks::{Task, lock},
+};
+use althing_machine::capsules::Capsule;
+use althing_protocol::{Error, Hash, Result, capsules::split};
+use althing_realm::blocking;
+use data_encoding::BASE64;
+use futures::{
+    FutureExt, StreamExt, TryStreamExt,
+    future::{Shared, try_join_all},
+    stream,
+};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::HashMap,
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::{Duration, Instant},
+};
+use tokio::{sync::Semaphore, time::timeout};
+
+/// Capsules that a node fetches or checks at once.
+const RUNNING_MAX: usize = 512;
+/// Chunks that all of them work on at once. They take turns, so a large capsule holds up no small one.
+const CHUNKS_MAX: usize = 3;
+/// Capsules whose last check a node remembers.
+const CHECKED_MAX: usize = 4_096;
+/// Rot changes no time of a file. So after this long, the chunks are read again.
+const CHECK_LASTS: Duration = Duration::from_secs(60 * 60);
+/// A node answers the leader after this long, and works on.
+const ANSWER_WAIT: Duration = Duration::from_secs(1);
+
+/// The things that an entry needs.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Order {
+    /// Id of the realm key for writers.
+    key: Vec<u8>,
+    capsules: Vec<Item>,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Item {
+    id: String,
+    path: String,
+    /// In base64.
+    record: String,
+}
+
+impl Order {
+    pub(super) fn new(key: Vec<u8>, capsules: &[Capsule]) -> Self {
+        let item = |capsule: &Capsule| Item {
+            id: capsule.id.to_string(),
+            path: capsule.path.clone(),
+            record: BASE64.encode(&capsule.record),
+        };
+        Self { key, capsules: capsules.iter().map(item).collect() }
+    }
+}
+
+pub(super) struct Stock {
+    running: Mutex<HashMap<Hash, Shared<Task<()>>>>,
+    /// The time of each check, and the stamp of the capsule's files then.
+    checked: Mutex<HashMap<Hash, (Instant, u64)>>,
+    turns: Semaphore,
+    /// A capsule came that no entry may ever open.
+    has_news: AtomicBool,
+}
+
+impl Default for Stock {
+    fn default() -> Self {
+        let (running, checked, has_news) = Default::default();
+        Self { running, checked, turns: Semaphore::new(CHUNKS_MAX), has_news }
+    }
+}
+
+impl Stock {
+    pub(super) fn take_news(&self) -> bool {
+        self.has_news.swap(false, Ordering::Relaxed)
+    }
+
+    fn note(&self, id: Hash, stamp: u64) {
+        let mut checked = lock(&self.checked);
+        if checked.len() >= CHECKED_MAX {
+            let oldest = checked.iter().min_by_key(|(_, (at, _))| *at).map(|(id, _)| *id);
+            checked.remove(&oldest.unwrap_or(id));
+        }
+        checked.insert(id, (Instant::now(), stamp));
+    }
+
+    fn is_checked(&self, id: &Hash, stamp: u64) -> bool {
+        let checked = lock(&self.checked);
+        checked.get(id).is_some_and(|(at, then)| at.elapsed() < CHECK_LASTS && *then == stamp)
+    }
+}
+
+impl Supplier {
+    /// Whether this node has all of `order` within a moment. If not, the work goes on.
+    pub(super) async fn has_soon(self: &Arc<Self>, order: &Order) -> Result<bool> {
+        let capsules = self.member()?;
+        // The call may write.
+        capsules.store.shelf.disk.check_room(0)?;
+        let jobs = order.capsules.iter().map(|item| self.job(&capsules, item));
+        let jobs = try_join_all(jobs.collect::<Result<Vec<_>>>()?);
+        let all = futures::future::try_join(jobs, self.key(&order.key, Hash([0; 32])));
+        timeout(ANSWER_WAIT, all).await.map_or(Ok(false), |done| done.map(|_| true))
+    }
+
+    /// The work for one capsule, begun or found.
+    fn job(self: &Arc<Self>, capsules: &Arc<Capsules>, item: &Item) -> Result<Shared<Task<()>>> {
+        let id: Hash = item.id.parse()?;
+        let record = BASE64.decode(item.record.as_bytes()).unwrap_or_default();
+        let (links, _) = split(&record).ok_or_else(|| Error::invalid("order: has no record"))?;
+        let mut running = lock(&self.stock.running);
+        if let Some(job) = running.get(&id) {
+            return Ok(job.clone());
+        }
+        if running.len() >= RUNNING_MAX {
+            let full = format!(
+                "capsules: this node fetches {RUNNING_MAX} for contracts already; try again"
+            );
+            return Err(Error::exhausted(full).retry_after_ms(1_000));
+        }
+        let (this, with, path) = (Arc::clone(self), Arc::clone(capsules), item.path.clone());
+        let job = capsules.tasks.spawn(async move {
+            let outcome = this.stock_up(&with, id, links).await;
+            lock(&this.stock.running).remove(&id);
+            outcome.map_err(|error| Error {
+                message: format!("capsule {path}: {}", error.message),
+                ..error
+            })
+        });
+        Ok(running.entry(id).or_insert(job.shared()).clone())
+    }
+
+    async fn stock_up(
+        self: &Arc<Self>,
+        capsules: &Capsules,
+        id: Hash,
+        links: Vec<Link>,
+    ) -> Result<()> {
+        self.stock.has_news.store(true, Ordering::Relaxed);
+        let this = Arc::clone(self);
+        let stamp = blocking(move || this.folder.touch(&id).and_then(|()| this.folder.stamp(&id)));
+        if self.stock.is_checked(&id, stamp.await?) {
+            return Ok(());
+        }
+        // The path may be deleted meanwhile.
+        let _hold = capsules.store.ledger.hold(&links);
+        let wanted = Wanted { id, stays: true };
+        let check = |link: Link| async move {
+            let _turn = self.stock.turns.acquire().await;
+            capsules.store.shelf.disk.check_room(link.size)?;
+            self.plain(wanted, link).await.map(drop)
+        };
+        for link in links {
+            let leaves = stream::iter(self.leaves(wanted, link).await?);
+            leaves.map(check).buffer_unordered(CHUNKS_MAX).try_collect::<()>().boxed().await?;
+        }
+        let this = Arc::clone(self);
+        let stamp = blocking(move || this.folder.flush(&id).and_then(|()| this.folder.stamp(&id)));
+        self.stock.note(id, stamp.await?);
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_remembers_the_newest_checks_and_notices_changed_files() {
+        let (stock, id) = (Stock::default(), |n: usize| Hash::of(&n.to_le_bytes()));
+        for n in 0..=CHECKED_MAX {
+            stock.note(id(n), 7);
+        }
+        assert_eq!(lock(&stock.checked).len(), CHECKED_MAX);
+        assert!(stock.is_checked(&id(CHECKED_MAX), 7) && !stock.is_checked(&id(CHECKED_MAX), 8));
+    }
+}

@@ -1,0 +1,62 @@
+//! Deletes the capsules that no entry of this node's log needs any more.
+
+use super::{
+    Supplier,
+    folder::{GRACE, Need},
+};
+use althing_protocol::Result;
+use althing_realm::{Freshness, Realm, blocking};
+use std::{sync::Arc, time::Duration};
+use tokio::time::{Instant, sleep};
+
+/// Between two looks at the beginning of the log.
+const LOOK: Duration = Duration::from_secs(1);
+/// After a sweep, the node rests this many times as long as the sweep took.
+const REST: u32 = 20;
+
+/// Sweeps when the log was cut, and when a grace has ended. So an idle node reads no directory.
+pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
+    let (mut swept_to, mut due) = (None, None);
+    loop {
+        sleep(LOOK).await;
+        let Ok(first_kept) = realm.first_kept() else { continue };
+        let begun = Instant::now();
+        if due.is_none() && supplier.stock.take_news() {
+            due = Some(begun + GRACE);
+        }
+        if swept_to == Some(first_kept) && due.is_none_or(|due| due > begun) {
+            continue;
+        }
+        let has_more = sweep(&supplier, &realm, first_kept).await.unwrap_or_else(|error| {
+            tracing::debug!(%error, "deleting the capsules of old entries");
+            true
+        });
+        (swept_to, due) = (Some(first_kept), has_more.then(|| Instant::now() + GRACE));
+        sleep(GRACE.min(begun.elapsed() * REST)).await;
+    }
+}
+
+/// Says whether a capsule stays only because of a recent use.
+async fn sweep(supplier: &Arc<Supplier>, realm: &Realm, first_kept: u64) -> Result<bool> {
+    let this = Arc::clone(supplier);
+    let look = blocking(move || {
+        let (mut unneeded, mut has_more) = (Vec::new(), false);
+        for id in this.folder.list()? {
+            match this.folder.need(&id, first_kept)? {
+                Need::Entry => {}
+                Need::Recent => has_more = true,
+                Need::Nothing => unneeded.push(id),
+            }
+        }
+        Ok((unneeded, has_more))
+    });
+    let (unneeded, has_more) = look.await?;
+    if !unneeded.is_empty() {
+        // This node may have promised a capsule for an entry that it has not applied yet.
+        realm.view(Freshness::Linearizable).await?;
+        let this = Arc::clone(supplier);
+        blocking(move || unneeded.iter().try_for_each(|id| this.folder.remove(id, first_kept)))
+            .await?;
+    }
+    Ok(has_more)
+}

@@ -1,0 +1,153 @@
+//! The decision for a put. It comes before the first chunk is stored, so that no byte is written twice.
+
+use super::{CapsuleFacts, Draw, Placed};
+use crate::{
+    Attributes, Body, Capsules, Content, body_of, chunk::Packing, limits::PUTS_MAX, put::Target,
+    tasks::turn,
+};
+use althing_protocol::{Hash, Result};
+use althing_realm::Freshness;
+use futures::{StreamExt, TryStreamExt};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::sync::{Mutex, Semaphore};
+use uuid::Uuid;
+
+/// If the size is unknown, a put waits for this many bytes, or for the end.
+const FIRST_BYTES: usize = 4 << 20;
+/// The leader is asked this often, at most, which members do not answer.
+const SILENCE_AGE_MAX: Duration = Duration::from_secs(1);
+
+/// The things that a sender says before the bytes. Only a placement program uses them, and nothing checks them.
+#[derive(Clone, Debug, Default)]
+pub struct Announced {
+    /// The number of bytes to come.
+    pub size: Option<u64>,
+    /// The type and the metadata.
+    pub attributes: Attributes,
+    /// The parts of an upload and their whole have the same name here, and so get the same members.
+    pub upload: Option<String>,
+}
+
+impl Announced {
+    /// A new UUID. Its first half picks the members.
+    fn id(&self) -> Uuid {
+        let mut bytes: [u8; 16] = rand::random();
+        if let Some(upload) = &self.upload {
+            bytes[..8].copy_from_slice(&Hash::of(upload.as_bytes()).0[..8]);
+        }
+        uuid::Builder::from_random_bytes(bytes).into_uuid()
+    }
+}
+
+/// The decision that a put followed, and the UUID for which the decision holds.
+#[derive(Clone)]
+pub(crate) struct Plan {
+    pub(crate) id: Uuid,
+    pub(crate) placed: Placed,
+    pub(crate) packing: Packing,
+}
+
+pub(super) struct Arrivals {
+    /// Bounds the first bytes in memory.
+    puts: Arc<Semaphore>,
+    silent: Mutex<Option<(Instant, Vec<u64>)>>,
+}
+
+impl Default for Arrivals {
+    fn default() -> Self {
+        Self { puts: Arc::new(Semaphore::new(PUTS_MAX)), silent: Mutex::default() }
+    }
+}
+
+impl Capsules {
+    /// Stores `body` as the placement program of `target` says. Without a program, there is no plan.
+    pub(crate) async fn store_placed(
+        self: &Arc<Self>,
+        target: &Target,
+        body: Body,
+    ) -> Result<(Content, Option<Plan>)> {
+        let keys = Arc::clone(&target.keys);
+        if target.rule.policy.placement.is_none() {
+            return Ok((self.store.write(keys, target.packing(), None, body).await?, None));
+        }
+        let _place = turn(&self.decisions.arrivals.puts, "puts").await?;
+        // The sender does not know the size of a transform's output.
+        let (size, body) = match target.announced.size.filter(|_| !target.transforms()) {
+            Some(size) => (size, body),
+            None => first_bytes(body).await?,
+        };
+        let plan = self.plan(target, size).await?;
+        let packing = plan.as_ref().map_or(target.packing(), |plan| plan.packing);
+        let layout = plan.as_ref().and_then(|plan| plan.placed.layout.as_ref());
+        Ok((self.store.write(keys, packing, layout, body).await?, plan))
+    }
+
+    async fn plan(self: &Arc<Self>, target: &Target, size: u64) -> Result<Option<Plan>> {
+        let attributes = &target.announced.attributes;
+        let capsule = CapsuleFacts {
+            path: target.path.clone(),
+            size,
+            content_type: attributes.content_type(&target.path),
+            labels: attributes.metadata.clone(),
+            reads_a_day: 0,
+        };
+        let (id, rule, silent) = (target.announced.id(), target.rule.clone(), self.silent().await);
+        let placed = self.look(Freshness::Local, move |this, view| {
+            let draw = Draw { seed: id, old: None, silent: &silent };
+            Ok(this.decide_by(view, &rule, capsule, &this.nodes(view)?, draw))
+        });
+        Ok(placed.await?.map(|placed| {
+            // Stored chunks never change. So the program's cipher holds even if its layout is impossible today.
+            let (policy, decision) = (target.packing(), placed.decision.as_ref());
+            let packing = decision.map_or(policy, |decision| decision.packing(policy));
+            Plan { id, placed, packing }
+        }))
+    }
+
+    /// The members that do not answer now. A wrong list costs only a later move.
+    async fn silent(&self) -> Vec<u64> {
+        let mut known = self.decisions.arrivals.silent.lock().await;
+        if let Some((since, members)) = &*known
+            && since.elapsed() < SILENCE_AGE_MAX
+        {
+            return members.clone();
+        }
+        let members: Vec<_> = self.realm.silences().await.unwrap_or_default().into_keys().collect();
+        *known = Some((Instant::now(), members.clone()));
+        members
+    }
+}
+
+/// The size of the first bytes, and the whole body again.
+async fn first_bytes(body: Body) -> Result<(u64, Body)> {
+    let (mut body, mut first) = (body.fuse(), Vec::new());
+    while first.len() < FIRST_BYTES
+        && let Some(piece) = body.try_next().await?
+    {
+        first.extend_from_slice(&piece);
+    }
+    // The cuts of the network must not change the facts.
+    Ok((first.len().min(FIRST_BYTES) as u64, body_of(first).chain(body).boxed()))
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::collect;
+    use futures::stream;
+
+    #[tokio::test]
+    async fn the_first_bytes_are_bounded_and_none_is_lost() {
+        for length in [0, 5, FIRST_BYTES, FIRST_BYTES + 70_001] {
+            let bytes: Vec<u8> = (0..length).map(|at| (at % 251) as u8).collect();
+            let pieces: Vec<_> = bytes.chunks(60_000).map(|it| Ok(it.to_vec().into())).collect();
+            let (size, body) = first_bytes(stream::iter(pieces).boxed()).await.unwrap();
+            assert_eq!(size, length.min(FIRST_BYTES) as u64);
+            assert!(collect("body", body, length).await.unwrap() == bytes);
+        }
+    }
+}

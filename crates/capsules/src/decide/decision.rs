@@ -1,0 +1,108 @@
+//! The answer of a placement program.
+
+use super::NodeFacts;
+use crate::{Stripe, chunk::Packing, layout::MEMBERS_MAX};
+use althing_transforms::{Compression, Encryption};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::fmt;
+
+/// Copies or shards.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Scheme {
+    /// So many whole copies, each on a node of its own.
+    Replicate(u8),
+    /// Shards, each on a node of its own.
+    Erasure(Stripe),
+}
+
+/// Where the bytes of a capsule lie, and how they are stored.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Decision {
+    /// Copies or shards.
+    pub scheme: Scheme,
+    /// Only nodes with all of these labels, each as name and value.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub require: Vec<(String, String)>,
+    /// No node with any of these labels.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub avoid: Vec<(String, String)>,
+    /// No two of the nodes have the same value of this label.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub spread_by: Option<String>,
+    /// If absent, the policy decides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub compression: Option<Compression>,
+    /// If absent, the policy decides. If the policy encrypts, `none` has no effect.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub encryption: Option<Encryption>,
+}
+
+impl Scheme {
+    /// The number of nodes that the scheme takes.
+    pub(crate) fn width(self) -> usize {
+        match self {
+            Self::Replicate(copies) => copies.into(),
+            Self::Erasure(Stripe { data, parity }) => usize::from(data) + usize::from(parity),
+        }
+    }
+
+    pub(crate) fn stripe(self) -> Option<Stripe> {
+        match self {
+            Self::Replicate(_) => None,
+            Self::Erasure(stripe) => Some(stripe),
+        }
+    }
+
+    /// The bytes that each node keeps of a capsule of `size` bytes.
+    pub(super) fn share(self, size: u64) -> u64 {
+        size.div_ceil(self.stripe().map_or(1, |stripe| stripe.data.max(1).into()))
+    }
+
+    /// Refuses a scheme that no cluster can follow.
+    pub(super) fn check(self) -> Result<(), String> {
+        let fault = match self {
+            Self::Replicate(0) => "no node would keep the capsule".to_owned(),
+            Self::Erasure(Stripe { data: 0, .. }) => "no shard would hold data".to_owned(),
+            Self::Erasure(Stripe { parity: 0, .. }) => {
+                "without parity, the loss of any node would lose the capsule".to_owned()
+            }
+            _ if self.width() > MEMBERS_MAX => {
+                format!("a capsule lies on {MEMBERS_MAX} nodes at most")
+            }
+            _ => return Ok(()),
+        };
+        Err(format!("asks for {self}, but {fault}"))
+    }
+}
+
+impl Decision {
+    /// Whether `node` meets the constraints. Without the label of `spread_by`, the place of a node is unknown.
+    pub(super) fn admits(&self, node: &NodeFacts) -> bool {
+        let has = |(name, value): &(String, String)| node.labels.get(name) == Some(value);
+        self.require.iter().all(has)
+            && !self.avoid.iter().any(has)
+            && self.spread_by.as_ref().is_none_or(|name| node.labels.contains_key(name))
+    }
+
+    /// The packing of the policy, as this decision changes it. No decision switches encryption off.
+    pub(super) fn packing(&self, policy: Packing) -> Packing {
+        let cipher = self.encryption.filter(|cipher| *cipher != Encryption::None);
+        Packing {
+            compression: self.compression.unwrap_or(policy.compression),
+            encryption: cipher.unwrap_or(policy.encryption),
+            is_exact: self.compression.is_some() || cipher.is_some(),
+            ..policy
+        }
+    }
+}
+
+impl fmt::Display for Scheme {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Replicate(copies) => write!(f, "replicate {copies}"),
+            Self::Erasure(Stripe { data, parity }) => write!(f, "erasure {data}+{parity}"),
+        }
+    }
+}

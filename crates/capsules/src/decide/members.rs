@@ -1,0 +1,200 @@
+//! From a decision to members.
+//!
+//! Each member draws a lot for each capsule, and the highest lots win (rendezvous hashing). So a new member takes its
+//! share, and no other data moves. Free space gives no weight: each put would change the weights, and so move data.
+
+use super::{Decision, Facts, NodeFacts};
+use crate::Layout;
+use std::{cmp::Reverse, collections::BTreeSet};
+use uuid::Uuid;
+
+/// The things that count in the choice of members, and that the program does not see.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Draw<'a> {
+    /// The UUID of the capsule. Only its first half counts, which the parts of an upload know in advance.
+    pub(crate) seed: Uuid,
+    /// The layout that the capsule has now.
+    pub(crate) old: Option<&'a Layout>,
+    /// Members that do not answer now. They come last.
+    pub(crate) silent: &'a [u64],
+}
+
+impl Draw<'_> {
+    /// The members for `decision`, or the reason why the cluster cannot follow the decision.
+    pub(crate) fn layout(&self, decision: &Decision, facts: &Facts) -> Result<Layout, String> {
+        let scheme = decision.scheme;
+        scheme.check()?;
+        let mut nodes: Vec<&NodeFacts> = facts.nodes.iter().collect();
+        nodes.sort_by_cached_key(|node| self.rank(node.id));
+        let mut keep = |quality: &str, test: &mut dyn FnMut(&NodeFacts) -> bool| {
+            nodes.retain(|node| test(node));
+            match nodes.len() {
+                count if count < scheme.width() => Err(format!(
+                    "asks for {scheme}, which takes {} nodes that {quality}, but the realm has {count}",
+                    scheme.width()
+                )),
+                _ => Ok(()),
+            }
+        };
+        keep("keep chunks", &mut |_| true)?;
+        keep("are not absent", &mut |node| !node.is_absent)?;
+        keep("meet the constraints", &mut |node| decision.admits(node))?;
+        let share = scheme.share(facts.capsule.size).max(1);
+        // If a full member lost its data, it would have room, and so get the data back.
+        keep("have room", &mut |node| node.free_bytes >= share || self.keeps(node.id))?;
+        if let Some(name) = &decision.spread_by {
+            let mut seen = BTreeSet::new();
+            let quality = format!("differ in the label {name:?}");
+            keep(&quality, &mut |node| seen.insert(node.labels.get(name).cloned()))?;
+        }
+        let members = nodes.iter().take(scheme.width()).map(|node| node.id).collect();
+        let new = Layout { stripe: scheme.stripe(), members };
+        Ok(match self.old {
+            Some(old) => fit(old, new),
+            None => new,
+        })
+    }
+
+    fn keeps(&self, member: u64) -> bool {
+        self.old.is_some_and(|old| old.members.contains(&member))
+    }
+
+    /// The least rank wins. Other bytes here would move all data of all realms.
+    fn rank(&self, member: u64) -> (bool, Reverse<[u8; 32]>) {
+        let lot = blake3::Hasher::new()
+            .update(&self.seed.as_bytes()[..8])
+            .update(&member.to_le_bytes())
+            .finalize();
+        (self.silent.contains(&member), Reverse(lot.into()))
+    }
+}
+
+/// `new`, in an order that lets each member of `old` keep its shard. If the members stay, the result equals `old`.
+fn fit(old: &Layout, new: Layout) -> Layout {
+    if (old.stripe, old.members.len()) != (new.stripe, new.members.len()) {
+        return new;
+    }
+    let mut joining = new.members.iter().filter(|member| !old.members.contains(member));
+    let successor =
+        |member| if new.members.contains(member) { Some(member) } else { joining.next() };
+    Layout {
+        stripe: new.stripe,
+        members: old.members.iter().filter_map(successor).copied().collect(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::{
+        Stripe,
+        decide::{CapsuleFacts, Labels, Scheme},
+    };
+
+    const TWO_ONE: Scheme = Scheme::Erasure(Stripe { data: 2, parity: 1 });
+
+    fn decision(scheme: Scheme) -> Decision {
+        let (require, avoid) = (Vec::new(), Vec::new());
+        Decision { scheme, require, avoid, spread_by: None, compression: None, encryption: None }
+    }
+
+    /// A capsule of 100 bytes. The members 1 and 2 share a room, 3 and 4 the next one, and so on.
+    fn facts(count: u64) -> Facts {
+        let node = |id: u64| NodeFacts {
+            id,
+            labels: [("room".to_owned(), id.div_ceil(2).to_string())].into(),
+            free_bytes: 100,
+            is_absent: false,
+        };
+        let capsule = CapsuleFacts { size: 100, ..CapsuleFacts::default() };
+        Facts { capsule, nodes: (1..=count).map(node).collect(), args: Labels::new() }
+    }
+
+    fn draws() -> impl Iterator<Item = Draw<'static>> {
+        (0..700).map(|seed| Draw { seed: Uuid::from_u64_pair(seed, 0), ..Draw::default() })
+    }
+
+    fn room(number: &str) -> Vec<(String, String)> {
+        vec![("room".to_owned(), number.to_owned())]
+    }
+
+    #[test]
+    fn a_new_member_takes_its_share_and_no_other_shard_moves() {
+        let mut taken = 0;
+        for draw in draws() {
+            let old = draw.layout(&decision(TWO_ONE), &facts(6)).unwrap();
+            let again = Draw { old: Some(&old), ..draw };
+            assert_eq!(again.layout(&decision(TWO_ONE), &facts(6)).as_ref(), Ok(&old));
+            let new = again.layout(&decision(TWO_ONE), &facts(7)).unwrap();
+            assert!(old.members.iter().zip(&new.members).all(|(a, b)| a == b || *b == 7));
+            taken += usize::from(new != old);
+        }
+        assert!((250..350).contains(&taken), "3 of 7 are 300, not {taken}");
+    }
+
+    #[test]
+    fn absent_full_and_silent_members_are_passed_over() {
+        let mut facts = facts(6);
+        facts.nodes[0].is_absent = true;
+        facts.nodes[1].free_bytes = 49;
+        facts.nodes[2].free_bytes = 50;
+        for draw in draws() {
+            let draw = Draw { silent: &[6], ..draw };
+            let members = |scheme| {
+                BTreeSet::from_iter(draw.layout(&decision(scheme), &facts).unwrap().members)
+            };
+            assert_eq!(members(TWO_ONE), [3, 4, 5].into());
+            assert_eq!(members(Scheme::Replicate(3)), [4, 5, 6].into());
+        }
+    }
+
+    #[test]
+    fn a_member_that_becomes_full_keeps_its_shard() {
+        let mut facts = facts(4);
+        let old = Draw::default().layout(&decision(TWO_ONE), &facts).unwrap();
+        facts.nodes.iter_mut().for_each(|node| node.free_bytes = 0);
+        let again = Draw { old: Some(&old), ..Draw::default() };
+        assert_eq!(again.layout(&decision(TWO_ONE), &facts).as_ref(), Ok(&old));
+    }
+
+    #[test]
+    fn constraints_hold() {
+        let spread = Decision { spread_by: Some("room".into()), ..decision(TWO_ONE) };
+        let (spread, facts) = (Decision { avoid: room("4"), ..spread }, facts(8));
+        let pair = Decision { require: room("2"), ..decision(Scheme::Replicate(2)) };
+        for draw in draws() {
+            let members = draw.layout(&spread, &facts).unwrap().members;
+            let rooms: BTreeSet<_> = members.iter().map(|id| id.div_ceil(2)).collect();
+            assert_eq!(rooms, [1, 2, 3].into());
+            let members = draw.layout(&pair, &facts).unwrap().members;
+            assert_eq!(BTreeSet::from_iter(members), [3, 4].into());
+        }
+    }
+
+    #[test]
+    fn the_impossible_is_named() {
+        let erasure = |data, parity| decision(Scheme::Erasure(Stripe { data, parity }));
+        let spread = |name: &str| Decision { spread_by: Some(name.into()), ..decision(TWO_ONE) };
+        for (decision, count, words) in [
+            (decision(Scheme::Replicate(0)), 3, "no node would keep"),
+            (decision(Scheme::Replicate(5)), 3, "5 nodes that keep chunks, but the realm has 3"),
+            (erasure(0, 1), 3, "no shard would hold data"),
+            (erasure(3, 0), 3, "without parity"),
+            (erasure(4, 2), 5, "takes 6 nodes"),
+            (erasure(30, 3), 40, "32 nodes at most"),
+            (erasure(255, 255), 600, "32 nodes at most"),
+            (
+                Decision { require: room("1"), ..decision(TWO_ONE) },
+                6,
+                "constraints, but the realm has 2",
+            ),
+            (spread("room"), 4, "\"room\", but the realm has 2"),
+            (spread("rack"), 6, "constraints, but the realm has 0"),
+        ] {
+            let fault = Draw::default().layout(&decision, &facts(count)).unwrap_err();
+            assert!(fault.contains(words), "{fault}");
+        }
+        assert_eq!(Draw::default().layout(&erasure(30, 2), &facts(40)).unwrap().members.len(), 32);
+    }
+}

@@ -1,0 +1,153 @@
+//! Asks the placement program of a policy where a capsule lies.
+//!
+//! ```text
+//!   facts ─> program ─> decision ─> members ─> layout
+//!               └─ fails, or asks for the impossible ─> the default, and a warning
+//!
+//!   arrival    the facts of a capsule whose bytes have yet to come
+//! ```
+
+mod arrival;
+mod decision;
+mod facts;
+mod members;
+mod program;
+
+pub use arrival::Announced;
+pub(crate) use arrival::Plan;
+pub use decision::{Decision, Scheme};
+pub(crate) use facts::Recorded;
+pub use facts::{CapsuleFacts, Facts, Labels, NodeFacts};
+pub(crate) use members::Draw;
+
+use crate::{Capsules, Layout, Rule, json, tasks::lock};
+use althing_protocol::{Hash, Result};
+use althing_realm::View;
+use serde::{Deserialize, Serialize};
+use std::{
+    sync::Mutex,
+    time::{Duration, Instant},
+};
+use uuid::Uuid;
+
+/// The node's log gets one warning in this time. The counter and the records have all of them.
+const WARN_EVERY: Duration = Duration::from_secs(60);
+
+/// A decision with its grounds, as a record keeps it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Placed {
+    pub(crate) program: String,
+    /// The active image, in hex. None if the program had none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) image: Option<String>,
+    /// Names the program, the image and the arguments together.
+    pub(crate) origin: String,
+    /// None if the program gave no answer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) decision: Option<Decision>,
+    /// None if the facts were too large.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) facts: Option<Recorded>,
+    /// The reason why the default holds. Present exactly if `layout` is absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) warning: Option<String>,
+    /// None stands for the default: the keepers, whichever members those are now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) layout: Option<Layout>,
+}
+
+/// The state of the decisions on one node.
+#[derive(Default)]
+pub(crate) struct Decisions {
+    arrivals: arrival::Arrivals,
+    warned: Mutex<Option<Instant>>,
+    /// The image that was missing last, and the time at which its fetch began.
+    fetched: Mutex<Option<(Hash, Instant)>>,
+}
+
+impl Capsules {
+    /// None if `rule` names no placement program. `seed` is the UUID of the capsule. With the capsule's `old` layout,
+    /// members that stay keep their shards, and an unchanged answer gives `old` again. Blocks.
+    pub(crate) fn decide(
+        &self,
+        view: &View,
+        rule: &Rule,
+        capsule: CapsuleFacts,
+        nodes: &[NodeFacts],
+        seed: Uuid,
+        old: Option<&Layout>,
+    ) -> Option<Placed> {
+        self.decide_by(view, rule, capsule, nodes, Draw { seed, old, silent: &[] })
+    }
+
+    fn decide_by(
+        &self,
+        view: &View,
+        rule: &Rule,
+        capsule: CapsuleFacts,
+        nodes: &[NodeFacts],
+        draw: Draw<'_>,
+    ) -> Option<Placed> {
+        let placement = rule.policy.placement.as_ref()?;
+        let facts = Facts { capsule, nodes: nodes.to_vec(), args: placement.args.clone() };
+        let image = self.placement_image(view, &placement.program);
+        let placed = self.place(&placement.program, image, &facts, draw);
+        self.store.counters.placement_decisions.add(1);
+        if let Some(warning) = &placed.warning {
+            self.store.counters.placement_warnings.add(1);
+            if self.decisions.may_warn(Instant::now()) {
+                tracing::warn!(policy = ?rule.prefix, ?warning, "placement: the default holds");
+            }
+        }
+        Some(placed)
+    }
+
+    /// The answer of `image`, with its members. Counts nothing and logs nothing. Blocks.
+    pub(crate) fn place(
+        &self,
+        program: &str,
+        image: Result<Hash>,
+        facts: &Facts,
+        draw: Draw<'_>,
+    ) -> Placed {
+        let named = |fault: String| format!("program {program}: {fault}");
+        let answer = image.as_ref().map_err(|error| error.message.clone()).and_then(|image| {
+            self.ask_image(image, facts).flatten().map_err(|error| named(error.message))
+        });
+        let layout = answer.clone().and_then(|answer| draw.layout(&answer, facts).map_err(named));
+        let image = image.ok().map(|image| image.to_string());
+        let origin = Hash::of(&json::encode(&(program, &image, &facts.args))).to_string();
+        Placed {
+            program: program.to_owned(),
+            image,
+            origin: origin[..16].to_owned(),
+            decision: answer.ok(),
+            facts: Recorded::of(facts),
+            warning: layout.as_ref().err().cloned(),
+            layout: layout.ok(),
+        }
+    }
+}
+
+impl Decisions {
+    fn may_warn(&self, now: Instant) -> bool {
+        let mut warned = lock(&self.warned);
+        let is_due = warned.is_none_or(|last| now.duration_since(last) >= WARN_EVERY);
+        if is_due {
+            *warned = Some(now);
+        }
+        is_due
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_log_gets_one_warning_a_minute() {
+        let (decisions, start) = (Decisions::default(), Instant::now());
+        let times = [0, 1, 2, 3, 4].map(|halves| start + WARN_EVERY * halves / 2);
+        assert_eq!(times.map(|now| decisions.may_warn(now)), [true, false, true, false, true]);
+    }
+}

@@ -1,0 +1,121 @@
+//! Finds the image of a placement program, and runs it.
+
+use super::{Decision, Facts, Labels, NodeFacts, Scheme};
+use crate::{Capsules, Stripe, tasks::lock};
+use althing_protocol::{Error, Hash, Result, v1::image_info::Kind};
+use althing_realm::View;
+use althing_sandbox::{Image, placement as guest};
+use althing_transforms::{Compression, Encryption};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
+/// A fetch asks all members, and a failed one is logged. So not each decision may begin one.
+const FETCH_EVERY: Duration = Duration::from_secs(10);
+
+impl Capsules {
+    /// The active image of the placement program `program`, or the reason why there is none. Blocks.
+    pub(crate) fn placement_image(&self, view: &View, program: &str) -> Result<Hash> {
+        let about = |fault: &str| format!("program {program}: {fault}");
+        let Some(info) = self.realm.program(view, program)? else {
+            return Err(Error::not_found(about(
+                "is not in this realm; `althing deploy` adds it, and `althing packages install placement` the shipped one",
+            )));
+        };
+        match info.active {
+            None => Err(Error::not_found(about("is staged but not active; activate it"))),
+            Some(active) if active.kind() != Kind::Placement => Err(Error::invalid(about(
+                "is no placement program; `althing new placement NAME` makes one",
+            ))),
+            Some(_) if info.disabled.is_some() => {
+                Err(Error::conflict(about(&format!("is disabled; run `althing enable {program}`"))))
+            }
+            Some(active) => Hash::try_from(active.image.as_slice()),
+        }
+    }
+
+    /// The compiled placement program `hash`. If the image is not here, the node begins to fetch it. Blocks.
+    pub(crate) fn placement_program(&self, hash: &Hash) -> Result<Arc<Image>> {
+        let missing =
+            || Error::not_found(format!("image {hash} is not on member {}", self.realm.me()));
+        let asked = *lock(&self.decisions.fetched);
+        if asked.is_some_and(|(last, at)| last == *hash && at.elapsed() < FETCH_EVERY)
+            && matches!(self.realm.blobs().size(hash), Ok(None))
+        {
+            return Err(missing());
+        }
+        let image = self.realm.image(hash).map_err(|error| match error.kind {
+            althing_protocol::Kind::NotFound => {
+                *lock(&self.decisions.fetched) = Some((*hash, Instant::now()));
+                missing()
+            }
+            _ => error,
+        })?;
+        if image.kind() != althing_sandbox::Kind::Placement {
+            return Err(Error::invalid(format!(
+                "image {hash}: is no placement program; `althing new placement NAME` makes one"
+            )));
+        }
+        Ok(image)
+    }
+
+    /// The inner error is the program's fault, and the same on every node. The outer one is this node's. Blocks.
+    pub(crate) fn ask_image(&self, hash: &Hash, facts: &Facts) -> Result<Result<Decision>> {
+        let (image, facts) = (self.placement_program(hash)?, lower(facts));
+        let answer = self.realm.run_guest(move |_| {
+            image.decide(&facts).map_err(|halt| Error::unavailable(halt.to_string()))
+        })?;
+        Ok(answer.map(lift))
+    }
+}
+
+fn lower(Facts { capsule, nodes, args }: &Facts) -> guest::Facts {
+    let label = |(name, value): (&String, &String)| guest::Label {
+        name: name.clone(),
+        value: value.clone(),
+    };
+    let labels = |labels: &Labels| labels.iter().map(label).collect::<Vec<_>>();
+    let node = |node: &NodeFacts| guest::Node {
+        id: node.id,
+        labels: labels(&node.labels),
+        free_bytes: node.free_bytes,
+        is_absent: node.is_absent,
+    };
+    guest::Facts {
+        capsule: guest::Capsule {
+            path: capsule.path.clone(),
+            size: capsule.size,
+            content_type: capsule.content_type.clone(),
+            labels: labels(&capsule.labels),
+            reads_a_day: capsule.reads_a_day,
+        },
+        nodes: nodes.iter().map(node).collect(),
+        args: labels(args),
+    }
+}
+
+fn lift(decision: guest::Decision) -> Decision {
+    let pair = |guest::Label { name, value }| (name, value);
+    Decision {
+        scheme: match decision.scheme {
+            guest::Scheme::Replicate(copies) => Scheme::Replicate(copies),
+            guest::Scheme::Erasure(guest::Stripe { data, parity }) => {
+                Scheme::Erasure(Stripe { data, parity })
+            }
+        },
+        require: decision.require.into_iter().map(pair).collect(),
+        avoid: decision.avoid.into_iter().map(pair).collect(),
+        spread_by: decision.spread_by,
+        compression: decision.compression.map(|compression| match compression {
+            guest::Compression::None => Compression::None,
+            guest::Compression::Zstd => Compression::Zstd,
+            guest::Compression::Lz4 => Compression::Lz4,
+        }),
+        encryption: decision.encryption.map(|encryption| match encryption {
+            guest::Encryption::None => Encryption::None,
+            guest::Encryption::Aes => Encryption::Aes256Gcm,
+            guest::Encryption::Chacha => Encryption::ChaCha20Poly1305,
+        }),
+    }
+}

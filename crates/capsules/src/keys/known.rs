@@ -1,0 +1,75 @@
+//! Every realm key that this node has ever needed for an entry.
+//!
+//! The row in the state is not enough: a node that joins runs entries from before the keys were wrapped for it, and
+//! an observer is never in the row.
+
+use super::{Keys, Secret, wrapped::Wrapped};
+use crate::{json, store::write_whole, tasks::lock};
+use althing_protocol::{Error, PublicKey, RealmId, Result, SecretKey};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    sync::{Arc, Mutex},
+};
+
+/// All functions but [`get`](Self::get) block.
+pub(crate) struct Known {
+    realm: RealmId,
+    node: SecretKey,
+    /// Has the keys, wrapped for this node.
+    file: PathBuf,
+    keys: Mutex<Option<Arc<Keys>>>,
+}
+
+impl Known {
+    pub(crate) fn open(realm: RealmId, node: SecretKey, file: PathBuf) -> Self {
+        let known = Self { realm, node, file, keys: Mutex::default() };
+        *lock(&known.keys) = known.read(&known.file).map(Arc::new);
+        known
+    }
+
+    pub(crate) fn get(&self) -> Option<Arc<Keys>> {
+        lock(&self.keys).clone()
+    }
+
+    /// The public key of this node.
+    pub(crate) fn node(&self) -> PublicKey {
+        self.node.public()
+    }
+
+    /// The keys in a file, if they are wrapped for this node.
+    pub(crate) fn read(&self, file: &Path) -> Option<Keys> {
+        self.unwrap(&fs::read(file).ok()?)
+    }
+
+    /// The keys in the output of [`wrap`](Self::wrap), if they are wrapped for this node.
+    pub(crate) fn unwrap(&self, wrapped: &[u8]) -> Option<Keys> {
+        serde_json::from_slice::<Wrapped>(wrapped).ok()?.open(&self.realm, &self.node)
+    }
+
+    /// All known keys, so that only `nodes` can read them.
+    pub(crate) fn wrap(&self, nodes: &[PublicKey]) -> Result<Vec<u8>> {
+        let keys =
+            self.get().ok_or_else(|| Error::unavailable("realm keys: are not on this node"))?;
+        Ok(json::encode(&Wrapped::new(&self.realm, &keys, nodes)?))
+    }
+
+    /// Adds keys. They are on disk before any entry uses them.
+    pub(crate) fn learn(&self, more: &Keys) -> Result<()> {
+        let mut known = lock(&self.keys);
+        let mut held = known.as_ref().map(|keys| keys.held.clone()).unwrap_or_default();
+        let is_new = |secret: &&Secret| held.iter().all(|known| known.id != secret.id);
+        let new: Vec<_> = more.held.iter().filter(is_new).cloned().collect();
+        if new.is_empty() {
+            return Ok(());
+        }
+        held.extend(new);
+        let keys = Keys { held, lost: Vec::new(), seed: None };
+        let wrapped = json::encode(&Wrapped::new(&self.realm, &keys, &[self.node()])?);
+        write_whole(&self.file, &wrapped).map_err(|error| {
+            Error::unavailable(format!("{}: {error}; check this disk", self.file.display()))
+        })?;
+        *known = Some(Arc::new(keys));
+        Ok(())
+    }
+}

@@ -1,0 +1,131 @@
+//! The items that mounts add to a list. A contract is asked only when the list has come as far as its mount.
+
+use super::{Item, fault, internal};
+use crate::{Capsules, Selection, limits::PAGE_ITEMS_MAX, path};
+use althing_machine::capsules::{self as machine, Mount};
+use althing_protocol::{Error, Result};
+use althing_realm::View;
+use serde::Deserialize;
+use serde_json::json;
+use std::{
+    collections::VecDeque,
+    time::{Duration, Instant},
+};
+
+/// After this time, one page of a list begins no further query. A contract could give pages without end.
+const ASKING_MAX: Duration = Duration::from_secs(5);
+
+#[derive(Default, Deserialize)]
+struct Page {
+    items: Vec<Item>,
+    next: Option<String>,
+}
+
+/// The items of all mounts in a selection, in order.
+pub(crate) struct Mounted<'a> {
+    capsules: &'a Capsules,
+    view: &'a View,
+    selection: &'a Selection,
+    /// The mounts that are not done, each with its path and a slash.
+    mounts: VecDeque<(String, Mount)>,
+    /// Items of the first mount.
+    items: VecDeque<Item>,
+    /// Whether the first mount has no items beyond `items`.
+    is_last_page: bool,
+    /// The last path that a contract gave.
+    after: String,
+    /// The time of the first query.
+    since: Option<Instant>,
+}
+
+impl<'a> Mounted<'a> {
+    /// Blocks.
+    pub(crate) fn new(
+        capsules: &'a Capsules,
+        view: &'a View,
+        selection: &'a Selection,
+    ) -> Result<Self> {
+        let (prefix, after) = (&selection.prefix, selection.after.clone().unwrap_or_default());
+        let mounts = machine::mounts(view).map_err(internal)?;
+        let mut mounts: Vec<_> =
+            mounts.into_iter().map(|it| (format!("{}/", it.path), it)).collect();
+        mounts.retain(|(top, _)| {
+            (top.starts_with(prefix) || prefix.starts_with(top))
+                && (after < *top || after.starts_with(top))
+        });
+        mounts.sort_by(|a, b| a.0.cmp(&b.0));
+        let (mounts, items) = (mounts.into(), VecDeque::new());
+        Ok(Self {
+            capsules,
+            view,
+            selection,
+            mounts,
+            items,
+            is_last_page: false,
+            after,
+            since: None,
+        })
+    }
+
+    /// The next item, if it comes before the ordinary path `bound`. Blocks.
+    pub(crate) fn next_before(&mut self, bound: Option<&str>) -> Result<Option<(Mount, Item)>> {
+        while let Some((top, mount)) = self.mounts.front().cloned() {
+            if bound.is_some_and(|bound| bound < top.as_str()) {
+                break;
+            }
+            if let Some(item) = self.items.pop_front() {
+                return Ok(Some((mount, item)));
+            }
+            if std::mem::take(&mut self.is_last_page) {
+                self.mounts.pop_front();
+            } else if self.selection.folder(&top).is_some() {
+                // So a broken contract does not break the list of the root.
+                self.items.push_back(Item { path: top, id: None, revision: 0 });
+                self.is_last_page = true;
+            } else {
+                self.fetch(&top, &mount)?;
+            }
+        }
+        Ok(None)
+    }
+
+    /// Whether the next item needs a query for which no time is left.
+    pub(crate) fn is_late(&self) -> bool {
+        let must_ask = self.items.is_empty() && !self.is_last_page && !self.mounts.is_empty();
+        must_ask && self.since.is_some_and(|since| since.elapsed() > ASKING_MAX)
+    }
+
+    fn fetch(&mut self, top: &str, mount: &Mount) -> Result<()> {
+        let Selection { prefix, delimiter, limit, .. } = self.selection;
+        if self.is_late() {
+            return Err(Error::exhausted(format!(
+                "list of {prefix}: found nothing that the caller may list in {} s; list a folder \
+                 further down",
+                ASKING_MAX.as_secs()
+            )));
+        }
+        self.since.get_or_insert_with(Instant::now);
+        let prefix = prefix.as_str().max(top);
+        // One more item tells whether another page follows.
+        let limit = limit.saturating_add(1).min(PAGE_ITEMS_MAX);
+        let args = json!({ "prefix": prefix, "delimiter": delimiter, "after": self.after, "limit": limit });
+        let page: Page = self.capsules.ask(self.view, mount, "list", &args)?.unwrap_or_default();
+        if page.items.is_empty() && page.next.is_some() {
+            return Err(fault(mount, "gives an empty page before the end of a list"));
+        }
+        for Item { path, id, .. } in &page.items {
+            // A client may make a file of each path, so no path may lead out of its folder.
+            let is_sound = match (id, self.selection.folder(path)) {
+                (Some(_), None) => path::fault(path).is_none() && !path::is_reserved(path),
+                (None, Some(folder)) => folder == path,
+                _ => false,
+            };
+            if !is_sound || *path <= self.after || !path.starts_with(prefix) {
+                return Err(fault(mount, format_args!("lists the bad or misplaced path {path:?}")));
+            }
+            self.after.clone_from(path);
+        }
+        (self.items, self.is_last_page) = (page.items.into(), page.next.is_none());
+        Ok(())
+    }
+}

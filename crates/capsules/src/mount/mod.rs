@@ -1,0 +1,182 @@
+//! Mounts: folders at the root whose names a contract keeps, like `/zfs`.
+//!
+//! The contract answers with ids, and the records lie in the contract's holds. The node trusts no answer: it checks
+//! order, holds and seals, and decides on grants and policies itself.
+//!
+//! Files lie in the folders of a mount. `FOLDER@NAME` is a snapshot of `FOLDER`, and no writer changes it.
+
+mod listing;
+
+pub(crate) use listing::Mounted;
+
+use crate::{Capsules, Found, Rule, json, record::Record};
+use althing_machine::capsules::{self as machine, Mount};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::View;
+use althing_transforms::Trigger;
+use serde::{Deserialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+/// A file or a folder in an answer of a mount's contract.
+#[derive(Deserialize)]
+pub(crate) struct Item {
+    pub(crate) path: String,
+    /// None for a folder.
+    id: Option<String>,
+    #[serde(default)]
+    revision: u64,
+}
+
+fn internal(halt: impl ToString) -> Error {
+    Error::internal(halt.to_string())
+}
+
+/// The mount that `path` lies below. Blocks.
+pub(crate) fn of(view: &View, path: &str) -> Result<Option<Mount>> {
+    machine::mount_of(view, path).map_err(internal)
+}
+
+/// Whether `path` lies below a mount. Blocks.
+///
+/// # Errors
+/// When this node's disk fails.
+pub fn is_mounted(view: &View, path: &str) -> Result<bool> {
+    Ok(of(view, path)?.is_some())
+}
+
+/// Refuses a path below a mount. No snapshot would have its entry, its metadata or its sidecars. Blocks.
+///
+/// # Errors
+/// `invalid`, with the reason.
+pub fn check_may_have_entry(view: &View, path: &str) -> Result<()> {
+    let Some(mount) = of(view, path)? else { return Ok(()) };
+    Err(Error::invalid(format!(
+        "path {path}: the files below {} have no entries, metadata of entries or sidecars; use \
+         `althing capsule` for them",
+        mount.path
+    )))
+}
+
+/// Refuses the paths of a mount that take no writes. Blocks.
+pub(crate) fn check_is_writable(view: &View, path: &str) -> Result<()> {
+    let Some(mount) = of(view, path)? else { return Ok(()) };
+    let top = &mount.path;
+    if live(&mount, path).is_some() {
+        return Err(Error::invalid(format!(
+            "path {path}: has an @ in its first folder below {top}, so it lies in a snapshot, which \
+             never changes; choose another path"
+        )));
+    }
+    if !path[top.len() + 1..].contains('/') {
+        return Err(Error::invalid(format!(
+            "path {path}: lies directly in {top}, which holds only folders; use a path like \
+             {top}/photos/a.jpg"
+        )));
+    }
+    Ok(())
+}
+
+/// If `path` lies in a snapshot, the same path in the snapshot's folder. Its grants and its policy count.
+pub(crate) fn live(mount: &Mount, path: &str) -> Option<String> {
+    let inside = path.strip_prefix(&mount.path)?.strip_prefix('/')?;
+    let (first, rest) = inside.split_at(inside.find('/').unwrap_or(inside.len()));
+    Some(format!("{}/{}{rest}", mount.path, first.split_once('@')?.0))
+}
+
+/// The error for an answer that breaks the rules of mounts.
+fn fault(Mount { path, program }: &Mount, reason: impl std::fmt::Display) -> Error {
+    Error::guest_failed(format!(
+        "mount {path}: its program {program} {reason}; mend the program, or run `althing rollback {program}`"
+    ))
+}
+
+impl Capsules {
+    /// The capsule at `path` in `mount`. Blocks.
+    pub(crate) fn find_mounted(
+        &self,
+        view: &View,
+        mount: &Mount,
+        path: &str,
+    ) -> Result<Option<Found>> {
+        let item: Option<Item> = self.ask(view, mount, "get", &json!({ "path": path }))?.flatten();
+        let Some(item) = item else { return Ok(None) };
+        self.open_item(view, mount, &Item { path: path.to_owned(), ..item })
+    }
+
+    /// The capsule that `item` names. None if the seal of its record is false. Blocks.
+    pub(crate) fn open_item(
+        &self,
+        view: &View,
+        mount: &Mount,
+        item: &Item,
+    ) -> Result<Option<Found>> {
+        let id = item.id.as_deref().and_then(|id| id.parse::<Hash>().ok());
+        let held = id.map(|id| machine::held_by(view, &mount.program, &id)).transpose();
+        let held = held.map_err(internal)?.flatten().ok_or_else(|| {
+            fault(mount, format_args!("holds no capsule for its file {:?}", item.path))
+        })?;
+        let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
+        let Some(record) = Record::open(&keys, held.path.as_bytes(), &held.record)? else {
+            return Ok(None);
+        };
+        let live = live(mount, &item.path);
+        let here = Rule::of(view, live.as_deref().unwrap_or(&item.path))?;
+        // A contract may give a capsule any name. The capsule keeps the `on-read` transforms of its first path.
+        let first = Some(Rule::of(view, &held.path)?).filter(|first| {
+            first.has(Trigger::OnRead)
+                && first.transforms(Trigger::OnRead) != here.transforms(Trigger::OnRead)
+        });
+        let clash = first.as_ref().filter(|_| here.has(Trigger::OnRead)).map(|first| {
+            Error::denied(format!(
+                "the policies of {} and of {} have different on-read transforms, and both hold here; \
+                 make them equal, or read with --raw",
+                first.prefix, here.prefix
+            ))
+        });
+        let first_path = first.is_some().then_some(held.path);
+        let found =
+            Found::new(view, keys, &item.path, record, item.revision, first.unwrap_or(here))?;
+        let trust = clash.map_or(found.trust.clone(), Err);
+        Ok(Some(Found { live, first_path, trust, ..found }))
+    }
+
+    /// An answer of the contract. None if the realm has no such program: its holds are gone, and so are its files.
+    fn ask<T: DeserializeOwned>(
+        &self,
+        view: &View,
+        mount: &Mount,
+        method: &str,
+        args: &Value,
+    ) -> Result<Option<T>> {
+        if self.realm.program(view, &mount.program)?.is_none() {
+            return Ok(None);
+        }
+        let answer = self.realm.query(view, &mount.program, method, &json::encode(args));
+        let answer = answer.map_err(|error| Error {
+            message: format!("mount {}: {}", mount.path, error.message),
+            ..error
+        })?;
+        serde_json::from_slice(&answer)
+            .map(Some)
+            .map_err(|error| fault(mount, format_args!("gives a bad answer to {method} ({error})")))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_first_folder_names_a_snapshot() {
+        let mount = Mount { path: "/zfs".into(), program: "zfs".into() };
+        for (path, expected) in [
+            ("/zfs/a@x/b@c", Some("/zfs/a/b@c")),
+            ("/zfs/a@x@y/", Some("/zfs/a/")),
+            ("/zfs/a@", Some("/zfs/a")),
+            ("/zfs/a/b@c/d", None),
+            ("/zfsa@x/b", None),
+        ] {
+            assert_eq!(live(&mount, path).as_deref(), expected);
+        }
+    }
+}

@@ -1,0 +1,335 @@
+//! Operations that show decisions of placement programs. They change nothing.
+
+use super::{on_sys, with};
+use crate::{
+    CapsuleFacts, Capsules, Decision, Facts, Found, Labels, Layout, NodeFacts, Rule, Selection,
+    access::{self, need},
+    decide::{Draw, Placed, Recorded},
+    layout::Form,
+    limits::PAGE_ITEMS_MAX,
+    path::rooted,
+};
+use althing_operations::{Context, Operation};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::View;
+use althing_transforms::Placement;
+use futures::{StreamExt, stream};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{collections::BTreeMap, sync::Arc};
+
+/// Chunks of one capsule for which `explain` asks the members.
+const CHUNKS_MAX: usize = 4_096;
+/// Members that `explain` asks at once.
+const QUESTIONS_MAX: usize = 8;
+const PAGE_ITEMS_DEFAULT: usize = 100;
+/// The facts have the labels of all members.
+const MEMBERS: &str = "members";
+
+pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            "query:capsule.explain.v1",
+            "Says where a capsule lies and why, and runs the decision again. Needs sys/members too.",
+            on_sys("get").at("path"),
+            |input: &ExplainInput| Ok(need("get", &rooted(&input.path))),
+            with(capsules, explain),
+        )
+        .example(json!({"path": "/photos/a.jpg"})),
+        Operation::query(
+            "query:placement.test.v1",
+            "Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too.",
+            on_sys("stage"),
+            |_: &TestInput| Ok(need("stage", "")),
+            with(capsules, test),
+        )
+        .example(json!({"image": "ab".repeat(32), "prefix": "/photos/"})),
+    ]
+}
+
+/// One run of a placement program.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Run {
+    /// The id of the program.
+    pub program: String,
+    /// Its active image. Null if it had none.
+    pub image: Option<String>,
+    /// Its answer. Null if it gave none.
+    pub decision: Option<Decision>,
+    /// The members for that answer. Null if the default holds.
+    pub layout: Option<Layout>,
+    /// The reason why the default holds.
+    pub warning: Option<String>,
+    /// Its input. Null if the facts were too large for a record, or if the caller may not see them.
+    pub facts: Option<Facts>,
+}
+
+impl From<Placed> for Run {
+    fn from(placed: Placed) -> Self {
+        let Placed { program, image, decision, layout, warning, facts, .. } = placed;
+        let facts = facts.as_ref().and_then(Recorded::open);
+        Self { program, image, decision, layout, warning, facts }
+    }
+}
+
+/// A capsule.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ExplainInput {
+    /// Its path, or its UUID.
+    path: String,
+}
+
+/// Where a capsule lies, and why.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Explanation {
+    /// The path.
+    pub path: String,
+    /// The members that are to keep the chunks.
+    pub layout: Layout,
+    /// False while chunks are on their way to these members.
+    pub is_settled: bool,
+    /// The run that decided. Null if no program has decided.
+    pub decided: Option<Run>,
+    /// The same image on the same facts, once more. Null if no program has decided.
+    pub again: Option<Again>,
+    /// The active program on the facts of now. Null if the policy names no program.
+    pub now: Option<Run>,
+    /// The number of chunks that were looked for: those of the capsule, up to 4,096. Null if their list is lost.
+    pub chunks: Option<u64>,
+    /// The members that have some of these chunks, or that do not answer.
+    pub members: Vec<Keeper>,
+}
+
+/// The result of running a recorded decision again.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Again {
+    /// Whether the image gave the recorded answer. Null if the image could not run.
+    pub is_same: Option<bool>,
+    /// The answer, if there is one.
+    pub decision: Option<Decision>,
+    /// Otherwise, the reason.
+    pub failure: Option<String>,
+}
+
+/// The chunks of one capsule on one member.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Keeper {
+    /// The id of the member.
+    pub member: u64,
+    /// The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer.
+    pub forms: Option<BTreeMap<String, u64>>,
+}
+
+async fn explain(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: ExplainInput,
+) -> Result<Explanation> {
+    context.allow(&need(MEMBERS, "")).await?;
+    let path = capsules.locate(&context, &input.path).await?;
+    let found = capsules.open(&context, &path, false).await?;
+    let (chunks, members) = keepers(&capsules, &found).await?;
+    let reads = capsules.reads_a_day().await.get(&found.record.details.id).copied();
+    let explained = capsules.look(context.read, move |this, view| {
+        let in_force = this.placed(view, &found.record)?;
+        let chosen = in_force.placed.as_ref().and_then(|placed| placed.layout.clone());
+        let now = found.rule.policy.placement.as_ref().map(|Placement { program, args }| {
+            let facts = facts(&found, reads, this.nodes(view)?, args.clone());
+            let draw = Draw { seed: found.record.details.id, old: chosen.as_ref(), silent: &[] };
+            let image = this.placement_image(view, program);
+            Result::<Run>::Ok(this.place(program, image, &facts, draw).into())
+        });
+        let now = now.transpose()?;
+        let decided = in_force.placed.map(|placed| shown(placed.into(), &found, &context));
+        Ok(Explanation {
+            path: found.path,
+            layout: chosen.map_or_else(|| default_layout(this), Ok)?,
+            is_settled: in_force.is_settled,
+            again: decided.as_ref().map(|run| again(this, run)),
+            decided,
+            now,
+            chunks,
+            members,
+        })
+    });
+    explained.await
+}
+
+fn facts(found: &Found, reads: Option<u32>, nodes: Vec<NodeFacts>, args: Labels) -> Facts {
+    Facts { capsule: CapsuleFacts::of(&found.path, &found.record, reads.unwrap_or(0)), nodes, args }
+}
+
+fn default_layout(capsules: &Capsules) -> Result<Layout> {
+    Ok(Layout { stripe: None, members: capsules.store.placement()?.keepers })
+}
+
+/// A copy keeps the record of its source. So the facts may have a path that the caller must not learn, or metadata
+/// that the copy has dropped. The text of a warning may repeat both.
+fn shown(run: Run, found: &Found, context: &Context) -> Run {
+    let is_known = |Facts { capsule, .. }: &Facts| {
+        let metadata = &found.record.details.metadata;
+        access::may(context, "get", &capsule.path)
+            && capsule.labels.iter().all(|(name, value)| metadata.get(name) == Some(value))
+    };
+    if run.facts.as_ref().is_some_and(is_known) || access::may(context, "grant", "") {
+        return run;
+    }
+    let warning = run.warning.map(|_| "the owner of the realm can see the reason".to_owned());
+    Run { facts: None, warning, ..run }
+}
+
+/// Blocks.
+fn again(capsules: &Capsules, run: &Run) -> Again {
+    let answer = match (&run.image, &run.facts) {
+        (None, _) => Err(Error::not_found("no image ran")),
+        (_, None) => Err(Error::not_found(
+            "the facts were too large for the record, or the caller may not see them",
+        )),
+        (Some(image), Some(facts)) => {
+            image.parse().and_then(|image| capsules.ask_image(&image, facts))
+        }
+    };
+    let is_same = answer.as_ref().ok().and_then(|answer| match (answer, &run.decision) {
+        // An image that was not on the node at that time gave nothing to compare.
+        (Ok(_), None) => None,
+        (answer, recorded) => Some(answer.as_ref().ok() == recorded.as_ref()),
+    });
+    let answer = answer.flatten().map_err(|error| error.message);
+    Again { is_same, failure: answer.as_ref().err().cloned(), decision: answer.ok() }
+}
+
+/// Asks all members which files they have. Nothing is read back: `verify` does that.
+async fn keepers(capsules: &Arc<Capsules>, found: &Found) -> Result<(Option<u64>, Vec<Keeper>)> {
+    let (store, mut names) = (&capsules.store, Vec::new());
+    for link in &found.record.links {
+        if names.len() < CHUNKS_MAX {
+            let Ok(Some(leaves)) = store.leaves(*link).await else { return Ok((None, Vec::new())) };
+            names.extend(leaves.iter().map(|leaf| leaf.name));
+        }
+    }
+    names.truncate(CHUNKS_MAX);
+    let (mut members, names) = (store.placement()?.members, &names);
+    members.sort_unstable();
+    let ask = |member| async move {
+        Keeper { member, forms: store.forms_at(member, names).await.ok().map(count) }
+    };
+    let mut all: Vec<_> = stream::iter(members).map(ask).buffered(QUESTIONS_MAX).collect().await;
+    all.retain(|keeper| keeper.forms.as_ref().is_none_or(|forms| !forms.is_empty()));
+    Ok((Some(names.len() as u64), all))
+}
+
+fn count(forms: Vec<Vec<Form>>) -> BTreeMap<String, u64> {
+    let mut counts = BTreeMap::new();
+    for form in forms.into_iter().flatten() {
+        let name = match form {
+            Form::Copy => "copy".to_owned(),
+            Form::Shard { stripe, index } => {
+                format!("shard {} of {}+{}", u16::from(index) + 1, stripe.data, stripe.parity)
+            }
+        };
+        *counts.entry(name).or_default() += 1;
+    }
+    counts
+}
+
+/// An image, and a page of capsules.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct TestInput {
+    /// BLAKE3 of a placement program that was uploaded to this node.
+    image: String,
+    /// Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
+    #[serde(default)]
+    prefix: String,
+    /// The arguments. Default: those in the policy of each capsule.
+    args: Option<Labels>,
+    /// The `next` of the page before.
+    after: Option<String>,
+    /// Most capsules to return, up to 1,000. Default: 100.
+    limit: Option<usize>,
+}
+
+/// The decisions for a page of capsules.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Forecasts {
+    /// The capsules, in the order of their paths.
+    pub capsules: Vec<Forecast>,
+    /// If there is another page, its `after`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
+
+/// The decision that a program would make for one capsule.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Forecast {
+    /// The path.
+    pub path: String,
+    /// Bytes of the original.
+    pub size: u64,
+    /// The layout in force.
+    pub before: Layout,
+    /// The layout that a put would get, with each member that can stay.
+    pub after: Layout,
+    /// The answer of the program. Null if it gave none.
+    pub decision: Option<Decision>,
+    /// The reason why the default would hold.
+    pub warning: Option<String>,
+}
+
+async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Result<Forecasts> {
+    context.allow(&need(MEMBERS, "")).await?;
+    let TestInput { image, prefix, args, after, limit } = input;
+    let (image, limit) = (image.parse::<Hash>()?, limit.unwrap_or(PAGE_ITEMS_DEFAULT));
+    if !(1..=PAGE_ITEMS_MAX).contains(&limit) {
+        return Err(Error::invalid(format!("limit {limit}: use 1 to {PAGE_ITEMS_MAX}")));
+    }
+    Placement::check_args(args.as_ref().unwrap_or(&Labels::new()))?;
+    let selection = Selection { prefix, after, limit, ..Selection::default() };
+    let listing = capsules.list(&context, selection).await?;
+    let reads = capsules.reads_a_day().await;
+    let forecasts = capsules.look(context.read, move |this, view| {
+        // A wrong image is the caller's mistake, and no warning for each capsule.
+        this.placement_program(&image)?;
+        let (nodes, mut all) = (this.nodes(view)?, Vec::new());
+        for found in listing.capsules.iter().filter(|found| Rule::applies_to(&found.path)) {
+            let own = || Some(found.rule.policy.placement.as_ref()?.args.clone());
+            let args = args.clone().or_else(own).unwrap_or_default();
+            let reads = reads.get(&found.record.details.id).copied();
+            all.push(forecast(
+                this,
+                view,
+                found,
+                image,
+                &facts(found, reads, nodes.clone(), args),
+            )?);
+        }
+        Ok(Forecasts { capsules: all, next: listing.next })
+    });
+    forecasts.await
+}
+
+/// Blocks.
+fn forecast(
+    capsules: &Capsules,
+    view: &View,
+    found: &Found,
+    image: Hash,
+    facts: &Facts,
+) -> Result<Forecast> {
+    let default = default_layout(capsules)?;
+    let chosen = capsules.placed(view, &found.record)?.placed.and_then(|placed| placed.layout);
+    let before = chosen.unwrap_or_else(|| default.clone());
+    let draw = Draw { seed: found.record.details.id, old: Some(&before), silent: &[] };
+    let answer = capsules.ask_image(&image, facts)?.map_err(|error| error.message);
+    let after = answer.clone().and_then(|decision| draw.layout(&decision, facts));
+    Ok(Forecast {
+        path: found.path.clone(),
+        size: found.record.size(),
+        before,
+        decision: answer.ok(),
+        warning: after.as_ref().err().cloned(),
+        after: after.unwrap_or(default),
+    })
+}

@@ -1,0 +1,193 @@
+//! Requests about parts, both sides of each. A request to this node itself takes no pipe.
+
+use super::{BATCH_BYTES, BATCHES_MAX, Part, Store, workers::compute};
+use crate::{
+    layout::Form,
+    tasks::lock,
+    wire::{Line, Request, of_member},
+};
+use althing_protocol::{Error, Hash, Result};
+use bytes::Bytes;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use std::sync::Arc;
+use tokio::{sync::Semaphore, time::Instant};
+
+/// Bytes on their way to one member.
+const LANE_BYTES_MAX: usize = BATCHES_MAX * BATCH_BYTES;
+/// Batches on their way to one member, however small they are.
+const LANE_BATCHES_MAX: usize = 32;
+/// Chunks in one request. A slow disk or a bucket must answer for all of them before the line counts as stalled.
+const ASKED_MAX: usize = 64;
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", deny_unknown_fields)]
+pub(crate) enum PartRequest {
+    /// Say which of these parts you lack. Then store and flush those, which follow.
+    Keep(Vec<Part>),
+    /// Send the part, or an empty frame.
+    Fetch(Part),
+    /// Say in which forms you have each of these chunks.
+    Forms(Vec<String>),
+    /// Read these parts back, and say the size of each whole one.
+    Check(Vec<Part>),
+}
+
+impl Store {
+    /// Answers another member.
+    pub(crate) async fn serve(&self, line: &mut Line, request: PartRequest) -> Result<()> {
+        match request {
+            PartRequest::Keep(parts) => self.serve_keep(line, parts).await,
+            PartRequest::Fetch(part) => {
+                line.send(self.shelf.read(part).await?.unwrap_or_default().into()).await
+            }
+            PartRequest::Forms(names) => {
+                let names = names.iter().map(|name| name.parse()).collect::<Result<_>>()?;
+                line.say(&self.shelf.forms(names).await?).await
+            }
+            PartRequest::Check(parts) => line.say(&self.read_back(&parts).await?).await,
+        }
+    }
+
+    /// Has `member` flush `parts`. A send that has its turn goes on when nobody waits for it. A send that still
+    /// waits is dropped.
+    pub(super) async fn send_in_turn(
+        self: Arc<Self>,
+        member: u64,
+        parts: Vec<(Part, Bytes)>,
+    ) -> Result<()> {
+        let new_lane = || Arc::new(Semaphore::new(LANE_BYTES_MAX));
+        let lane = Arc::clone(lock(&self.lanes).entry(member).or_insert_with(new_lane));
+        let bytes: usize = parts.iter().map(|(_, bytes)| bytes.len()).sum();
+        let cost = bytes.clamp(LANE_BYTES_MAX / LANE_BATCHES_MAX, BATCH_BYTES);
+        let (place, this) = (lane.acquire_many_owned(cost as u32).await, Arc::clone(&self));
+        let send = async move {
+            let _place = place;
+            let sent = match member == this.realm.me() {
+                true => this.keep_new(parts).await,
+                false => this.send(member, parts).await.map_err(of_member(member)),
+            };
+            this.pulses.note(member, &sent);
+            sent.inspect(|()| this.pulses.send_advanced(member))
+        };
+        self.tasks.spawn(send).await
+    }
+
+    async fn send(&self, member: u64, parts: Vec<(Part, Bytes)>) -> Result<()> {
+        let request = PartRequest::Keep(parts.iter().map(|(part, _)| *part).collect());
+        let mut line = self.ask(member, &Request::Parts(request)).await?;
+        let lacking: Vec<Part> = line.hear().await?;
+        for (_, bytes) in parts.into_iter().filter(|(part, _)| lacking.contains(part)) {
+            self.pulses.send_advanced(member);
+            line.send(bytes).await?;
+        }
+        self.pulses.send_advanced(member);
+        line.hear().await
+    }
+
+    async fn serve_keep(&self, line: &mut Line, parts: Vec<Part>) -> Result<()> {
+        let lacking = self.not_whole(parts).await;
+        line.say(&lacking).await?;
+        let (mut parts, mut sum) = (Vec::new(), 0);
+        for part in lacking {
+            let damaged = || Error::unavailable(format!("{part}: came damaged; try again"));
+            let bytes = receive(line, part).await?.ok_or_else(damaged)?;
+            sum += bytes.len();
+            if sum > LANE_BYTES_MAX {
+                return Err(Error::invalid(format!(
+                    "batch of chunks: has more than {LANE_BYTES_MAX} bytes"
+                )));
+            }
+            parts.push((part, bytes));
+        }
+        self.keep(parts).await?;
+        line.say(&()).await
+    }
+
+    /// A part that is here already is read: a put must not count on a damaged file.
+    async fn not_whole(&self, parts: Vec<Part>) -> Vec<Part> {
+        let missing = self.shelf.lacking(parts.clone()).await.unwrap_or_default();
+        let mut lacking = Vec::new();
+        for part in parts {
+            if missing.contains(&part) || !matches!(self.shelf.read(part).await, Ok(Some(_))) {
+                lacking.push(part);
+            }
+        }
+        lacking
+    }
+
+    async fn keep_new(&self, mut parts: Vec<(Part, Bytes)>) -> Result<()> {
+        let lacking = self.not_whole(parts.iter().map(|(part, _)| *part).collect()).await;
+        parts.retain(|(part, _)| lacking.contains(part));
+        self.keep(parts).await
+    }
+
+    pub(super) async fn keep(&self, parts: Vec<(Part, Bytes)>) -> Result<()> {
+        let sum = parts.iter().map(|(_, bytes)| bytes.len() as u64).sum();
+        self.shelf.put(parts).await.map(|()| self.counters.stored_bytes.add(sum))
+    }
+
+    /// The bytes of a part, checked. None if `member` does not have them.
+    pub(super) async fn fetch_at(&self, member: u64, part: Part) -> Result<Option<Bytes>> {
+        let (begun, request) = (Instant::now(), Request::Parts(PartRequest::Fetch(part)));
+        let fetched = async { receive(&mut self.ask(member, &request).await?, part).await }.await;
+        self.pulses.note(member, &fetched);
+        if matches!(fetched, Ok(Some(_))) {
+            self.pulses.fetched(member, begun.elapsed());
+        }
+        fetched.map_err(of_member(member))
+    }
+
+    /// The forms in which `member` has each of `names`. No part is read.
+    pub(crate) async fn forms_at(&self, member: u64, names: &[Hash]) -> Result<Vec<Vec<Form>>> {
+        if member == self.realm.me() {
+            return self.shelf.forms(names.to_vec()).await;
+        }
+        let request =
+            |names: &[Hash]| PartRequest::Forms(names.iter().map(Hash::to_string).collect());
+        self.ask_about_each(member, names, request).await
+    }
+
+    /// Has `member` read `parts` back from its medium. Gives the size of each whole one.
+    pub(crate) async fn check_at(&self, member: u64, parts: &[Part]) -> Result<Vec<Option<u64>>> {
+        if member == self.realm.me() {
+            return self.read_back(parts).await;
+        }
+        self.ask_about_each(member, parts, |parts| PartRequest::Check(parts.to_vec())).await
+    }
+
+    async fn read_back(&self, parts: &[Part]) -> Result<Vec<Option<u64>>> {
+        let mut sizes = Vec::new();
+        for part in parts {
+            sizes.push(self.shelf.read_back(*part).await?);
+        }
+        Ok(sizes)
+    }
+
+    /// One answer for each of `items`.
+    async fn ask_about_each<T, A: DeserializeOwned>(
+        &self,
+        member: u64,
+        items: &[T],
+        request: fn(&[T]) -> PartRequest,
+    ) -> Result<Vec<A>> {
+        let mut all = Vec::new();
+        for items in items.chunks(ASKED_MAX) {
+            let request = Request::Parts(request(items));
+            let answers = async { self.ask(member, &request).await?.hear::<Vec<A>>().await }.await;
+            self.pulses.note(member, &answers);
+            let answers = answers.map_err(of_member(member))?;
+            if answers.len() != items.len() {
+                let error = Error::invalid("answer about chunks: has the wrong length");
+                return Err(of_member(member)(error));
+            }
+            all.extend(answers);
+        }
+        Ok(all)
+    }
+}
+
+/// The next frame, if it is this part.
+async fn receive(line: &mut Line, part: Part) -> Result<Option<Bytes>> {
+    let bytes = line.frame().await?;
+    compute(move || Ok(part.is(&bytes).then_some(bytes))).await
+}

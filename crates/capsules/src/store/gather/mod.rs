@@ -1,0 +1,265 @@
+//! Finds a chunk without knowing its layout: any copy will do, and so will enough shards on any members.
+//!
+//! A search begins with the parts on this node and the members that gave the last chunk. If those fall short or are
+//! late, the search asks all members for their forms.
+
+mod choice;
+
+use super::{Chunk, Part, Store, pulse::until, shard};
+use crate::{
+    layout::{Form, Stripe},
+    tasks::{lock, turn},
+};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::blocking;
+use bytes::Bytes;
+use choice::{Offer, choose};
+use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::{Arc, Mutex},
+};
+use tokio::time::Instant;
+
+/// Chunks that a node fetches at once. Pipes share the connection of the log, so their number is bounded.
+pub(super) const FETCHES_MAX: usize = 8;
+
+/// The other members that gave the last chunk, each with the form that it gave.
+#[derive(Clone, Default)]
+pub(super) struct Trail(Arc<Mutex<Vec<Offer>>>);
+
+impl Trail {
+    /// A trail that begins where this one is. Parity is left out: the member with the data may be back.
+    pub(super) fn branch(&self) -> Self {
+        let mut offers = lock(&self.0).clone();
+        offers.retain(|offer| !offer.form.is_parity());
+        Self(Arc::new(Mutex::new(offers)))
+    }
+}
+
+/// The result of a search.
+pub(super) struct Gathered {
+    pub(super) bytes: Vec<u8>,
+    /// The forms whose files on this node are not whole.
+    damaged: Vec<Form>,
+}
+
+impl Store {
+    /// The stored bytes of a chunk, checked. None if all members have answered, and their parts do not give it.
+    pub(crate) async fn get(&self, name: Hash) -> Result<Option<Vec<u8>>> {
+        self.get_along(&self.trail, name).await
+    }
+
+    /// A read replaces damaged files of this node. It adds no file, because it does not know the layout.
+    pub(super) async fn get_along(&self, trail: &Trail, name: Hash) -> Result<Option<Vec<u8>>> {
+        let Some(Gathered { bytes, damaged }) = self.gather(trail, name).await? else {
+            return Ok(None);
+        };
+        if !damaged.is_empty() {
+            // A reader gets the bytes even if this disk does not take them.
+            drop(self.mend(Chunk { name, bytes: bytes.clone().into() }, damaged).await);
+        }
+        Ok(Some(bytes))
+    }
+
+    pub(super) async fn gather(&self, trail: &Trail, name: Hash) -> Result<Option<Gathered>> {
+        if let Ok(Some(bytes)) = self.shelf.get(name).await {
+            return Ok(Some(Gathered { bytes, damaged: Vec::new() }));
+        }
+        let _place = turn(&self.fetches, "fetches of chunks").await?;
+        match Search::new(self, name).run(trail).await {
+            // A part that moves may have left one member and reached another one between their answers.
+            Ok(None) => Search::new(self, name).run(&Trail::default()).await,
+            outcome => outcome,
+        }
+    }
+}
+
+/// A member, and the form that it is asked for. Without a form, it is asked which forms it has.
+type Question = (u64, Option<Form>);
+
+enum Answer {
+    Forms(Vec<Form>),
+    Part(Form, Option<Bytes>),
+}
+
+struct Search<'a> {
+    store: &'a Store,
+    name: Hash,
+    /// Whole parts, each with the member that gave it.
+    parts: BTreeMap<Form, (u64, Bytes)>,
+    /// Parts that the search has not asked for yet. Before the survey, they are guesses.
+    offers: Vec<Offer>,
+    /// The open questions that are not late, with their deadlines. A late answer still counts.
+    prompt: HashMap<Question, Instant>,
+    answers: FuturesUnordered<BoxFuture<'a, (Question, Result<Answer>)>>,
+    has_surveyed: bool,
+    /// For a stripe whose shards gave other bytes than the chunk: the number of those shards.
+    misfits: HashMap<Stripe, usize>,
+    failure: Option<Error>,
+}
+
+impl<'a> Search<'a> {
+    fn new(store: &'a Store, name: Hash) -> Self {
+        Self {
+            store,
+            name,
+            parts: BTreeMap::new(),
+            offers: Vec::new(),
+            prompt: HashMap::new(),
+            answers: FuturesUnordered::new(),
+            has_surveyed: false,
+            misfits: HashMap::new(),
+            failure: None,
+        }
+    }
+
+    async fn run(mut self, trail: &Trail) -> Result<Option<Gathered>> {
+        let damaged = self.read_here().await;
+        self.offers.clone_from(&lock(&trail.0));
+        self.offers.retain(|offer| !self.store.pulses.is_suspect(offer.member));
+        loop {
+            if let Some((bytes, stripe)) = self.assemble().await? {
+                self.leave_trail(trail, stripe);
+                return Ok(Some(Gathered { bytes, damaged }));
+            }
+            self.ask_for_more()?;
+            let deadline = self.prompt.values().min().copied();
+            let answered = tokio::select! {
+                biased;
+                answered = self.answers.next() => answered,
+                () = until(deadline) => {
+                    self.give_up_on_late();
+                    continue;
+                }
+            };
+            let Some((question, answer)) = answered else { break };
+            self.take(question, answer);
+        }
+        self.failure.map_or(Ok(None), |error| Err(out_of_reach(self.name, error)))
+    }
+
+    /// Takes the parts of this node. Gives the forms of its damaged files.
+    async fn read_here(&mut self) -> Vec<Form> {
+        let (store, mut damaged) = (self.store, Vec::new());
+        let forms = store.shelf.forms(vec![self.name]).await;
+        for form in forms.map_err(|error| self.failure = Some(error)).unwrap_or_default().concat() {
+            match store.shelf.read(Part { name: self.name, form }).await {
+                Ok(Some(bytes)) => drop(self.parts.insert(form, (store.realm.me(), bytes.into()))),
+                unread => {
+                    damaged.push(form);
+                    self.failure = unread.err().or(self.failure.take());
+                }
+            }
+        }
+        damaged
+    }
+
+    /// The number of parts that the next try needs.
+    fn needed(&self, stripe: Option<Stripe>) -> usize {
+        let shards = |stripe| self.misfits.get(&stripe).map_or(stripe.data.into(), |had| had + 1);
+        stripe.map_or(1, shards)
+    }
+
+    /// The chunk and the stripe that gave it, once the parts are enough.
+    async fn assemble(&mut self) -> Result<Option<(Vec<u8>, Option<Stripe>)>> {
+        let mut stripes = BTreeMap::<_, shard::Shards>::new();
+        for (form, (_, bytes)) in &mut self.parts {
+            let Form::Shard { stripe, index } = *form else {
+                return Ok(Some((std::mem::take(bytes).into(), None)));
+            };
+            stripes.entry(stripe).or_default().insert(index, bytes.clone());
+        }
+        for (stripe, shards) in stripes {
+            let (name, count) = (self.name, shards.len());
+            if count >= self.needed(Some(stripe)) {
+                match blocking(move || Ok(shard::join(name, stripe, &shards))).await? {
+                    Some(bytes) => return Ok(Some((bytes, Some(stripe)))),
+                    None => drop(self.misfits.insert(stripe, count)),
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    fn leave_trail(&self, trail: &Trail, stripe: Option<Stripe>) {
+        let offers = self.parts.iter().map(|(&form, &(member, _))| Offer { member, form });
+        let me = self.store.realm.me();
+        let used: Vec<_> =
+            offers.filter(|offer| offer.member != me && offer.form.stripe() == stripe).collect();
+        lock(&self.store.trail.0).clone_from(&used);
+        *lock(&trail.0) = used;
+    }
+
+    /// Asks for as many parts as are missing, and no more.
+    fn ask_for_more(&mut self) -> Result<()> {
+        let is_suspect = |member| self.store.pulses.is_suspect(member);
+        let coming = self.prompt.keys().filter_map(|(_, form)| *form);
+        let counted = self.parts.keys().copied().chain(coming).collect();
+        let chosen = choose(&self.offers, &counted, |stripe| self.needed(stripe), is_suspect);
+        let Some(chosen) = chosen else { return self.survey() };
+        let may_get_better =
+            self.prompt.keys().any(|(member, form)| form.is_none() && !is_suspect(*member));
+        if may_get_better && chosen.iter().any(|offer| offer.form.is_parity()) {
+            return Ok(());
+        }
+        self.offers.retain(|offer| !chosen.contains(offer));
+        chosen.into_iter().for_each(|offer| self.ask((offer.member, Some(offer.form))));
+        Ok(())
+    }
+
+    /// Asks all other members which forms they have. Their answers replace the guesses.
+    fn survey(&mut self) -> Result<()> {
+        if !std::mem::replace(&mut self.has_surveyed, true) {
+            self.offers.clear();
+            let (members, me) = (self.store.placement()?.members, self.store.realm.me());
+            let others = members.into_iter().filter(|member| *member != me);
+            others.for_each(|member| self.ask((member, None)));
+        }
+        Ok(())
+    }
+
+    fn ask(&mut self, question @ (member, form): Question) {
+        let (store, name) = (self.store, self.name);
+        let answer = async move {
+            Ok(match form {
+                Some(form) => {
+                    Answer::Part(form, store.fetch_at(member, Part { name, form }).await?)
+                }
+                None => Answer::Forms(store.forms_at(member, &[name]).await?.concat()),
+            })
+        };
+        self.answers.push(answer.map(move |answer| (question, answer)).boxed());
+        self.prompt.insert(question, store.pulses.read_deadline(member));
+    }
+
+    fn take(&mut self, question @ (member, _): Question, answer: Result<Answer>) {
+        self.prompt.remove(&question);
+        match answer {
+            Ok(Answer::Forms(forms)) => {
+                let forms = forms.into_iter().filter(|form| form.is_possible());
+                self.offers.extend(forms.map(|form| Offer { member, form }));
+            }
+            Ok(Answer::Part(form, Some(bytes))) => drop(self.parts.insert(form, (member, bytes))),
+            // If one guess is wrong, the chunk has another layout, and the other guesses are wrong too.
+            // A guess may name a former member, so its failure says nothing about the chunk.
+            _ if !self.has_surveyed => self.offers.clear(),
+            Ok(Answer::Part(_, None)) => {}
+            Err(error) => self.failure = Some(error),
+        }
+    }
+
+    fn give_up_on_late(&mut self) {
+        let now = Instant::now();
+        for ((member, _), _) in self.prompt.extract_if(|_, deadline| *deadline <= now) {
+            self.store.pulses.suspect(member);
+        }
+    }
+}
+
+/// The chunk is not known to be lost, so a reader may try again.
+fn out_of_reach(name: Hash, error: Error) -> Error {
+    let message =
+        format!("chunk {name}: the members that answer have too little of it; {}", error.message);
+    Error { message, ..error }
+}

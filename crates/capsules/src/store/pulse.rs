@@ -1,0 +1,101 @@
+//! How promptly each member answers. So a silent member costs one wait, and not one wait for each chunk.
+
+use crate::tasks::lock;
+use althing_protocol::{Kind, Result};
+use std::{collections::HashMap, sync::Mutex, time::Duration};
+use tokio::time::Instant;
+
+/// A read asks other members too after this time, plus [`SLOWDOWN_MAX`] times the member's last fetch.
+const READ_PATIENCE: Duration = Duration::from_millis(500);
+const SLOWDOWN_MAX: u32 = 4;
+/// If no send to a member advances for this long, a put looks for a stand-in.
+const WRITE_PATIENCE: Duration = Duration::from_secs(3);
+/// A suspect has this long to show that it is back.
+const SUSPECT_PATIENCE: Duration = Duration::from_millis(50);
+
+#[derive(Default)]
+pub(crate) struct Pulses(Mutex<HashMap<u64, Pulse>>);
+
+#[derive(Clone, Copy, Default)]
+struct Pulse {
+    /// The member was late or out of reach, and has not answered since.
+    is_suspect: bool,
+    last_fetch: Duration,
+    send_advanced: Option<Instant>,
+}
+
+impl Pulses {
+    fn with<T>(&self, member: u64, work: impl FnOnce(&mut Pulse) -> T) -> T {
+        work(lock(&self.0).entry(member).or_default())
+    }
+
+    pub(crate) fn is_suspect(&self, member: u64) -> bool {
+        self.with(member, |pulse| pulse.is_suspect)
+    }
+
+    pub(super) fn suspect(&self, member: u64) {
+        self.with(member, |pulse| pulse.is_suspect = true);
+    }
+
+    /// Notes how a request has ended. A refusal is an answer too.
+    pub(crate) fn note<T>(&self, member: u64, outcome: &Result<T>) {
+        let is_away = outcome.as_ref().is_err_and(|error| error.kind == Kind::Unavailable);
+        self.with(member, |pulse| pulse.is_suspect = is_away);
+    }
+
+    pub(super) fn fetched(&self, member: u64, took: Duration) {
+        self.with(member, |pulse| pulse.last_fetch = took);
+    }
+
+    pub(super) fn send_advanced(&self, member: u64) {
+        self.with(member, |pulse| {
+            (pulse.is_suspect, pulse.send_advanced) = (false, Some(Instant::now()));
+        });
+    }
+
+    /// The time at which a question of a read, asked now, is late.
+    pub(super) fn read_deadline(&self, member: u64) -> Instant {
+        Instant::now() + self.with(member, |pulse| READ_PATIENCE + SLOWDOWN_MAX * pulse.last_fetch)
+    }
+
+    /// The time at which a send that has `begun` is late. On a slow line, each step moves this time on.
+    pub(super) fn write_deadline(&self, member: u64, begun: Instant) -> Instant {
+        self.with(member, |pulse| match pulse.is_suspect {
+            true => begun + SUSPECT_PATIENCE,
+            false => pulse.send_advanced.map_or(begun, |last| last.max(begun)) + WRITE_PATIENCE,
+        })
+    }
+}
+
+/// Waits until `deadline`. Without a deadline, waits for ever.
+pub(super) async fn until(deadline: Option<Instant>) {
+    match deadline {
+        Some(deadline) => tokio::time::sleep_until(deadline).await,
+        None => std::future::pending().await,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use althing_protocol::Error;
+
+    #[test]
+    fn a_silent_member_is_waited_for_once_and_a_slow_member_gets_more_time() {
+        let (pulses, begun) = (Pulses::default(), Instant::now());
+        assert_eq!(pulses.write_deadline(1, begun), begun + WRITE_PATIENCE);
+        pulses.note::<()>(1, &Err(Error::unavailable("silent")));
+        assert_eq!(pulses.write_deadline(1, begun), begun + SUSPECT_PATIENCE);
+        pulses.note::<()>(1, &Err(Error::exhausted("full")));
+        assert!(!pulses.is_suspect(1));
+
+        let later = Instant::now();
+        pulses.suspect(1);
+        pulses.send_advanced(1);
+        assert!(pulses.write_deadline(1, begun) >= later + WRITE_PATIENCE);
+        let slow = Duration::from_secs(60);
+        pulses.fetched(1, slow);
+        assert!(pulses.read_deadline(1) >= later + READ_PATIENCE + SLOWDOWN_MAX * slow);
+        assert!(pulses.read_deadline(2) <= Instant::now() + READ_PATIENCE);
+    }
+}

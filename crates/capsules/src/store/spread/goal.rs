@@ -1,0 +1,164 @@
+//! When a put may be acknowledged, and which member stands in for another one.
+
+use crate::{Layout, layout::Form};
+use althing_protocol::{Error, Result};
+use std::collections::BTreeSet;
+
+/// A member, and a form that it keeps.
+pub(super) type Seat = (u64, Form);
+
+pub(super) struct Goal {
+    /// The sends that a put begins with.
+    pub(super) seats: Vec<Seat>,
+    need: Need,
+    /// The members that may stand in, those of the layout first.
+    reserve: Vec<u64>,
+}
+
+#[derive(Clone, Copy)]
+enum Need {
+    Copies(usize),
+    /// So many copies of a list, so that it lasts as long as the shards that it names.
+    List(usize),
+    /// Any one member may die.
+    Shards,
+}
+
+impl Goal {
+    pub(super) fn of_keepers(keepers: Vec<u64>) -> Self {
+        let need = Need::Copies(keepers.len() / 2 + 1);
+        let seats = keepers.into_iter().map(|keeper| (keeper, Form::Copy)).collect();
+        Self { seats, need, reserve: Vec::new() }
+    }
+
+    /// `willing` has all members that offer to keep chunks.
+    pub(super) fn of_layout(layout: &Layout, is_list: bool, willing: &[u64]) -> Result<Self> {
+        layout.check().map_err(Error::invalid)?;
+        let need = match layout.stripe {
+            None => Need::Copies(layout.members.len() / 2 + 1),
+            Some(stripe) if is_list => Need::List(usize::from(stripe.parity) + 1),
+            Some(_) => Need::Shards,
+        };
+        let others = willing.iter().filter(|member| !layout.members.contains(member));
+        let reserve = layout.members.iter().chain(others).copied().collect();
+        Ok(Self { seats: layout.forms(is_list).collect(), need, reserve })
+    }
+
+    fn is_met(&self, seats: &[Seat]) -> bool {
+        match self.need {
+            Need::Copies(count) | Need::List(count) => seats.len() >= count,
+            Need::Shards => outlives_any_one(seats),
+        }
+    }
+
+    /// A missing shard costs a whole chunk to rebuild. So a put of shards waits for all members that are not late.
+    pub(super) fn is_over(&self, flushed: &[Seat], are_the_rest_late: bool) -> bool {
+        self.is_met(flushed) && (are_the_rest_late || matches!(self.need, Need::Copies(_)))
+    }
+
+    /// Whether `flushed` will do if no further member takes anything. Then the shards have no more to spare either.
+    pub(super) fn is_bearable(&self, flushed: &[Seat]) -> bool {
+        matches!(self.need, Need::List(_)) && outlives_any_one(flushed)
+    }
+
+    /// If `hoped` falls short and stand-ins can make up for it, one more send.
+    /// Shards on further members come before whole copies.
+    pub(super) fn stand_in(&self, hoped: &[Seat], is_fit: impl Fn(u64) -> bool) -> Option<Seat> {
+        if self.is_met(hoped) {
+            return None;
+        }
+        let fit = || self.reserve.iter().copied().filter(|member| is_fit(*member));
+        let idle = fit().filter(|member| hoped.iter().all(|seat| seat.0 != *member));
+        let missing = self
+            .seats
+            .iter()
+            .map(|seat| seat.1)
+            .filter(|form| *form != Form::Copy && hoped.iter().all(|seat| seat.1 != *form));
+        let shards: Vec<_> = idle.zip(missing).collect();
+        if !shards.is_empty() && self.is_met(&[hoped, &shards].concat()) {
+            return shards.first().copied();
+        }
+        let copies = fit().map(|member| (member, Form::Copy)).filter(|seat| !hoped.contains(seat));
+        let all: Vec<_> = hoped.iter().copied().chain(copies).collect();
+        all.get(hoped.len()).copied().filter(|_| self.is_met(&all) || self.is_bearable(&all))
+    }
+
+    /// `last` is the error of the last member that failed.
+    pub(super) fn missed(&self, flushed: &[Seat], last: Error) -> Error {
+        let (all, got) = (self.seats.len(), BTreeSet::from_iter(flushed.iter().map(|seat| seat.0)));
+        let lack = match self.need {
+            _ if all <= 1 => return last,
+            Need::Copies(count) => format!("copies: a put needs {count} of {all}"),
+            Need::List(_) | Need::Shards => {
+                "shards: a put needs room on 2 members, so that one may die".into()
+            }
+        };
+        Error { message: format!("{lack}, and got {}: {}", got.len(), last.message), ..last }
+    }
+}
+
+fn outlives_any_one(seats: &[Seat]) -> bool {
+    let without = |dead| seats.iter().filter(move |seat| seat.0 != dead).map(|seat| seat.1);
+    !seats.is_empty() && seats.iter().all(|seat| Form::suffice(without(seat.0)))
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::Stripe;
+
+    fn goal(scheme: (u8, u8), is_list: bool, willing: u64) -> Goal {
+        let (data, parity) = scheme;
+        let stripe = (parity > 0).then_some(Stripe { data, parity });
+        let layout = Layout { stripe, members: (1..=u64::from(data + parity)).collect() };
+        Goal::of_layout(&layout, is_list, &Vec::from_iter(1..=willing)).unwrap()
+    }
+
+    /// The stand-ins while `away` take nothing. None if the put fails.
+    fn stand_ins(goal: &Goal, away: &[u64]) -> Option<String> {
+        let mut flushed = goal.seats.clone();
+        flushed.retain(|seat| !away.contains(&seat.0));
+        let mut added = Vec::new();
+        while let Some(seat) = goal.stand_in(&flushed, |member| !away.contains(&member)) {
+            added.push(format!("{} on {}", seat.1, seat.0));
+            flushed.push(seat);
+        }
+        (goal.is_over(&flushed, true) || goal.is_bearable(&flushed)).then(|| added.join(", "))
+    }
+
+    #[test]
+    fn stand_ins_take_just_enough_that_one_more_member_may_die() {
+        for (scheme, willing, away, expected) in [
+            ((2, 1), 3, &[][..], Some("")),
+            ((2, 1), 4, &[2], Some("2+1.1 on 4")),
+            ((2, 1), 3, &[2], Some("copy on 1, copy on 3")),
+            ((2, 1), 4, &[1, 2], Some("copy on 3, copy on 4")),
+            ((2, 1), 3, &[1, 2], None),
+            ((4, 2), 6, &[1], Some("")),
+            ((4, 2), 7, &[1, 2], Some("4+2.0 on 7")),
+            ((4, 2), 6, &[1, 2], Some("copy on 3, copy on 4")),
+            ((1, 0), 2, &[1], Some("copy on 2")),
+            ((2, 0), 2, &[1], None),
+            ((3, 0), 4, &[1], Some("")),
+            ((5, 0), 6, &[1, 2, 3], Some("copy on 6")),
+        ] {
+            let found = stand_ins(&goal(scheme, false, willing), away);
+            assert_eq!(found.as_deref(), expected, "{scheme:?} without {away:?}");
+        }
+    }
+
+    #[test]
+    fn a_list_has_one_copy_more_than_the_stripe_has_parity() {
+        assert_eq!(stand_ins(&goal((2, 2), true, 5), &[1, 2]).unwrap(), "copy on 5");
+        assert_eq!(stand_ins(&goal((2, 2), true, 4), &[1, 2]).unwrap(), "");
+        assert_eq!(stand_ins(&goal((2, 2), true, 4), &[1, 2, 3]), None);
+    }
+
+    #[test]
+    fn as_many_shards_as_the_data_are_not_acknowledged() {
+        let goal = goal((4, 2), false, 6);
+        assert!(!goal.is_over(&goal.seats[..4], true) && !goal.is_bearable(&goal.seats[..4]));
+        assert!(goal.is_over(&goal.seats[..5], true) && !goal.is_over(&goal.seats[..5], false));
+    }
+}

@@ -1,0 +1,140 @@
+//! Sends the chunks of a put to the members, and finds stand-ins for members that take nothing.
+
+mod goal;
+
+use super::{Chunk, Part, Store, pulse::until, workers::compute};
+use crate::{Layout, layout::Form};
+use althing_protocol::{Error, Result};
+use bytes::Bytes;
+use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
+use goal::{Goal, Seat};
+use std::{collections::HashMap, sync::Arc};
+use tokio::time::Instant;
+
+impl Store {
+    /// Returns once any one member may die without loss. Without a layout, a majority of the keepers is enough.
+    /// A member that misses its parts fetches them later.
+    pub(super) async fn spread(
+        self: &Arc<Self>,
+        layout: Option<&Layout>,
+        chunks: Vec<Chunk>,
+    ) -> Result<()> {
+        self.spread_as(layout, false, chunks).await
+    }
+
+    /// The same for a list of chunks, which is never cut into shards.
+    pub(super) async fn spread_list(
+        self: &Arc<Self>,
+        layout: Option<&Layout>,
+        list: Chunk,
+    ) -> Result<()> {
+        self.spread_as(layout, true, vec![list]).await
+    }
+
+    async fn spread_as(
+        self: &Arc<Self>,
+        layout: Option<&Layout>,
+        is_list: bool,
+        chunks: Vec<Chunk>,
+    ) -> Result<()> {
+        let placement = self.placement()?;
+        let goal = match layout {
+            Some(layout) => Goal::of_layout(layout, is_list, &placement.willing)?,
+            None => Goal::of_keepers(placement.keepers),
+        };
+        let mut forms: Vec<_> = goal.seats.iter().map(|(_, form)| *form).collect();
+        forms.push(Form::Copy);
+        forms.dedup();
+        let batch = Batch {
+            store: self,
+            parts: compute(move || parts_by_form(&chunks, &forms)).await?,
+            sends: FuturesUnordered::new(),
+            running: Vec::new(),
+            flushed: Vec::new(),
+            failed: Vec::new(),
+        };
+        batch.reach(&goal).await
+    }
+}
+
+fn parts_by_form(chunks: &[Chunk], forms: &[Form]) -> Result<HashMap<Form, Vec<(Part, Bytes)>>> {
+    let mut all = HashMap::<_, Vec<_>>::new();
+    for chunk in chunks {
+        for (part, bytes) in chunk.parts(forms)? {
+            all.entry(part.form).or_default().push((part, bytes));
+        }
+    }
+    Ok(all)
+}
+
+/// Chunks on their way. A member flushes its form of all of them, or of none.
+struct Batch<'a> {
+    store: &'a Arc<Store>,
+    parts: HashMap<Form, Vec<(Part, Bytes)>>,
+    sends: FuturesUnordered<BoxFuture<'static, (Seat, Result<()>)>>,
+    running: Vec<(Seat, Instant)>,
+    flushed: Vec<Seat>,
+    failed: Vec<u64>,
+}
+
+impl Batch<'_> {
+    async fn reach(mut self, goal: &Goal) -> Result<()> {
+        goal.seats.iter().for_each(|seat| self.send(*seat));
+        let mut last = Error::conflict("no member keeps capsules; set capsules.keep = true on one");
+        loop {
+            let (prompt, deadline) = self.prompt();
+            if goal.is_over(&self.flushed, prompt.is_empty()) {
+                return Ok(());
+            }
+            let hoped = [&self.flushed[..], &prompt].concat();
+            if let Some(seat) = goal.stand_in(&hoped, |member| self.may_stand_in(member, &prompt)) {
+                self.send(seat);
+                continue;
+            }
+            if prompt.is_empty() && goal.is_bearable(&self.flushed) {
+                return Ok(());
+            }
+            let ended = tokio::select! {
+                ended = self.sends.next() => ended,
+                () = until(deadline) => continue,
+            };
+            let Some((seat, sent)) = ended else { return Err(goal.missed(&self.flushed, last)) };
+            self.running.retain(|(running, _)| *running != seat);
+            match sent {
+                Ok(()) => self.flushed.push(seat),
+                Err(error) => {
+                    self.failed.push(seat.0);
+                    last = error;
+                }
+            }
+        }
+    }
+
+    fn send(&mut self, seat @ (member, form): Seat) {
+        let parts = self.parts.get(&form).cloned().unwrap_or_default();
+        let send = Arc::clone(self.store).send_in_turn(member, parts);
+        self.sends.push(send.map(move |sent| (seat, sent)).boxed());
+        self.running.push((seat, Instant::now()));
+    }
+
+    /// The running sends that are not late, and the time at which the first of them will be. A late send goes on.
+    fn prompt(&self) -> (Vec<Seat>, Option<Instant>) {
+        let (mut prompt, mut deadlines) = (Vec::new(), Vec::new());
+        for &(seat @ (member, _), begun) in &self.running {
+            let deadline = self.store.pulses.write_deadline(member, begun);
+            if deadline > Instant::now() {
+                prompt.push(seat);
+                deadlines.push(deadline);
+            } else {
+                self.store.pulses.suspect(member);
+            }
+        }
+        (prompt, deadlines.into_iter().min())
+    }
+
+    /// A member that has failed or is late with this batch gets no more of it.
+    fn may_stand_in(&self, member: u64, prompt: &[Seat]) -> bool {
+        let is_late = |(seat, _): &(Seat, Instant)| seat.0 == member && !prompt.contains(seat);
+        !self.failed.contains(&member) && !self.running.iter().any(is_late)
+    }
+}

@@ -1,0 +1,162 @@
+//! The seam for the bytes that contracts read and write. The [`Supply`] finds them, and the realm decides on waits.
+
+mod patience;
+
+pub use patience::Patience;
+
+use crate::{Opening, cluster::Links, cluster::kind, realm::Core};
+use althing_machine::capsules::{Capsule, Contents, NewCapsule, Occasion, Reader, Writer};
+use althing_peers::Pipe;
+use althing_protocol::{Error, RealmId, Result, v1};
+use futures::future::BoxFuture;
+use patience::Waits;
+use std::{
+    collections::BTreeSet,
+    sync::{Arc, OnceLock},
+    thread::{self, ThreadId},
+    time::Duration,
+};
+
+/// Has the chunks and keys of one node. Unlike a [`Bulk`](crate::Bulk), it works while the realm replays its log.
+pub trait Supply: Send + Sync {
+    /// Serves a pipe that another member opened.
+    fn serve(self: Arc<Self>, pipe: Pipe) -> BoxFuture<'static, ()>;
+
+    /// Checks the seals of `capsules`, and waits until more than half of `voters` have their chunks and the
+    /// realm keys. Gives the id of the key for writers.
+    fn prepare(
+        self: Arc<Self>,
+        capsules: Vec<Capsule>,
+        voters: BTreeSet<u64>,
+    ) -> BoxFuture<'static, Result<Vec<u8>>>;
+
+    /// As [`Contents::open`]. `entry` is set if the apply thread asks.
+    ///
+    /// # Errors
+    /// Those that end the `patience`.
+    fn open(
+        self: Arc<Self>,
+        capsule: &Capsule,
+        entry: Option<u64>,
+        patience: Patience,
+    ) -> Result<Box<dyn Reader>>;
+
+    /// As [`Contents::create`]. Without `stores`, the writer only computes the record.
+    ///
+    /// # Errors
+    /// Those that end the `patience`.
+    fn create(
+        self: Arc<Self>,
+        new: NewCapsule,
+        stores: bool,
+        patience: Patience,
+    ) -> Result<Box<dyn Writer>>;
+}
+
+/// The other members, as a [`Supply`] reaches them.
+#[derive(Clone)]
+pub struct Fellows {
+    /// The realm of the members.
+    pub realm: RealmId,
+    me: u64,
+    links: Links,
+}
+
+impl Fellows {
+    /// The numbers of the other members.
+    pub fn others(&self) -> Vec<u64> {
+        self.links.book().current().map(|member| member.id).filter(|id| *id != self.me).collect()
+    }
+
+    /// Opens a pipe to the [`Supply`] of another member.
+    ///
+    /// # Errors
+    /// `unavailable` when the member cannot be reached.
+    pub async fn pipe(&self, member: u64) -> Result<Pipe> {
+        Box::pin(self.links.pipe(member, kind::SUPPLY)).await
+    }
+}
+
+impl std::fmt::Debug for Fellows {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Fellows of member {}", self.me)
+    }
+}
+
+impl Opening {
+    /// The other members. They can be reached once the realm begins to replay.
+    pub fn fellows(&self) -> Fellows {
+        let Core { id, cluster, .. } = &self.0.core;
+        Fellows { realm: *id, me: cluster.me, links: cluster.links.clone() }
+    }
+
+    /// Names this node's supply. Only the first call counts.
+    pub fn supplied_by(&self, supply: Arc<dyn Supply>) {
+        self.0.core.contents.supply.get_or_init(|| supply);
+    }
+}
+
+/// The machine's way to the supply.
+pub(crate) struct NodeContents {
+    supply: OnceLock<Arc<dyn Supply>>,
+    /// The thread that cannot go on without the bytes. Queries and explanations can fail.
+    apply: OnceLock<ThreadId>,
+    pub(crate) waits: Arc<Waits>,
+}
+
+impl NodeContents {
+    /// A query or an explanation waits for one chunk for at most `wait_max`.
+    pub(crate) fn new(wait_max: Duration) -> Self {
+        let waits = Arc::new(Waits::new(wait_max));
+        Self { supply: OnceLock::new(), apply: OnceLock::new(), waits }
+    }
+
+    /// The calling thread is the one that applies.
+    pub(crate) fn apply_is_here(&self) {
+        self.apply.set(thread::current().id()).ok();
+    }
+
+    fn is_apply(&self) -> bool {
+        self.apply.get() == Some(&thread::current().id())
+    }
+
+    /// The patience of the calling thread.
+    pub(crate) fn patience(&self) -> Patience {
+        Patience::new(Arc::clone(&self.waits), self.is_apply())
+    }
+
+    fn supply(&self) -> Result<Arc<dyn Supply>> {
+        let supply = self.supply.get().cloned();
+        supply.ok_or_else(|| Error::conflict("capsules: this node was started without them"))
+    }
+
+    pub(crate) async fn serve(&self, pipe: Pipe) {
+        if let Ok(supply) = self.supply() {
+            supply.serve(pipe).await;
+        }
+    }
+}
+
+impl Contents for NodeContents {
+    fn open(&self, capsule: &Capsule, occasion: Occasion) -> Result<Box<dyn Reader>> {
+        let entry = match occasion {
+            Occasion::Entry(index) => self.is_apply().then_some(index),
+            Occasion::Query => None,
+        };
+        self.supply()?.open(capsule, entry, self.patience())
+    }
+
+    fn create(&self, new: NewCapsule) -> Result<Box<dyn Writer>> {
+        self.supply()?.create(new, self.is_apply(), self.patience())
+    }
+}
+
+impl Core {
+    /// Waits until a quorum of the voters has `capsules` and the realm keys.
+    pub(crate) async fn quorum_reads(&self, capsules: Vec<Capsule>) -> Result<v1::Prepared> {
+        let ids = capsules.iter().map(|capsule| capsule.id.0.to_vec()).collect();
+        let voters = self.cluster.standing()?.members.voters.into_iter().collect();
+        let key = self.contents.supply()?.prepare(capsules, voters).await?;
+        Ok(v1::Prepared { capsules: ids, key })
+    }
+}

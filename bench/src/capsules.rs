@@ -3,6 +3,7 @@
 mod beside;
 mod data;
 mod loads;
+pub(crate) mod placement;
 mod stages;
 mod transforms;
 

@@ -19,6 +19,7 @@
 //!   extensions o  a call beside Extism; loads and reloads; memory; OCR
 //!   tokens     p  puts by token over HTTP and gRPC, beside etcd
 //!   jobs       q  empty jobs through three nodes and real workers, beside rq on Redis
+//!   placement  r  copies and shards on six nodes, beside SeaweedFS; a repair; zfs, wc, a decision
 //! ```
 //!
 //! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
@@ -64,7 +65,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// Letters and names of the sections.
-const SECTIONS: [(char, &str); 17] = [
+const SECTIONS: [(char, &str); 18] = [
     ('a', "raw"),
     ('b', "puts"),
     ('c', "calls"),
@@ -82,6 +83,7 @@ const SECTIONS: [(char, &str); 17] = [
     ('o', "extensions"),
     ('p', "tokens"),
     ('q', "jobs"),
+    ('r', "placement"),
 ];
 
 /// Measures Althing and prints one table.
@@ -92,7 +94,7 @@ struct Args {
     accuracy: Option<Accuracy>,
     /// The sections to run, by name or as letters like `abh`: raw, puts, calls, inside, ingest,
     /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules, extensions,
-    /// tokens, jobs [default: all]
+    /// tokens, jobs, placement [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Everything at a tenth of its size: to look at, not to compare
@@ -224,7 +226,7 @@ fn run(args: &Args) -> Result<()> {
     };
     // What others are compared with comes first; the table is in the order of the letters.
     type Section = fn(&mut Bench) -> Result<()>;
-    let order: [(&str, Section); 16] = [
+    let order: [(&str, Section); 17] = [
         ("a", raw::run),
         ("h", etcd::run),
         ("b", writes::puts),
@@ -242,6 +244,7 @@ fn run(args: &Args) -> Result<()> {
         ("n", capsules::run),
         ("o", extensions::run),
         ("q", jobs::run),
+        ("r", capsules::placement::run),
     ];
     for (letters, section) in order {
         if letters.chars().any(|letter| sections.contains(letter)) {

@@ -14,6 +14,8 @@ import { ActorPage } from "./pages/actor.tsx";
 import { AlarmPage } from "./pages/alarm.tsx";
 import { AlarmsPage, NewAlarmPage } from "./pages/alarms.tsx";
 import { CapsulePage } from "./pages/capsule.tsx";
+import { DatasetPage } from "./pages/dataset.tsx";
+import { DatasetsPage } from "./pages/datasets.tsx";
 import { DevicesPage } from "./pages/devices.tsx";
 import { EntryPage } from "./pages/entry.tsx";
 import { ExtensionPage } from "./pages/extension.tsx";
@@ -123,6 +125,10 @@ function Page({ here }: { here: Route }) {
       return <PoliciesPage />;
     case "store":
       return <StorePage />;
+    case "datasets":
+      return <DatasetsPage />;
+    case "dataset":
+      return <DatasetPage name={here.name} />;
     case "programs":
       return <ProgramsPage />;
     case "program":

@@ -9,9 +9,9 @@ export type Route =
     }
   | { page: "folder"; folder: string; after: string | null }
   | { page: "capsule" | "receipt"; path: string }
-  | { page: "receipts" | "extensions" | "jobs" | "alarms" }
+  | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" }
   | { page: "job"; id: number }
-  | { page: "extension" | "job-group" | "alarm"; name: string }
+  | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
   | { page: "series" | "new-alarm"; series: string }
   | { page: "plugin"; plugin: string }
   | { page: "program"; program: string }
@@ -27,6 +27,8 @@ export const to = {
   programs: "#/programs",
   policies: "#/policies",
   store: "#/store",
+  datasets: "#/datasets",
+  dataset: (name: string) => `#/datasets/${encodeURIComponent(name)}`,
   log: "#/log",
   receipts: "#/receipts",
   extensions: "#/extensions",
@@ -93,6 +95,7 @@ export function parse(hash: string): Route {
   if (page === "" && name === "") return { page: "house" };
   if (page === "sensors") return name === "" ? { page } : { page: "series", series: name };
   if (page === "alarms") return name === "" ? { page } : { page: "alarm", name };
+  if (page === "datasets") return name === "" ? { page } : { page: "dataset", name };
   if (page === "new-alarm") return { page, series: name };
   if (page === "devices") return name === "" ? { page } : { page: "plugin", plugin: name };
   if (page === "programs") return name === "" ? { page } : { page: "program", program: name };

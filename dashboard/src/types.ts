@@ -111,11 +111,13 @@ export interface Program {
   staged?: Image;
   owner: string;
   disabled?: { index: number; removing: boolean };
+  held_capsules?: number;
+  held_bytes?: number;
 }
 
 export interface Image {
   image: string;
-  kind: "contract" | "actor";
+  kind: "contract" | "actor" | "placement";
   version: string;
   description: string;
 }

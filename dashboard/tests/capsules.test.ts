@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { folders } from "./browser/capsules/folders.ts";
+import { keeping } from "./browser/capsules/keeping.ts";
 import { previews } from "./browser/capsules/previews.ts";
 import { store } from "./browser/capsules/store.ts";
 import { uploads } from "./browser/capsules/uploads.ts";
@@ -12,7 +13,7 @@ const shelf = new Shelf();
 before(() => shelf.begin());
 after(() => shelf.end());
 
-for (const suite of [folders, previews, store, uploads]) suite(shelf);
+for (const suite of [folders, previews, store, uploads, keeping]) suite(shelf);
 
 test("no page asked anybody but its node, or broke its policy", () => {
   // An upload asks whether its path is free, and 404 says yes.

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     Bench,
     cluster::members::Cluster,
-    load::{self, Done},
+    load::{self, Done, Sample},
     node::Node,
     say,
     table::{Limit, Row, time},
@@ -58,11 +58,7 @@ pub(super) fn beside_copies(bench: &mut Bench) -> Result<()> {
     let (leader, policy) = (bench.runtime.block_on(cluster.leader())?, bench.place("apart.yaml"));
     fs::write(&policy, "dedupe: false")?;
     cluster.founder().althing(&["policy", "set", "/", &policy.to_string_lossy()])?;
-    let write = || {
-        bench.runtime.block_on(async {
-            load::run(vec![Writer(leader.client(None).await?)], window(bench), &[]).await
-        })
-    };
+    let write = || write_keys(bench, leader);
     let (quiet, is_over) = (write()?, AtomicBool::new(false));
     let (busy, copies) = thread::scope(|scope| {
         let copies = scope.spawn(|| {
@@ -77,18 +73,30 @@ pub(super) fn beside_copies(bench: &mut Bench) -> Result<()> {
         (busy, copies.join())
     });
     let (busy, copies) = (busy?, copies.ok().context("the thread that puts")??);
-    let aim = quiet.quantile(0.99).mul_f64(STRETCH_MAX);
-    let limit = Limit::at_most(
-        format!("{STRETCH_MAX} x its p99, {}", time(aim)),
-        busy.quantile(0.99).as_secs_f64(),
-        aim.as_secs_f64(),
-    );
+    let limit = stretch(&quiet, &busy);
     bench.table.add(Row::load('n', "three nodes: writes of keys, 1 client", &quiet));
     let row = Row::load('n', "the same beside a put at full speed", &busy);
     bench
         .table
         .add(row.goes(format!("the put, with three copies: {}", speed(copies))).limit(limit));
     cluster.stop()
+}
+
+/// One client writes a key, again and again.
+pub(super) fn write_keys(bench: &Bench, node: &Node) -> Result<Sample> {
+    bench.runtime.block_on(async {
+        load::run(vec![Writer(node.client(None).await?)], window(bench), &[]).await
+    })
+}
+
+/// The aim for writes beside other work.
+pub(super) fn stretch(quiet: &Sample, busy: &Sample) -> Limit {
+    let aim = quiet.quantile(0.99).mul_f64(STRETCH_MAX);
+    Limit::at_most(
+        format!("{STRETCH_MAX} x its p99, {}", time(aim)),
+        busy.quantile(0.99).as_secs_f64(),
+        aim.as_secs_f64(),
+    )
 }
 
 struct Writer(Client);

@@ -1,4 +1,4 @@
-//! Three nodes of one realm, as three processes on loopback.
+//! The nodes of one realm, as processes on loopback.
 
 use crate::{
     Bench,
@@ -29,9 +29,18 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// A realm of its own under the name `name`: one node makes it, two join. All vote.
     pub(crate) async fn start(bench: &Bench, name: &str, settings: &[String]) -> Result<Self> {
+        Self::start_of::<MEMBERS>(bench, name, settings).await
+    }
+
+    /// The same with `N` nodes.
+    pub(crate) async fn start_of<const N: usize>(
+        bench: &Bench,
+        name: &str,
+        settings: &[String],
+    ) -> Result<Self> {
         let dir = bench.place(name);
         fs::create_dir(&dir).context("making a directory")?;
-        let launches: Vec<Launch> = free_addresses::<MEMBERS>()?
+        let launches: Vec<Launch> = free_addresses::<N>()?
             .iter()
             .enumerate()
             .map(|(at, peers)| Launch {
@@ -51,6 +60,15 @@ impl Cluster {
         let cluster = Self { nodes, dir };
         cluster.settle().await?;
         Ok(cluster)
+    }
+
+    pub(crate) fn nodes(&self) -> &[Node] {
+        &self.nodes
+    }
+
+    /// Takes a node back.
+    pub(crate) fn add(&mut self, node: Node) {
+        self.nodes.push(node);
     }
 
     pub(crate) fn processes(&self) -> Vec<u32> {

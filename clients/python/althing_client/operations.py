@@ -77,6 +77,14 @@ class Queries:
         """Shows how much of a blob this node has. Needs the grant sys/blob_stat."""
         return self._call("query:blob.stat.v1", input, read)
 
+    def capsule_explain(self, input: types.QueryCapsuleExplainV1Input, read: Read = "linearizable") -> types.QueryCapsuleExplainV1Output:
+        """Says where a capsule lies and why, and runs the decision again. Needs sys/members too. Needs the grant sys/get at the path in path."""
+        return self._call("query:capsule.explain.v1", input, read)
+
+    def capsule_health(self, input: types.QueryCapsuleHealthV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleHealthV1Output:
+        """Says whether all capsules are whole, names those that are not, and gives the progress of repairs. Needs the grant sys/status."""
+        return self._call("query:capsule.health.v1", input, read)
+
     def capsule_list(self, input: types.QueryCapsuleListV1Input | None = None, read: Read = "linearizable") -> types.QueryCapsuleListV1Output:
         """Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix."""
         return self._call("query:capsule.list.v1", input, read)
@@ -228,6 +236,10 @@ class Queries:
     def operation_list(self, input: types.QueryOperationListV1Input | None = None, read: Read = "linearizable") -> types.QueryOperationListV1Output:
         """Lists all operations of this node: schemas of input and output, and the grant each needs. Needs the grant node/operation_list."""
         return self._call("query:operation.list.v1", input, read)
+
+    def placement_test(self, input: types.QueryPlacementTestV1Input, read: Read = "linearizable") -> types.QueryPlacementTestV1Output:
+        """Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too. Needs the grant sys/stage."""
+        return self._call("query:placement.test.v1", input, read)
 
     def policy_get(self, input: types.QueryPolicyGetV1Input, read: Read = "linearizable") -> types.QueryPolicyGetV1Output:
         """Gives the policy that holds for a path. Needs the grant sys/get at the path in path."""
@@ -408,6 +420,10 @@ class Actions:
         """Gives a capsule one more path. The caller must be allowed to read the original. Needs the grant sys/put at the path in to."""
         return self._call("action:capsule.copy.v1", input)
 
+    def capsule_drain(self, input: types.ActionCapsuleDrainV1Input | None = None) -> types.ActionCapsuleDrainV1Output:
+        """Moves the data of a member to other members, for as long as it is called once a minute. Needs the grant node/leave, or sys/member_remove for another member."""
+        return self._call("action:capsule.drain.v1", input)
+
     def capsule_gc(self, input: types.ActionCapsuleGcV1Input | None = None) -> types.ActionCapsuleGcV1Output:
         """Has every member delete the chunks that no capsule and no saved snapshot needs. Needs the grant sys/gc."""
         return self._call("action:capsule.gc.v1", input)
@@ -427,6 +443,10 @@ class Actions:
     def capsule_verify(self, input: types.ActionCapsuleVerifyV1Input | None = None) -> types.ActionCapsuleVerifyV1Output:
         """Has every keeper read its chunks, and replace damaged ones from other members. Needs the grant sys/verify at the path in prefix."""
         return self._call("action:capsule.verify.v1", input)
+
+    def capsule_write(self, input: types.ActionCapsuleWriteV1Input | None = None) -> types.ActionCapsuleWriteV1Output:
+        """Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it. Needs the grant sys/get, put and delete at the path in each key."""
+        return self._call("action:capsule.write.v1", input)
 
     def command_beep(self, input: types.ActionCommandBeepV1Input) -> types.ActionCommandBeepV1Output:
         """Sounds the buzzer of a machine. Needs the grant sys/put."""

@@ -539,6 +539,8 @@ ActionCapsuleCopyV1Input = TypedDict(
 class ActionCapsuleCopyV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -552,6 +554,116 @@ class ActionCapsuleCopyV1Output(TypedDict):
     """Index of the entry that made the change."""
     unsigned: NotRequired[ActionCapsuleCopyV1OutputUnsigned | None]
     """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionCapsuleDrainV1Input(TypedDict):
+    """The member whose membership is about to end."""
+
+    member: NotRequired[int | None]
+    """The number of the member. Default: this node."""
+
+
+class ActionCapsuleDrainV1OutputHealthBeingRepaired(TypedDict):
+    """The capsules that are being repaired."""
+
+    count: int
+    """Their number."""
+    paths: list[str]
+    """Up to 100 of their paths. A held capsule has the path of its first hold."""
+
+
+class ActionCapsuleDrainV1OutputHealthDegraded(TypedDict):
+    """The capsules that are degraded."""
+
+    count: int
+    """Their number."""
+    paths: list[str]
+    """Up to 100 of their paths. A held capsule has the path of its first hold."""
+
+
+class ActionCapsuleDrainV1OutputHealthLost(TypedDict):
+    """The capsules that are lost."""
+
+    count: int
+    """Their number."""
+    paths: list[str]
+    """Up to 100 of their paths. A held capsule has the path of its first hold."""
+
+
+class ActionCapsuleDrainV1OutputHealthMember(TypedDict):
+    """The part of one member in the health of the capsules."""
+
+    left_bytes: int
+    """Bytes of capsules that the member has yet to obtain or to read back."""
+    member: int
+    """The number of the member."""
+    obstacle: str | None
+    """The reason why the member does not answer, or does not get on."""
+    state: Literal['answers', 'silent', 'gone', 'leaving']
+    """Whether the member takes part."""
+
+
+class ActionCapsuleDrainV1OutputHealthWarning(TypedDict):
+    """A warning of a placement program."""
+
+    count: int
+    """The capsules with this warning."""
+    path: str
+    """The path of one of them."""
+    program: str
+    """The id of the program."""
+    warning: str
+    """The reason why its answer does not hold."""
+
+
+class ActionCapsuleDrainV1OutputHealth(TypedDict):
+    """The health of all capsules."""
+
+    being_repaired: ActionCapsuleDrainV1OutputHealthBeingRepaired
+    """The capsules that are being repaired."""
+    bytes: int
+    """The sum of their sizes."""
+    bytes_per_second_max: int | None
+    """The rate limit of the node that answers. Null for no limit."""
+    capsules: int
+    """Capsules, held ones too. A capsule with several paths counts once."""
+    degraded: ActionCapsuleDrainV1OutputHealthDegraded
+    """The capsules that are degraded."""
+    done_bytes: int
+    """Bytes of capsules that the running repairs and moves have done, summed over the members."""
+    is_settled: bool
+    """Whether all capsules are whole, and nothing is left to check, decide, move or delete."""
+    left_bytes: int
+    """Bytes that they have left."""
+    lost: ActionCapsuleDrainV1OutputHealthLost
+    """The capsules that are lost."""
+    members: list[ActionCapsuleDrainV1OutputHealthMember]
+    """The members, in the order of their numbers."""
+    moving: int
+    """Capsules on their way to another layout."""
+    seconds_left: int | None
+    """The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left."""
+    state: Literal['whole', 'being-repaired', 'degraded', 'lost']
+    """The worst state of any capsule."""
+    surplus: int
+    """Copies and shards that members have yet to delete."""
+    to_check: int
+    """Capsules whose parts a member has yet to look for."""
+    to_decide: int
+    """Capsules for which the leader has yet to decide."""
+    waiting: int
+    """Capsules that move if the answer of their placement program stays the same."""
+    warnings: list[ActionCapsuleDrainV1OutputHealthWarning]
+    """The most frequent warnings of placement programs."""
+
+
+class ActionCapsuleDrainV1Output(TypedDict):
+    """How far a member has handed its data over."""
+
+    dependent: int
+    """Capsules that would be lost without the member."""
+    health: ActionCapsuleDrainV1OutputHealth
+    """The health of all capsules."""
 
 
 class ActionCapsuleGcV1Input(TypedDict):
@@ -605,6 +717,8 @@ ActionCapsuleMoveV1Input = TypedDict(
 class ActionCapsuleMoveV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -642,6 +756,8 @@ class ActionCapsulePutV1Input(TypedDict):
 class ActionCapsulePutV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -671,6 +787,8 @@ class ActionCapsuleRemoveV1Input(TypedDict):
 class ActionCapsuleRemoveV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -724,6 +842,238 @@ class ActionCapsuleVerifyV1Output(TypedDict):
 
     members: list[ActionCapsuleVerifyV1OutputMember]
     """The answers, in the order of the members' numbers."""
+
+
+class ActionCapsuleWriteV1InputCondition(TypedDict):
+    """A condition on a key. Give exactly one of value, value_base64, create and modify."""
+
+    comparison: NotRequired[Literal['equal', 'not-equal', 'less', 'greater']]
+    """
+    How the key's current state must compare with the one given here. Less: the current one is
+    less.
+    """
+    create: NotRequired[int | None]
+    """Index of the entry that created the key; 0 for an absent key."""
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+    modify: NotRequired[int | None]
+    """Index of the entry that last changed the key; 0 for an absent key."""
+    value: NotRequired[str | None]
+    """The value, as text. An absent key has no value, so only not-equal holds."""
+    value_base64: NotRequired[str | None]
+    """The value, in base64."""
+
+
+class ActionCapsuleWriteV1InputFailurePut(TypedDict):
+    """The key to write, and its value."""
+
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+    value: NotRequired[str | None]
+    """The value, as text. Exactly one of value and value_base64."""
+    value_base64: NotRequired[str | None]
+    """The value, in base64."""
+
+
+class ActionCapsuleWriteV1InputFailure(TypedDict):
+    """Writes a key."""
+
+    put: ActionCapsuleWriteV1InputFailurePut
+    """The key to write, and its value."""
+
+
+class ActionCapsuleWriteV1InputFailure1Delete(TypedDict):
+    """A key."""
+
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+
+
+class ActionCapsuleWriteV1InputFailure1(TypedDict):
+    """Deletes a key."""
+
+    delete: ActionCapsuleWriteV1InputFailure1Delete
+    """A key."""
+
+
+class ActionCapsuleWriteV1InputFailure2Get(TypedDict):
+    """A key."""
+
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+
+
+class ActionCapsuleWriteV1InputFailure2(TypedDict):
+    """Reads a key."""
+
+    get: ActionCapsuleWriteV1InputFailure2Get
+    """A key."""
+
+
+class ActionCapsuleWriteV1InputSuccessPut(TypedDict):
+    """The key to write, and its value."""
+
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+    value: NotRequired[str | None]
+    """The value, as text. Exactly one of value and value_base64."""
+    value_base64: NotRequired[str | None]
+    """The value, in base64."""
+
+
+class ActionCapsuleWriteV1InputSuccess(TypedDict):
+    """Writes a key."""
+
+    put: ActionCapsuleWriteV1InputSuccessPut
+    """The key to write, and its value."""
+
+
+class ActionCapsuleWriteV1InputSuccess1Delete(TypedDict):
+    """A key."""
+
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+
+
+class ActionCapsuleWriteV1InputSuccess1(TypedDict):
+    """Deletes a key."""
+
+    delete: ActionCapsuleWriteV1InputSuccess1Delete
+    """A key."""
+
+
+class ActionCapsuleWriteV1InputSuccess2Get(TypedDict):
+    """A key."""
+
+    key: NotRequired[str | None]
+    """The key, as text. Exactly one of key and key_base64."""
+    key_base64: NotRequired[str | None]
+    """The key, in base64."""
+
+
+class ActionCapsuleWriteV1InputSuccess2(TypedDict):
+    """Reads a key."""
+
+    get: ActionCapsuleWriteV1InputSuccess2Get
+    """A key."""
+
+
+class ActionCapsuleWriteV1Input(TypedDict):
+    """Conditions, and the operations to run."""
+
+    bind: NotRequired[bool | None]
+    """Whether the keys that the transaction puts disappear with the lease. Default: false."""
+    conditions: NotRequired[list[ActionCapsuleWriteV1InputCondition]]
+    """Conditions that must all hold. An empty list always holds."""
+    failure: NotRequired[
+        list[
+            ActionCapsuleWriteV1InputFailure
+            | ActionCapsuleWriteV1InputFailure1
+            | ActionCapsuleWriteV1InputFailure2
+        ]
+    ]
+    """Operations to run if one condition does not hold."""
+    fence: NotRequired[int | None]
+    """The fence that the lease must have. Default: any fence."""
+    lease: NotRequired[str | None]
+    """The name of a lease. Unless the caller holds the lease, the call fails with a conflict."""
+    success: NotRequired[
+        list[
+            ActionCapsuleWriteV1InputSuccess
+            | ActionCapsuleWriteV1InputSuccess1
+            | ActionCapsuleWriteV1InputSuccess2
+        ]
+    ]
+    """Operations to run if all conditions hold."""
+
+
+class ActionCapsuleWriteV1OutputResultsPut(TypedDict):
+    """The entries that created the key and last changed it, by index."""
+
+    create: int
+    """Index of the entry that created the key."""
+    modify: int
+    """Index of the entry that wrote this value."""
+
+
+class ActionCapsuleWriteV1OutputResults(TypedDict):
+    """The result of a put."""
+
+    put: ActionCapsuleWriteV1OutputResultsPut
+    """The entries that created the key and last changed it, by index."""
+
+
+class ActionCapsuleWriteV1OutputResults1Delete(TypedDict):
+    existed: bool
+    """Whether the key existed."""
+
+
+class ActionCapsuleWriteV1OutputResults1(TypedDict):
+    """The result of a delete."""
+
+    delete: ActionCapsuleWriteV1OutputResults1Delete
+
+
+class ActionCapsuleWriteV1OutputResults2(TypedDict):
+    """The key lies in a mount, and the mount's program did the step."""
+
+    mounted: dict[str, Any]
+
+
+class ActionCapsuleWriteV1OutputResults3GetPair(TypedDict):
+    """Null when the key does not exist."""
+
+    create: int
+    """Index of the entry that created the key."""
+    key: NotRequired[str | None]
+    """The key. Present if the key is text."""
+    key_base64: NotRequired[str | None]
+    """The key in base64. Present if the key is not text."""
+    modify: int
+    """Index of the entry that last changed the key."""
+    value: NotRequired[str | None]
+    """The value. Present if the value is text."""
+    value_base64: NotRequired[str | None]
+    """The value in base64. Present if the value is not text."""
+
+
+class ActionCapsuleWriteV1OutputResults3Get(TypedDict):
+    pair: ActionCapsuleWriteV1OutputResults3GetPair | None
+    """Null when the key does not exist."""
+
+
+class ActionCapsuleWriteV1OutputResults3(TypedDict):
+    """The result of a get."""
+
+    get: ActionCapsuleWriteV1OutputResults3Get
+
+
+class ActionCapsuleWriteV1Output(TypedDict):
+    """The result of a transaction."""
+
+    index: int
+    """Index of the log entry."""
+    results: list[
+        ActionCapsuleWriteV1OutputResults
+        | ActionCapsuleWriteV1OutputResults1
+        | ActionCapsuleWriteV1OutputResults2
+        | ActionCapsuleWriteV1OutputResults3
+    ]
+    """The result of each operation, in order."""
+    succeeded: bool
+    """Whether the conditions held."""
 
 
 class ActionCommandBeepV1Input(TypedDict):
@@ -796,6 +1146,8 @@ class ActionCredentialsDeleteV1Input(TypedDict):
 class ActionCredentialsDeleteV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -827,6 +1179,8 @@ class ActionCredentialsStoreV1Input(TypedDict):
 class ActionCredentialsStoreV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -3519,6 +3873,8 @@ class ActionKeysImportV1Input(TypedDict):
 class ActionKeysImportV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -3544,6 +3900,8 @@ class ActionKeysRotateV1Input(TypedDict):
 class ActionKeysRotateV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -3828,7 +4186,13 @@ class ActionKvTxnV1OutputResults1(TypedDict):
     delete: ActionKvTxnV1OutputResults1Delete
 
 
-class ActionKvTxnV1OutputResults2GetPair(TypedDict):
+class ActionKvTxnV1OutputResults2(TypedDict):
+    """The key lies in a mount, and the mount's program did the step."""
+
+    mounted: dict[str, Any]
+
+
+class ActionKvTxnV1OutputResults3GetPair(TypedDict):
     """Null when the key does not exist."""
 
     create: int
@@ -3845,15 +4209,15 @@ class ActionKvTxnV1OutputResults2GetPair(TypedDict):
     """The value in base64. Present if the value is not text."""
 
 
-class ActionKvTxnV1OutputResults2Get(TypedDict):
-    pair: ActionKvTxnV1OutputResults2GetPair | None
+class ActionKvTxnV1OutputResults3Get(TypedDict):
+    pair: ActionKvTxnV1OutputResults3GetPair | None
     """Null when the key does not exist."""
 
 
-class ActionKvTxnV1OutputResults2(TypedDict):
+class ActionKvTxnV1OutputResults3(TypedDict):
     """The result of a get."""
 
-    get: ActionKvTxnV1OutputResults2Get
+    get: ActionKvTxnV1OutputResults3Get
 
 
 class ActionKvTxnV1Output(TypedDict):
@@ -3865,6 +4229,7 @@ class ActionKvTxnV1Output(TypedDict):
         ActionKvTxnV1OutputResults
         | ActionKvTxnV1OutputResults1
         | ActionKvTxnV1OutputResults2
+        | ActionKvTxnV1OutputResults3
     ]
     """The result of each operation, in order."""
     succeeded: bool
@@ -4060,6 +4425,8 @@ class ActionModelsInstallV1Input(TypedDict):
 class ActionModelsInstallV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -4087,6 +4454,8 @@ class ActionModelsRemoveV1Input(TypedDict):
 class ActionModelsRemoveV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -4122,6 +4491,8 @@ class ActionMqttAddV1Input(TypedDict):
 class ActionMqttAddV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -4147,6 +4518,8 @@ class ActionMqttOffV1Input(TypedDict):
 class ActionMqttOffV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -4174,6 +4547,8 @@ class ActionMqttRemoveV1Input(TypedDict):
 class ActionMqttRemoveV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -4213,6 +4588,8 @@ class ActionMqttSetV1Input(TypedDict):
 class ActionMqttSetV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -4265,6 +4642,8 @@ class ActionPolicyRemoveV1Input(TypedDict):
 class ActionPolicyRemoveV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -4278,6 +4657,15 @@ class ActionPolicyRemoveV1Output(TypedDict):
     """Index of the entry that made the change."""
     unsigned: NotRequired[ActionPolicyRemoveV1OutputUnsigned | None]
     """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionPolicySetV1InputPolicyPlacement(TypedDict):
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+
+    args: NotRequired[dict[str, str]]
+    """Its arguments. Each value is a text, exactly as it is written."""
+    program: str
+    """The id of a program of the realm. Its active image decides."""
 
 
 class ActionPolicySetV1InputPolicyTransformItemResources(TypedDict):
@@ -4324,6 +4712,8 @@ class ActionPolicySetV1InputPolicy(TypedDict):
     """Whether equal chunks are stored once."""
     encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none']]
     """How stored chunks are encrypted."""
+    placement: NotRequired[ActionPolicySetV1InputPolicyPlacement | None]
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
     require_signature: NotRequired[bool]
     """Whether each transform needs the signature of a trusted publisher."""
     transform: NotRequired[list[ActionPolicySetV1InputPolicyTransformItem]]
@@ -4346,6 +4736,8 @@ class ActionPolicySetV1Input(TypedDict):
 class ActionPolicySetV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -4359,6 +4751,15 @@ class ActionPolicySetV1Output(TypedDict):
     """Index of the entry that made the change."""
     unsigned: NotRequired[ActionPolicySetV1OutputUnsigned | None]
     """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionPolicyTestV1InputPolicyPlacement(TypedDict):
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+
+    args: NotRequired[dict[str, str]]
+    """Its arguments. Each value is a text, exactly as it is written."""
+    program: str
+    """The id of a program of the realm. Its active image decides."""
 
 
 class ActionPolicyTestV1InputPolicyTransformItemResources(TypedDict):
@@ -4405,6 +4806,8 @@ class ActionPolicyTestV1InputPolicy(TypedDict):
     """Whether equal chunks are stored once."""
     encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none']]
     """How stored chunks are encrypted."""
+    placement: NotRequired[ActionPolicyTestV1InputPolicyPlacement | None]
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
     require_signature: NotRequired[bool]
     """Whether each transform needs the signature of a trusted publisher."""
     transform: NotRequired[list[ActionPolicyTestV1InputPolicyTransformItem]]
@@ -4422,6 +4825,15 @@ class ActionPolicyTestV1Input(TypedDict):
     """Whether the client signs with its own key."""
     uploads: NotRequired[dict[str, str]]
     """For each `file://` image of the policy, the name of an upload for the path `/.althing/images`."""
+
+
+class ActionPolicyTestV1OutputAfterPolicyPlacement(TypedDict):
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written."""
+    program: str
+    """The id of a program of the realm. Its active image decides."""
 
 
 class ActionPolicyTestV1OutputAfterPolicyTransformItemResources(TypedDict):
@@ -4468,6 +4880,8 @@ class ActionPolicyTestV1OutputAfterPolicy(TypedDict):
     """Whether equal chunks are stored once."""
     encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
     """How stored chunks are encrypted."""
+    placement: NotRequired[ActionPolicyTestV1OutputAfterPolicyPlacement | None]
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
     require_signature: bool
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[ActionPolicyTestV1OutputAfterPolicyTransformItem]
@@ -4485,6 +4899,15 @@ class ActionPolicyTestV1OutputAfter(TypedDict):
     """Public keys of the publishers that signed its modules."""
     seekable: bool
     """Whether a range can be cut out of the original before the `on-read` transforms run."""
+
+
+class ActionPolicyTestV1OutputBeforePolicyPlacement(TypedDict):
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written."""
+    program: str
+    """The id of a program of the realm. Its active image decides."""
 
 
 class ActionPolicyTestV1OutputBeforePolicyTransformItemResources(TypedDict):
@@ -4531,6 +4954,8 @@ class ActionPolicyTestV1OutputBeforePolicy(TypedDict):
     """Whether equal chunks are stored once."""
     encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
     """How stored chunks are encrypted."""
+    placement: NotRequired[ActionPolicyTestV1OutputBeforePolicyPlacement | None]
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
     require_signature: bool
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[ActionPolicyTestV1OutputBeforePolicyTransformItem]
@@ -4599,6 +5024,11 @@ class ActionProgramCallV1Input(TypedDict):
     """The args, as any JSON. The program gets the JSON text."""
     args_base64: NotRequired[str | None]
     """The args, as bytes in base64."""
+    capsules: NotRequired[list[str] | None]
+    """
+    The capsules that the contract may open: paths, or ids of held capsules. With this field, even if
+    the list is empty, the contract may also write capsules.
+    """
     method: str
     """The method."""
     program: str
@@ -4945,6 +5375,8 @@ class ActionTokenSealV1Input(TypedDict):
 class ActionTokenSealV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -4974,6 +5406,8 @@ class ActionTrustAddV1Input(TypedDict):
 class ActionTrustAddV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -5001,6 +5435,8 @@ class ActionTrustRemoveV1Input(TypedDict):
 class ActionTrustRemoveV1OutputUnsigned(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
     ticket: str
     """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
     txn: Any
@@ -6470,6 +6906,444 @@ class QueryBlobStatV1Output(TypedDict):
     """Bytes that the node has. The next chunk starts at this offset."""
 
 
+class QueryCapsuleExplainV1Input(TypedDict):
+    """A capsule."""
+
+    path: str
+    """Its path, or its UUID."""
+
+
+class QueryCapsuleExplainV1OutputAgainDecisionScheme(TypedDict):
+    """So many whole copies, each on a node of its own."""
+
+    replicate: int
+
+
+class QueryCapsuleExplainV1OutputAgainDecisionScheme1Erasure(TypedDict):
+    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
+
+
+class QueryCapsuleExplainV1OutputAgainDecisionScheme1(TypedDict):
+    """Shards, each on a node of its own."""
+
+    erasure: QueryCapsuleExplainV1OutputAgainDecisionScheme1Erasure
+    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+
+
+class QueryCapsuleExplainV1OutputAgainDecision(TypedDict):
+    """The answer, if there is one."""
+
+    avoid: NotRequired[list[tuple[str, str]]]
+    """No node with any of these labels."""
+    compression: NotRequired[Literal['zstd', 'lz4', 'none'] | None]
+    """If absent, the policy decides."""
+    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none'] | None]
+    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
+    require: NotRequired[list[tuple[str, str]]]
+    """Only nodes with all of these labels, each as name and value."""
+    scheme: (
+        QueryCapsuleExplainV1OutputAgainDecisionScheme
+        | QueryCapsuleExplainV1OutputAgainDecisionScheme1
+    )
+    """Copies or shards."""
+    spread_by: NotRequired[str | None]
+    """No two of the nodes have the same value of this label."""
+
+
+class QueryCapsuleExplainV1OutputAgain(TypedDict):
+    """The same image on the same facts, once more. Null if no program has decided."""
+
+    decision: QueryCapsuleExplainV1OutputAgainDecision | None
+    """The answer, if there is one."""
+    failure: str | None
+    """Otherwise, the reason."""
+    is_same: bool | None
+    """Whether the image gave the recorded answer. Null if the image could not run."""
+
+
+class QueryCapsuleExplainV1OutputDecidedDecisionScheme(TypedDict):
+    """So many whole copies, each on a node of its own."""
+
+    replicate: int
+
+
+class QueryCapsuleExplainV1OutputDecidedDecisionScheme1Erasure(TypedDict):
+    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
+
+
+class QueryCapsuleExplainV1OutputDecidedDecisionScheme1(TypedDict):
+    """Shards, each on a node of its own."""
+
+    erasure: QueryCapsuleExplainV1OutputDecidedDecisionScheme1Erasure
+    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+
+
+class QueryCapsuleExplainV1OutputDecidedDecision(TypedDict):
+    """Its answer. Null if it gave none."""
+
+    avoid: NotRequired[list[tuple[str, str]]]
+    """No node with any of these labels."""
+    compression: NotRequired[Literal['zstd', 'lz4', 'none'] | None]
+    """If absent, the policy decides."""
+    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none'] | None]
+    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
+    require: NotRequired[list[tuple[str, str]]]
+    """Only nodes with all of these labels, each as name and value."""
+    scheme: (
+        QueryCapsuleExplainV1OutputDecidedDecisionScheme
+        | QueryCapsuleExplainV1OutputDecidedDecisionScheme1
+    )
+    """Copies or shards."""
+    spread_by: NotRequired[str | None]
+    """No two of the nodes have the same value of this label."""
+
+
+class QueryCapsuleExplainV1OutputDecidedFactsCapsule(TypedDict):
+    """The capsule."""
+
+    content_type: str
+    """The media type."""
+    labels: dict[str, str]
+    """The metadata."""
+    path: str
+    """The path."""
+    reads_a_day: int
+    """Reads on all nodes in the last day."""
+    size: int
+    """Bytes. At a put: the size that the sender gave, or else the size of the first bytes."""
+
+
+class QueryCapsuleExplainV1OutputDecidedFactsNode(TypedDict):
+    """A member that offers to keep chunks."""
+
+    free_bytes: int
+    """Free space, in coarse steps. A member with 0 is full."""
+    id: int
+    """The id of the member."""
+    is_absent: bool
+    """Whether the member has been away for so long that it counts as gone."""
+    labels: dict[str, str]
+    """The labels of the member."""
+
+
+class QueryCapsuleExplainV1OutputDecidedFacts(TypedDict):
+    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
+
+    args: dict[str, str]
+    """The `args` of `placement` in the policy."""
+    capsule: QueryCapsuleExplainV1OutputDecidedFactsCapsule
+    """The capsule."""
+    nodes: list[QueryCapsuleExplainV1OutputDecidedFactsNode]
+    """The members that offer to keep chunks."""
+
+
+class QueryCapsuleExplainV1OutputDecidedLayoutStripe(TypedDict):
+    """Absent if each of the members has whole copies."""
+
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
+
+
+class QueryCapsuleExplainV1OutputDecidedLayout(TypedDict):
+    """The members for that answer. Null if the default holds."""
+
+    members: list[int]
+    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
+    stripe: NotRequired[QueryCapsuleExplainV1OutputDecidedLayoutStripe | None]
+    """Absent if each of the members has whole copies."""
+
+
+class QueryCapsuleExplainV1OutputDecided(TypedDict):
+    """The run that decided. Null if no program has decided."""
+
+    decision: QueryCapsuleExplainV1OutputDecidedDecision | None
+    """Its answer. Null if it gave none."""
+    facts: QueryCapsuleExplainV1OutputDecidedFacts | None
+    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
+    image: str | None
+    """Its active image. Null if it had none."""
+    layout: QueryCapsuleExplainV1OutputDecidedLayout | None
+    """The members for that answer. Null if the default holds."""
+    program: str
+    """The id of the program."""
+    warning: str | None
+    """The reason why the default holds."""
+
+
+class QueryCapsuleExplainV1OutputLayoutStripe(TypedDict):
+    """Absent if each of the members has whole copies."""
+
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
+
+
+class QueryCapsuleExplainV1OutputLayout(TypedDict):
+    """The members that are to keep the chunks."""
+
+    members: list[int]
+    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
+    stripe: NotRequired[QueryCapsuleExplainV1OutputLayoutStripe | None]
+    """Absent if each of the members has whole copies."""
+
+
+class QueryCapsuleExplainV1OutputMember(TypedDict):
+    """The chunks of one capsule on one member."""
+
+    forms: dict[str, Any] | None
+    """The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer."""
+    member: int
+    """The id of the member."""
+
+
+class QueryCapsuleExplainV1OutputNowDecisionScheme(TypedDict):
+    """So many whole copies, each on a node of its own."""
+
+    replicate: int
+
+
+class QueryCapsuleExplainV1OutputNowDecisionScheme1Erasure(TypedDict):
+    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
+
+
+class QueryCapsuleExplainV1OutputNowDecisionScheme1(TypedDict):
+    """Shards, each on a node of its own."""
+
+    erasure: QueryCapsuleExplainV1OutputNowDecisionScheme1Erasure
+    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+
+
+class QueryCapsuleExplainV1OutputNowDecision(TypedDict):
+    """Its answer. Null if it gave none."""
+
+    avoid: NotRequired[list[tuple[str, str]]]
+    """No node with any of these labels."""
+    compression: NotRequired[Literal['zstd', 'lz4', 'none'] | None]
+    """If absent, the policy decides."""
+    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none'] | None]
+    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
+    require: NotRequired[list[tuple[str, str]]]
+    """Only nodes with all of these labels, each as name and value."""
+    scheme: (
+        QueryCapsuleExplainV1OutputNowDecisionScheme
+        | QueryCapsuleExplainV1OutputNowDecisionScheme1
+    )
+    """Copies or shards."""
+    spread_by: NotRequired[str | None]
+    """No two of the nodes have the same value of this label."""
+
+
+class QueryCapsuleExplainV1OutputNowFactsCapsule(TypedDict):
+    """The capsule."""
+
+    content_type: str
+    """The media type."""
+    labels: dict[str, str]
+    """The metadata."""
+    path: str
+    """The path."""
+    reads_a_day: int
+    """Reads on all nodes in the last day."""
+    size: int
+    """Bytes. At a put: the size that the sender gave, or else the size of the first bytes."""
+
+
+class QueryCapsuleExplainV1OutputNowFactsNode(TypedDict):
+    """A member that offers to keep chunks."""
+
+    free_bytes: int
+    """Free space, in coarse steps. A member with 0 is full."""
+    id: int
+    """The id of the member."""
+    is_absent: bool
+    """Whether the member has been away for so long that it counts as gone."""
+    labels: dict[str, str]
+    """The labels of the member."""
+
+
+class QueryCapsuleExplainV1OutputNowFacts(TypedDict):
+    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
+
+    args: dict[str, str]
+    """The `args` of `placement` in the policy."""
+    capsule: QueryCapsuleExplainV1OutputNowFactsCapsule
+    """The capsule."""
+    nodes: list[QueryCapsuleExplainV1OutputNowFactsNode]
+    """The members that offer to keep chunks."""
+
+
+class QueryCapsuleExplainV1OutputNowLayoutStripe(TypedDict):
+    """Absent if each of the members has whole copies."""
+
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
+
+
+class QueryCapsuleExplainV1OutputNowLayout(TypedDict):
+    """The members for that answer. Null if the default holds."""
+
+    members: list[int]
+    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
+    stripe: NotRequired[QueryCapsuleExplainV1OutputNowLayoutStripe | None]
+    """Absent if each of the members has whole copies."""
+
+
+class QueryCapsuleExplainV1OutputNow(TypedDict):
+    """The active program on the facts of now. Null if the policy names no program."""
+
+    decision: QueryCapsuleExplainV1OutputNowDecision | None
+    """Its answer. Null if it gave none."""
+    facts: QueryCapsuleExplainV1OutputNowFacts | None
+    """Its input. Null if the facts were too large for a record, or if the caller may not see them."""
+    image: str | None
+    """Its active image. Null if it had none."""
+    layout: QueryCapsuleExplainV1OutputNowLayout | None
+    """The members for that answer. Null if the default holds."""
+    program: str
+    """The id of the program."""
+    warning: str | None
+    """The reason why the default holds."""
+
+
+class QueryCapsuleExplainV1Output(TypedDict):
+    """Where a capsule lies, and why."""
+
+    again: QueryCapsuleExplainV1OutputAgain | None
+    """The same image on the same facts, once more. Null if no program has decided."""
+    chunks: int | None
+    """The number of chunks that were looked for: those of the capsule, up to 4,096. Null if their list is lost."""
+    decided: QueryCapsuleExplainV1OutputDecided | None
+    """The run that decided. Null if no program has decided."""
+    is_settled: bool
+    """False while chunks are on their way to these members."""
+    layout: QueryCapsuleExplainV1OutputLayout
+    """The members that are to keep the chunks."""
+    members: list[QueryCapsuleExplainV1OutputMember]
+    """The members that have some of these chunks, or that do not answer."""
+    now: QueryCapsuleExplainV1OutputNow | None
+    """The active program on the facts of now. Null if the policy names no program."""
+    path: str
+    """The path."""
+
+
+class QueryCapsuleHealthV1Input(TypedDict):
+    pass
+
+
+class QueryCapsuleHealthV1OutputBeingRepaired(TypedDict):
+    """The capsules that are being repaired."""
+
+    count: int
+    """Their number."""
+    paths: list[str]
+    """Up to 100 of their paths. A held capsule has the path of its first hold."""
+
+
+class QueryCapsuleHealthV1OutputDegraded(TypedDict):
+    """The capsules that are degraded."""
+
+    count: int
+    """Their number."""
+    paths: list[str]
+    """Up to 100 of their paths. A held capsule has the path of its first hold."""
+
+
+class QueryCapsuleHealthV1OutputLost(TypedDict):
+    """The capsules that are lost."""
+
+    count: int
+    """Their number."""
+    paths: list[str]
+    """Up to 100 of their paths. A held capsule has the path of its first hold."""
+
+
+class QueryCapsuleHealthV1OutputMember(TypedDict):
+    """The part of one member in the health of the capsules."""
+
+    left_bytes: int
+    """Bytes of capsules that the member has yet to obtain or to read back."""
+    member: int
+    """The number of the member."""
+    obstacle: str | None
+    """The reason why the member does not answer, or does not get on."""
+    state: Literal['answers', 'silent', 'gone', 'leaving']
+    """Whether the member takes part."""
+
+
+class QueryCapsuleHealthV1OutputWarning(TypedDict):
+    """A warning of a placement program."""
+
+    count: int
+    """The capsules with this warning."""
+    path: str
+    """The path of one of them."""
+    program: str
+    """The id of the program."""
+    warning: str
+    """The reason why its answer does not hold."""
+
+
+class QueryCapsuleHealthV1Output(TypedDict):
+    """The health of all capsules of the realm."""
+
+    being_repaired: QueryCapsuleHealthV1OutputBeingRepaired
+    """The capsules that are being repaired."""
+    bytes: int
+    """The sum of their sizes."""
+    bytes_per_second_max: int | None
+    """The rate limit of the node that answers. Null for no limit."""
+    capsules: int
+    """Capsules, held ones too. A capsule with several paths counts once."""
+    degraded: QueryCapsuleHealthV1OutputDegraded
+    """The capsules that are degraded."""
+    done_bytes: int
+    """Bytes of capsules that the running repairs and moves have done, summed over the members."""
+    is_settled: bool
+    """Whether all capsules are whole, and nothing is left to check, decide, move or delete."""
+    left_bytes: int
+    """Bytes that they have left."""
+    lost: QueryCapsuleHealthV1OutputLost
+    """The capsules that are lost."""
+    members: list[QueryCapsuleHealthV1OutputMember]
+    """The members, in the order of their numbers."""
+    moving: int
+    """Capsules on their way to another layout."""
+    seconds_left: int | None
+    """The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left."""
+    state: Literal['whole', 'being-repaired', 'degraded', 'lost']
+    """The worst state of any capsule."""
+    surplus: int
+    """Copies and shards that members have yet to delete."""
+    to_check: int
+    """Capsules whose parts a member has yet to look for."""
+    to_decide: int
+    """Capsules for which the leader has yet to decide."""
+    waiting: int
+    """Capsules that move if the answer of their placement program stays the same."""
+    warnings: list[QueryCapsuleHealthV1OutputWarning]
+    """The most frequent warnings of placement programs."""
+
+
 class QueryCapsuleListV1Input(TypedDict):
     """A page of capsules."""
 
@@ -6625,20 +7499,32 @@ class QueryCapsuleStatusV1OutputMemberAnswer(TypedDict):
     """Bytes in the cache of results."""
     damaged: int
     """Capsules in which this node found a chunk that no node has."""
+    degraded: int
+    """Capsules that lack copies or shards because members are gone, and that no repair makes whole."""
     free_bytes: int | None
     """Free bytes of the disk. Null if the system does not say."""
     full: bool
     """Whether the disk is too full for new chunks."""
     keeps: bool
-    """Whether this node keeps a copy of all chunks."""
+    """Whether this node is a keeper: it has a copy of each capsule that no placement program has placed."""
     keys: int
     """The number of realm keys that this node has."""
+    left_bytes: int
+    """Bytes of capsules that this node has yet to obtain or to read back."""
+    lost: int
+    """Capsules that cannot be read because members are gone."""
+    moving: int
+    """Capsules on their way to another layout."""
     needs_import: bool
     """Whether the realm has keys that no member can open. `althing keys import` brings them back."""
     needs_rotation: bool
     """Whether a former member has the newest realm key. `althing keys rotate` makes another one."""
     paths: int
-    """Paths in the realm that hold a capsule."""
+    """Paths in the realm that hold a capsule. In a mount, each capsule counts once."""
+    placed: int
+    """Capsules of which a placement program has given this node copies or shards."""
+    surplus: int
+    """Copies and shards that this node has yet to delete."""
     to_fill: int
     """Capsules whose chunks this node has yet to look for, and to fetch. At 0, its copy is complete."""
     to_measure: int
@@ -9117,11 +10003,139 @@ class QueryOperationListV1Output(TypedDict):
     """All operations, by name."""
 
 
+class QueryPlacementTestV1Input(TypedDict):
+    """An image, and a page of capsules."""
+
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    args: NotRequired[dict[str, Any] | None]
+    """The arguments. Default: those in the policy of each capsule."""
+    image: str
+    """BLAKE3 of a placement program that was uploaded to this node."""
+    limit: NotRequired[int | None]
+    """Most capsules to return, up to 1,000. Default: 100."""
+    prefix: NotRequired[str]
+    """Only paths that begin with this text. For a folder, end it with a slash. Default: `/`."""
+
+
+class QueryPlacementTestV1OutputCapsuleAfterStripe(TypedDict):
+    """Absent if each of the members has whole copies."""
+
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
+
+
+class QueryPlacementTestV1OutputCapsuleAfter(TypedDict):
+    """The layout that a put would get, with each member that can stay."""
+
+    members: list[int]
+    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
+    stripe: NotRequired[QueryPlacementTestV1OutputCapsuleAfterStripe | None]
+    """Absent if each of the members has whole copies."""
+
+
+class QueryPlacementTestV1OutputCapsuleBeforeStripe(TypedDict):
+    """Absent if each of the members has whole copies."""
+
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
+
+
+class QueryPlacementTestV1OutputCapsuleBefore(TypedDict):
+    """The layout in force."""
+
+    members: list[int]
+    """No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on."""
+    stripe: NotRequired[QueryPlacementTestV1OutputCapsuleBeforeStripe | None]
+    """Absent if each of the members has whole copies."""
+
+
+class QueryPlacementTestV1OutputCapsuleDecisionScheme(TypedDict):
+    """So many whole copies, each on a node of its own."""
+
+    replicate: int
+
+
+class QueryPlacementTestV1OutputCapsuleDecisionScheme1Erasure(TypedDict):
+    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+
+    data: int
+    """Shards that hold a part of the chunk."""
+    parity: int
+    """Further shards. So many nodes may be lost."""
+
+
+class QueryPlacementTestV1OutputCapsuleDecisionScheme1(TypedDict):
+    """Shards, each on a node of its own."""
+
+    erasure: QueryPlacementTestV1OutputCapsuleDecisionScheme1Erasure
+    """Any `data` of the `data + parity` shards of a chunk give the chunk back."""
+
+
+class QueryPlacementTestV1OutputCapsuleDecision(TypedDict):
+    """The answer of the program. Null if it gave none."""
+
+    avoid: NotRequired[list[tuple[str, str]]]
+    """No node with any of these labels."""
+    compression: NotRequired[Literal['zstd', 'lz4', 'none'] | None]
+    """If absent, the policy decides."""
+    encryption: NotRequired[Literal['aes-256-gcm', 'chacha20-poly1305', 'none'] | None]
+    """If absent, the policy decides. If the policy encrypts, `none` has no effect."""
+    require: NotRequired[list[tuple[str, str]]]
+    """Only nodes with all of these labels, each as name and value."""
+    scheme: (
+        QueryPlacementTestV1OutputCapsuleDecisionScheme
+        | QueryPlacementTestV1OutputCapsuleDecisionScheme1
+    )
+    """Copies or shards."""
+    spread_by: NotRequired[str | None]
+    """No two of the nodes have the same value of this label."""
+
+
+class QueryPlacementTestV1OutputCapsule(TypedDict):
+    """The decision that a program would make for one capsule."""
+
+    after: QueryPlacementTestV1OutputCapsuleAfter
+    """The layout that a put would get, with each member that can stay."""
+    before: QueryPlacementTestV1OutputCapsuleBefore
+    """The layout in force."""
+    decision: QueryPlacementTestV1OutputCapsuleDecision | None
+    """The answer of the program. Null if it gave none."""
+    path: str
+    """The path."""
+    size: int
+    """Bytes of the original."""
+    warning: str | None
+    """The reason why the default would hold."""
+
+
+class QueryPlacementTestV1Output(TypedDict):
+    """The decisions for a page of capsules."""
+
+    capsules: list[QueryPlacementTestV1OutputCapsule]
+    """The capsules, in the order of their paths."""
+    next: NotRequired[str | None]
+    """If there is another page, its `after`."""
+
+
 class QueryPolicyGetV1Input(TypedDict):
     """A place in the tree."""
 
     path: str
     """The path of a capsule or a folder. It need not exist."""
+
+
+class QueryPolicyGetV1OutputPolicyPlacement(TypedDict):
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written."""
+    program: str
+    """The id of a program of the realm. Its active image decides."""
 
 
 class QueryPolicyGetV1OutputPolicyTransformItemResources(TypedDict):
@@ -9168,6 +10182,8 @@ class QueryPolicyGetV1OutputPolicy(TypedDict):
     """Whether equal chunks are stored once."""
     encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
     """How stored chunks are encrypted."""
+    placement: NotRequired[QueryPolicyGetV1OutputPolicyPlacement | None]
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
     require_signature: bool
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[QueryPolicyGetV1OutputPolicyTransformItem]
@@ -9189,6 +10205,15 @@ class QueryPolicyGetV1Output(TypedDict):
 
 class QueryPolicyListV1Input(TypedDict):
     pass
+
+
+class QueryPolicyListV1OutputPolicyPolicyPlacement(TypedDict):
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
+
+    args: dict[str, str]
+    """Its arguments. Each value is a text, exactly as it is written."""
+    program: str
+    """The id of a program of the realm. Its active image decides."""
 
 
 class QueryPolicyListV1OutputPolicyPolicyTransformItemResources(TypedDict):
@@ -9235,6 +10260,8 @@ class QueryPolicyListV1OutputPolicyPolicy(TypedDict):
     """Whether equal chunks are stored once."""
     encryption: Literal['aes-256-gcm', 'chacha20-poly1305', 'none']
     """How stored chunks are encrypted."""
+    placement: NotRequired[QueryPolicyListV1OutputPolicyPolicyPlacement | None]
+    """The program that decides where capsules lie. Without one, up to 3 nodes have copies."""
     require_signature: bool
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[QueryPolicyListV1OutputPolicyPolicyTransformItem]
@@ -9280,7 +10307,7 @@ class QueryProgramDescribeV1Output(TypedDict):
     index: int
     """Index of the last entry that this read saw."""
     kind: str
-    """`contract`, or `actor`."""
+    """`contract`, `actor` or `placement`."""
     program: str
     """The program's id."""
     version: str
@@ -9303,7 +10330,7 @@ class QueryProgramListV1OutputProgramActive(TypedDict):
     image: str
     """BLAKE3 of the component."""
     kind: str
-    """`contract`, or `actor`."""
+    """`contract`, `actor` or `placement`."""
     memory_bytes_max: int
     """The most linear memory that one call may use, in bytes. 0: the default limit."""
     publisher: NotRequired[str | None]
@@ -9337,7 +10364,7 @@ class QueryProgramListV1OutputProgramStaged(TypedDict):
     image: str
     """BLAKE3 of the component."""
     kind: str
-    """`contract`, or `actor`."""
+    """`contract`, `actor` or `placement`."""
     memory_bytes_max: int
     """The most linear memory that one call may use, in bytes. 0: the default limit."""
     publisher: NotRequired[str | None]
@@ -9360,7 +10387,7 @@ class QueryProgramListV1OutputProgramVersion(TypedDict):
     image: str
     """BLAKE3 of the component."""
     kind: str
-    """`contract`, or `actor`."""
+    """`contract`, `actor` or `placement`."""
     memory_bytes_max: int
     """The most linear memory that one call may use, in bytes. 0: the default limit."""
     publisher: NotRequired[str | None]
@@ -9378,6 +10405,10 @@ class QueryProgramListV1OutputProgram(TypedDict):
     """The image that calls run."""
     disabled: NotRequired[QueryProgramListV1OutputProgramDisabled | None]
     """Present while the program is disabled: it refuses calls and queries."""
+    held_bytes: NotRequired[int]
+    """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
+    held_capsules: NotRequired[int]
+    """Number of the capsules that the program holds. Absent if there are none."""
     owner: str
     """Public key of the program's owner, who may manage it."""
     program: str
@@ -9485,7 +10516,7 @@ class QueryProgramShowV1OutputActive(TypedDict):
     image: str
     """BLAKE3 of the component."""
     kind: str
-    """`contract`, or `actor`."""
+    """`contract`, `actor` or `placement`."""
     memory_bytes_max: int
     """The most linear memory that one call may use, in bytes. 0: the default limit."""
     publisher: NotRequired[str | None]
@@ -9519,7 +10550,7 @@ class QueryProgramShowV1OutputStaged(TypedDict):
     image: str
     """BLAKE3 of the component."""
     kind: str
-    """`contract`, or `actor`."""
+    """`contract`, `actor` or `placement`."""
     memory_bytes_max: int
     """The most linear memory that one call may use, in bytes. 0: the default limit."""
     publisher: NotRequired[str | None]
@@ -9542,7 +10573,7 @@ class QueryProgramShowV1OutputVersion(TypedDict):
     image: str
     """BLAKE3 of the component."""
     kind: str
-    """`contract`, or `actor`."""
+    """`contract`, `actor` or `placement`."""
     memory_bytes_max: int
     """The most linear memory that one call may use, in bytes. 0: the default limit."""
     publisher: NotRequired[str | None]
@@ -9560,6 +10591,10 @@ class QueryProgramShowV1Output(TypedDict):
     """The image that calls run."""
     disabled: NotRequired[QueryProgramShowV1OutputDisabled | None]
     """Present while the program is disabled: it refuses calls and queries."""
+    held_bytes: NotRequired[int]
+    """Bytes of their content. A capsule that is held several times counts once. Absent if there are none."""
+    held_capsules: NotRequired[int]
+    """Number of the capsules that the program holds. Absent if there are none."""
     keys: NotRequired[int | None]
     """Number of the program's keys. Present if the input asked for it."""
     keys_more: NotRequired[bool | None]
@@ -9794,6 +10829,8 @@ class QueryRealmStatusV1Output(TypedDict):
     """Number of members that vote."""
     waits_for: str | None
     """What this node waits for before it can do all its work. Null if it waits for nothing."""
+    went_light: NotRequired[str | None]
+    """Of an observer that was meant to run entries: why it no longer does."""
 
 
 class QueryRoleListV1Input(TypedDict):

@@ -102,6 +102,11 @@ export interface Operations {
     input: components["schemas"]["ActionCapsuleCopyV1Input"];
     output: components["schemas"]["ActionCapsuleCopyV1Output"];
   };
+  /** Moves the data of a member to other members, for as long as it is called once a minute. Needs the grant node/leave, or sys/member_remove for another member. */
+  "action:capsule.drain.v1": {
+    input: components["schemas"]["ActionCapsuleDrainV1Input"];
+    output: components["schemas"]["ActionCapsuleDrainV1Output"];
+  };
   /** Has every member delete the chunks that no capsule and no saved snapshot needs. Needs the grant sys/gc. */
   "action:capsule.gc.v1": {
     input: components["schemas"]["ActionCapsuleGcV1Input"];
@@ -126,6 +131,11 @@ export interface Operations {
   "action:capsule.verify.v1": {
     input: components["schemas"]["ActionCapsuleVerifyV1Input"];
     output: components["schemas"]["ActionCapsuleVerifyV1Output"];
+  };
+  /** Runs a transaction like kv.txn. If a key lies in a mount like /zfs, the mount's program gets it. Needs the grant sys/get, put and delete at the path in each key. */
+  "action:capsule.write.v1": {
+    input: components["schemas"]["ActionCapsuleWriteV1Input"];
+    output: components["schemas"]["ActionCapsuleWriteV1Output"];
   };
   /** Sounds the buzzer of a machine. Needs the grant sys/put. */
   "action:command.beep.v1": {
@@ -597,6 +607,16 @@ export interface Operations {
     input: components["schemas"]["QueryBlobStatV1Input"];
     output: components["schemas"]["QueryBlobStatV1Output"];
   };
+  /** Says where a capsule lies and why, and runs the decision again. Needs sys/members too. Needs the grant sys/get at the path in path. */
+  "query:capsule.explain.v1": {
+    input: components["schemas"]["QueryCapsuleExplainV1Input"];
+    output: components["schemas"]["QueryCapsuleExplainV1Output"];
+  };
+  /** Says whether all capsules are whole, names those that are not, and gives the progress of repairs. Needs the grant sys/status. */
+  "query:capsule.health.v1": {
+    input: components["schemas"]["QueryCapsuleHealthV1Input"];
+    output: components["schemas"]["QueryCapsuleHealthV1Output"];
+  };
   /** Lists capsules and folders under a prefix, in order, a page at a time. Needs the grant sys/list at the path in prefix. */
   "query:capsule.list.v1": {
     input: components["schemas"]["QueryCapsuleListV1Input"];
@@ -786,6 +806,11 @@ export interface Operations {
   "query:operation.list.v1": {
     input: components["schemas"]["QueryOperationListV1Input"];
     output: components["schemas"]["QueryOperationListV1Output"];
+  };
+  /** Runs an uploaded placement program on a page of capsules. Needs sys/list and sys/members too. Needs the grant sys/stage. */
+  "query:placement.test.v1": {
+    input: components["schemas"]["QueryPlacementTestV1Input"];
+    output: components["schemas"]["QueryPlacementTestV1Output"];
   };
   /** Gives the policy that holds for a path. Needs the grant sys/get at the path in path. */
   "query:policy.get.v1": {
@@ -1658,11 +1683,158 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
                 txn: unknown;
             } | null;
+        };
+        /**
+         * DrainInput
+         * @description The member whose membership is about to end.
+         */
+        ActionCapsuleDrainV1Input: {
+            /**
+             * Format: uint64
+             * @description The number of the member. Default: this node.
+             */
+            member?: number | null;
+        };
+        /**
+         * Drained
+         * @description How far a member has handed its data over.
+         */
+        ActionCapsuleDrainV1Output: {
+            /**
+             * Format: uint64
+             * @description Capsules that would be lost without the member.
+             */
+            dependent: number;
+            /** @description The health of all capsules. */
+            health: {
+                /** @description The capsules that are being repaired. */
+                being_repaired: {
+                    /**
+                     * Format: uint64
+                     * @description Their number.
+                     */
+                    count: number;
+                    /** @description Up to 100 of their paths. A held capsule has the path of its first hold. */
+                    paths: string[];
+                };
+                /**
+                 * Format: uint64
+                 * @description The sum of their sizes.
+                 */
+                bytes: number;
+                /**
+                 * Format: uint64
+                 * @description The rate limit of the node that answers. Null for no limit.
+                 */
+                bytes_per_second_max: number | null;
+                /**
+                 * Format: uint64
+                 * @description Capsules, held ones too. A capsule with several paths counts once.
+                 */
+                capsules: number;
+                /** @description The capsules that are degraded. */
+                degraded: {
+                    /**
+                     * Format: uint64
+                     * @description Their number.
+                     */
+                    count: number;
+                    /** @description Up to 100 of their paths. A held capsule has the path of its first hold. */
+                    paths: string[];
+                };
+                /**
+                 * Format: uint64
+                 * @description Bytes of capsules that the running repairs and moves have done, summed over the members.
+                 */
+                done_bytes: number;
+                /** @description Whether all capsules are whole, and nothing is left to check, decide, move or delete. */
+                is_settled: boolean;
+                /**
+                 * Format: uint64
+                 * @description Bytes that they have left.
+                 */
+                left_bytes: number;
+                /** @description The capsules that are lost. */
+                lost: {
+                    /**
+                     * Format: uint64
+                     * @description Their number.
+                     */
+                    count: number;
+                    /** @description Up to 100 of their paths. A held capsule has the path of its first hold. */
+                    paths: string[];
+                };
+                /** @description The members, in the order of their numbers. */
+                members: {
+                    /**
+                     * Format: uint64
+                     * @description Bytes of capsules that the member has yet to obtain or to read back.
+                     */
+                    left_bytes: number;
+                    /**
+                     * Format: uint64
+                     * @description The number of the member.
+                     */
+                    member: number;
+                    /** @description The reason why the member does not answer, or does not get on. */
+                    obstacle: string | null;
+                    /** @description Whether the member takes part. */
+                    state: "answers" | "silent" | "gone" | "leaving";
+                }[];
+                /**
+                 * Format: uint64
+                 * @description Capsules on their way to another layout.
+                 */
+                moving: number;
+                /**
+                 * Format: uint64
+                 * @description The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left.
+                 */
+                seconds_left: number | null;
+                /** @description The worst state of any capsule. */
+                state: "whole" | "being-repaired" | "degraded" | "lost";
+                /**
+                 * Format: uint64
+                 * @description Copies and shards that members have yet to delete.
+                 */
+                surplus: number;
+                /**
+                 * Format: uint64
+                 * @description Capsules whose parts a member has yet to look for.
+                 */
+                to_check: number;
+                /**
+                 * Format: uint64
+                 * @description Capsules for which the leader has yet to decide.
+                 */
+                to_decide: number;
+                /**
+                 * Format: uint64
+                 * @description Capsules that move if the answer of their placement program stays the same.
+                 */
+                waiting: number;
+                /** @description The most frequent warnings of placement programs. */
+                warnings: {
+                    /**
+                     * Format: uint64
+                     * @description The capsules with this warning.
+                     */
+                    count: number;
+                    /** @description The path of one of them. */
+                    path: string;
+                    /** @description The id of the program. */
+                    program: string;
+                    /** @description The reason why its answer does not hold. */
+                    warning: string;
+                }[];
+            };
         };
         /** Nothing */
         ActionCapsuleGcV1Input: Record<string, never>;
@@ -1742,6 +1914,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -1794,6 +1968,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -1830,6 +2006,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -1887,6 +2065,168 @@ export interface components {
                  */
                 member: number;
             }[];
+        };
+        /**
+         * TxnInput
+         * @description Conditions, and the operations to run.
+         */
+        ActionCapsuleWriteV1Input: {
+            /** @description Whether the keys that the transaction puts disappear with the lease. Default: false. */
+            bind?: boolean | null;
+            /** @description Conditions that must all hold. An empty list always holds. */
+            conditions?: {
+                /**
+                 * @description How the key's current state must compare with the one given here. Less: the current one is
+                 *     less.
+                 * @enum {string}
+                 */
+                comparison?: "equal" | "not-equal" | "less" | "greater";
+                /**
+                 * Format: uint64
+                 * @description Index of the entry that created the key; 0 for an absent key.
+                 */
+                create?: number | null;
+                /** @description The key, as text. Exactly one of key and key_base64. */
+                key?: string | null;
+                /** @description The key, in base64. */
+                key_base64?: string | null;
+                /**
+                 * Format: uint64
+                 * @description Index of the entry that last changed the key; 0 for an absent key.
+                 */
+                modify?: number | null;
+                /** @description The value, as text. An absent key has no value, so only not-equal holds. */
+                value?: string | null;
+                /** @description The value, in base64. */
+                value_base64?: string | null;
+            }[];
+            /** @description Operations to run if one condition does not hold. */
+            failure?: ({
+                /** @description The key to write, and its value. */
+                put: {
+                    /** @description The key, as text. Exactly one of key and key_base64. */
+                    key?: string | null;
+                    /** @description The key, in base64. */
+                    key_base64?: string | null;
+                    /** @description The value, as text. Exactly one of value and value_base64. */
+                    value?: string | null;
+                    /** @description The value, in base64. */
+                    value_base64?: string | null;
+                };
+            } | {
+                /** @description A key. */
+                delete: {
+                    /** @description The key, as text. Exactly one of key and key_base64. */
+                    key?: string | null;
+                    /** @description The key, in base64. */
+                    key_base64?: string | null;
+                };
+            } | {
+                /** @description A key. */
+                get: {
+                    /** @description The key, as text. Exactly one of key and key_base64. */
+                    key?: string | null;
+                    /** @description The key, in base64. */
+                    key_base64?: string | null;
+                };
+            })[];
+            /**
+             * Format: uint64
+             * @description The fence that the lease must have. Default: any fence.
+             */
+            fence?: number | null;
+            /** @description The name of a lease. Unless the caller holds the lease, the call fails with a conflict. */
+            lease?: string | null;
+            /** @description Operations to run if all conditions hold. */
+            success?: ({
+                /** @description The key to write, and its value. */
+                put: {
+                    /** @description The key, as text. Exactly one of key and key_base64. */
+                    key?: string | null;
+                    /** @description The key, in base64. */
+                    key_base64?: string | null;
+                    /** @description The value, as text. Exactly one of value and value_base64. */
+                    value?: string | null;
+                    /** @description The value, in base64. */
+                    value_base64?: string | null;
+                };
+            } | {
+                /** @description A key. */
+                delete: {
+                    /** @description The key, as text. Exactly one of key and key_base64. */
+                    key?: string | null;
+                    /** @description The key, in base64. */
+                    key_base64?: string | null;
+                };
+            } | {
+                /** @description A key. */
+                get: {
+                    /** @description The key, as text. Exactly one of key and key_base64. */
+                    key?: string | null;
+                    /** @description The key, in base64. */
+                    key_base64?: string | null;
+                };
+            })[];
+        };
+        /**
+         * TxnOutput
+         * @description The result of a transaction.
+         */
+        ActionCapsuleWriteV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the log entry.
+             */
+            index: number;
+            /** @description The result of each operation, in order. */
+            results: ({
+                /** @description The entries that created the key and last changed it, by index. */
+                put: {
+                    /**
+                     * Format: uint64
+                     * @description Index of the entry that created the key.
+                     */
+                    create: number;
+                    /**
+                     * Format: uint64
+                     * @description Index of the entry that wrote this value.
+                     */
+                    modify: number;
+                };
+            } | {
+                delete: {
+                    /** @description Whether the key existed. */
+                    existed: boolean;
+                };
+            } | {
+                mounted: Record<string, never>;
+            } | {
+                get: {
+                    /** @description Null when the key does not exist. */
+                    pair: {
+                        /**
+                         * Format: uint64
+                         * @description Index of the entry that created the key.
+                         */
+                        create: number;
+                        /** @description The key. Present if the key is text. */
+                        key?: string | null;
+                        /** @description The key in base64. Present if the key is not text. */
+                        key_base64?: string | null;
+                        /**
+                         * Format: uint64
+                         * @description Index of the entry that last changed the key.
+                         */
+                        modify: number;
+                        /** @description The value. Present if the value is text. */
+                        value?: string | null;
+                        /** @description The value in base64. Present if the value is not text. */
+                        value_base64?: string | null;
+                    } | null;
+                };
+            })[];
+            /** @description Whether the conditions held. */
+            succeeded: boolean;
         };
         /**
          * BeepInput
@@ -2007,6 +2347,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -2042,6 +2384,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -5283,6 +5627,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -5312,6 +5658,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -5563,6 +5911,8 @@ export interface components {
                     /** @description Whether the key existed. */
                     existed: boolean;
                 };
+            } | {
+                mounted: Record<string, never>;
             } | {
                 get: {
                     /** @description Null when the key does not exist. */
@@ -5880,6 +6230,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -5911,6 +6263,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -5956,6 +6310,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -5985,6 +6341,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -6016,6 +6374,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -6062,6 +6422,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -6122,6 +6484,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -6150,6 +6514,18 @@ export interface components {
                  * @default aes-256-gcm
                  */
                 encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
+                placement?: {
+                    /**
+                     * @description Its arguments. Each value is a text, exactly as it is written.
+                     * @default {}
+                     */
+                    args: {
+                        [key: string]: string;
+                    };
+                    /** @description The id of a program of the realm. Its active image decides. */
+                    program: string;
+                } | null;
                 /**
                  * @description Whether each transform needs the signature of a trusted publisher.
                  * @default false
@@ -6234,6 +6610,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -6262,6 +6640,18 @@ export interface components {
                  * @default aes-256-gcm
                  */
                 encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
+                placement?: {
+                    /**
+                     * @description Its arguments. Each value is a text, exactly as it is written.
+                     * @default {}
+                     */
+                    args: {
+                        [key: string]: string;
+                    };
+                    /** @description The id of a program of the realm. Its active image decides. */
+                    program: string;
+                } | null;
                 /**
                  * @description Whether each transform needs the signature of a trusted publisher.
                  * @default false
@@ -6358,6 +6748,18 @@ export interface components {
                      * @default aes-256-gcm
                      */
                     encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                    /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
+                    placement?: {
+                        /**
+                         * @description Its arguments. Each value is a text, exactly as it is written.
+                         * @default {}
+                         */
+                        args: {
+                            [key: string]: string;
+                        };
+                        /** @description The id of a program of the realm. Its active image decides. */
+                        program: string;
+                    } | null;
                     /**
                      * @description Whether each transform needs the signature of a trusted publisher.
                      * @default false
@@ -6441,6 +6843,18 @@ export interface components {
                      * @default aes-256-gcm
                      */
                     encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                    /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
+                    placement?: {
+                        /**
+                         * @description Its arguments. Each value is a text, exactly as it is written.
+                         * @default {}
+                         */
+                        args: {
+                            [key: string]: string;
+                        };
+                        /** @description The id of a program of the realm. Its active image decides. */
+                        program: string;
+                    } | null;
                     /**
                      * @description Whether each transform needs the signature of a trusted publisher.
                      * @default false
@@ -6558,6 +6972,11 @@ export interface components {
             args?: unknown;
             /** @description The args, as bytes in base64. */
             args_base64?: string | null;
+            /**
+             * @description The capsules that the contract may open: paths, or ids of held capsules. With this field, even if
+             *     the list is empty, the contract may also write capsules.
+             */
+            capsules?: string[] | null;
             /** @description The method. */
             method: string;
             /** @description The program's id. */
@@ -7027,6 +7446,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -7063,6 +7484,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -7094,6 +7517,8 @@ export interface components {
             index?: number | null;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
                 /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
                 ticket: string;
                 /** @description The input for `action:kv.txn.v1`. */
@@ -8617,6 +9042,456 @@ export interface components {
             received: number;
         };
         /**
+         * ExplainInput
+         * @description A capsule.
+         */
+        QueryCapsuleExplainV1Input: {
+            /** @description Its path, or its UUID. */
+            path: string;
+        };
+        /**
+         * Explanation
+         * @description Where a capsule lies, and why.
+         */
+        QueryCapsuleExplainV1Output: {
+            /** @description The same image on the same facts, once more. Null if no program has decided. */
+            again: {
+                /** @description The answer, if there is one. */
+                decision: {
+                    /** @description No node with any of these labels. */
+                    avoid?: [
+                        string,
+                        string
+                    ][];
+                    /** @description If absent, the policy decides. */
+                    compression?: ("zstd" | "lz4" | "none") | null;
+                    /** @description If absent, the policy decides. If the policy encrypts, `none` has no effect. */
+                    encryption?: ("aes-256-gcm" | "chacha20-poly1305" | "none") | null;
+                    /** @description Only nodes with all of these labels, each as name and value. */
+                    require?: [
+                        string,
+                        string
+                    ][];
+                    /** @description Copies or shards. */
+                    scheme: {
+                        /** Format: uint8 */
+                        replicate: number;
+                    } | {
+                        /** @description Any `data` of the `data + parity` shards of a chunk give the chunk back. */
+                        erasure: {
+                            /**
+                             * Format: uint8
+                             * @description Shards that hold a part of the chunk.
+                             */
+                            data: number;
+                            /**
+                             * Format: uint8
+                             * @description Further shards. So many nodes may be lost.
+                             */
+                            parity: number;
+                        };
+                    };
+                    /** @description No two of the nodes have the same value of this label. */
+                    spread_by?: string | null;
+                } | null;
+                /** @description Otherwise, the reason. */
+                failure: string | null;
+                /** @description Whether the image gave the recorded answer. Null if the image could not run. */
+                is_same: boolean | null;
+            } | null;
+            /**
+             * Format: uint64
+             * @description The number of chunks that were looked for: those of the capsule, up to 4,096. Null if their list is lost.
+             */
+            chunks: number | null;
+            /** @description The run that decided. Null if no program has decided. */
+            decided: {
+                /** @description Its answer. Null if it gave none. */
+                decision: {
+                    /** @description No node with any of these labels. */
+                    avoid?: [
+                        string,
+                        string
+                    ][];
+                    /** @description If absent, the policy decides. */
+                    compression?: ("zstd" | "lz4" | "none") | null;
+                    /** @description If absent, the policy decides. If the policy encrypts, `none` has no effect. */
+                    encryption?: ("aes-256-gcm" | "chacha20-poly1305" | "none") | null;
+                    /** @description Only nodes with all of these labels, each as name and value. */
+                    require?: [
+                        string,
+                        string
+                    ][];
+                    /** @description Copies or shards. */
+                    scheme: {
+                        /** Format: uint8 */
+                        replicate: number;
+                    } | {
+                        /** @description Any `data` of the `data + parity` shards of a chunk give the chunk back. */
+                        erasure: {
+                            /**
+                             * Format: uint8
+                             * @description Shards that hold a part of the chunk.
+                             */
+                            data: number;
+                            /**
+                             * Format: uint8
+                             * @description Further shards. So many nodes may be lost.
+                             */
+                            parity: number;
+                        };
+                    };
+                    /** @description No two of the nodes have the same value of this label. */
+                    spread_by?: string | null;
+                } | null;
+                /** @description Its input. Null if the facts were too large for a record, or if the caller may not see them. */
+                facts: {
+                    /** @description The `args` of `placement` in the policy. */
+                    args: {
+                        [key: string]: string;
+                    };
+                    /** @description The capsule. */
+                    capsule: {
+                        /** @description The media type. */
+                        content_type: string;
+                        /** @description The metadata. */
+                        labels: {
+                            [key: string]: string;
+                        };
+                        /** @description The path. */
+                        path: string;
+                        /**
+                         * Format: uint32
+                         * @description Reads on all nodes in the last day.
+                         */
+                        reads_a_day: number;
+                        /**
+                         * Format: uint64
+                         * @description Bytes. At a put: the size that the sender gave, or else the size of the first bytes.
+                         */
+                        size: number;
+                    };
+                    /** @description The members that offer to keep chunks. */
+                    nodes: {
+                        /**
+                         * Format: uint64
+                         * @description Free space, in coarse steps. A member with 0 is full.
+                         */
+                        free_bytes: number;
+                        /**
+                         * Format: uint64
+                         * @description The id of the member.
+                         */
+                        id: number;
+                        /** @description Whether the member has been away for so long that it counts as gone. */
+                        is_absent: boolean;
+                        /** @description The labels of the member. */
+                        labels: {
+                            [key: string]: string;
+                        };
+                    }[];
+                } | null;
+                /** @description Its active image. Null if it had none. */
+                image: string | null;
+                /** @description The members for that answer. Null if the default holds. */
+                layout: {
+                    /** @description No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on. */
+                    members: number[];
+                    /** @description Absent if each of the members has whole copies. */
+                    stripe?: {
+                        /**
+                         * Format: uint8
+                         * @description Shards that hold a part of the chunk.
+                         */
+                        data: number;
+                        /**
+                         * Format: uint8
+                         * @description Further shards. So many nodes may be lost.
+                         */
+                        parity: number;
+                    } | null;
+                } | null;
+                /** @description The id of the program. */
+                program: string;
+                /** @description The reason why the default holds. */
+                warning: string | null;
+            } | null;
+            /** @description False while chunks are on their way to these members. */
+            is_settled: boolean;
+            /** @description The members that are to keep the chunks. */
+            layout: {
+                /** @description No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on. */
+                members: number[];
+                /** @description Absent if each of the members has whole copies. */
+                stripe?: {
+                    /**
+                     * Format: uint8
+                     * @description Shards that hold a part of the chunk.
+                     */
+                    data: number;
+                    /**
+                     * Format: uint8
+                     * @description Further shards. So many nodes may be lost.
+                     */
+                    parity: number;
+                } | null;
+            };
+            /** @description The members that have some of these chunks, or that do not answer. */
+            members: {
+                /** @description The number of chunks in each form, like `copy` or `shard 1 of 2+1`. Null if the member does not answer. */
+                forms: {
+                    [key: string]: number;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description The id of the member.
+                 */
+                member: number;
+            }[];
+            /** @description The active program on the facts of now. Null if the policy names no program. */
+            now: {
+                /** @description Its answer. Null if it gave none. */
+                decision: {
+                    /** @description No node with any of these labels. */
+                    avoid?: [
+                        string,
+                        string
+                    ][];
+                    /** @description If absent, the policy decides. */
+                    compression?: ("zstd" | "lz4" | "none") | null;
+                    /** @description If absent, the policy decides. If the policy encrypts, `none` has no effect. */
+                    encryption?: ("aes-256-gcm" | "chacha20-poly1305" | "none") | null;
+                    /** @description Only nodes with all of these labels, each as name and value. */
+                    require?: [
+                        string,
+                        string
+                    ][];
+                    /** @description Copies or shards. */
+                    scheme: {
+                        /** Format: uint8 */
+                        replicate: number;
+                    } | {
+                        /** @description Any `data` of the `data + parity` shards of a chunk give the chunk back. */
+                        erasure: {
+                            /**
+                             * Format: uint8
+                             * @description Shards that hold a part of the chunk.
+                             */
+                            data: number;
+                            /**
+                             * Format: uint8
+                             * @description Further shards. So many nodes may be lost.
+                             */
+                            parity: number;
+                        };
+                    };
+                    /** @description No two of the nodes have the same value of this label. */
+                    spread_by?: string | null;
+                } | null;
+                /** @description Its input. Null if the facts were too large for a record, or if the caller may not see them. */
+                facts: {
+                    /** @description The `args` of `placement` in the policy. */
+                    args: {
+                        [key: string]: string;
+                    };
+                    /** @description The capsule. */
+                    capsule: {
+                        /** @description The media type. */
+                        content_type: string;
+                        /** @description The metadata. */
+                        labels: {
+                            [key: string]: string;
+                        };
+                        /** @description The path. */
+                        path: string;
+                        /**
+                         * Format: uint32
+                         * @description Reads on all nodes in the last day.
+                         */
+                        reads_a_day: number;
+                        /**
+                         * Format: uint64
+                         * @description Bytes. At a put: the size that the sender gave, or else the size of the first bytes.
+                         */
+                        size: number;
+                    };
+                    /** @description The members that offer to keep chunks. */
+                    nodes: {
+                        /**
+                         * Format: uint64
+                         * @description Free space, in coarse steps. A member with 0 is full.
+                         */
+                        free_bytes: number;
+                        /**
+                         * Format: uint64
+                         * @description The id of the member.
+                         */
+                        id: number;
+                        /** @description Whether the member has been away for so long that it counts as gone. */
+                        is_absent: boolean;
+                        /** @description The labels of the member. */
+                        labels: {
+                            [key: string]: string;
+                        };
+                    }[];
+                } | null;
+                /** @description Its active image. Null if it had none. */
+                image: string | null;
+                /** @description The members for that answer. Null if the default holds. */
+                layout: {
+                    /** @description No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on. */
+                    members: number[];
+                    /** @description Absent if each of the members has whole copies. */
+                    stripe?: {
+                        /**
+                         * Format: uint8
+                         * @description Shards that hold a part of the chunk.
+                         */
+                        data: number;
+                        /**
+                         * Format: uint8
+                         * @description Further shards. So many nodes may be lost.
+                         */
+                        parity: number;
+                    } | null;
+                } | null;
+                /** @description The id of the program. */
+                program: string;
+                /** @description The reason why the default holds. */
+                warning: string | null;
+            } | null;
+            /** @description The path. */
+            path: string;
+        };
+        /** Nothing */
+        QueryCapsuleHealthV1Input: Record<string, never>;
+        /**
+         * CapsuleHealth
+         * @description The health of all capsules of the realm.
+         */
+        QueryCapsuleHealthV1Output: {
+            /** @description The capsules that are being repaired. */
+            being_repaired: {
+                /**
+                 * Format: uint64
+                 * @description Their number.
+                 */
+                count: number;
+                /** @description Up to 100 of their paths. A held capsule has the path of its first hold. */
+                paths: string[];
+            };
+            /**
+             * Format: uint64
+             * @description The sum of their sizes.
+             */
+            bytes: number;
+            /**
+             * Format: uint64
+             * @description The rate limit of the node that answers. Null for no limit.
+             */
+            bytes_per_second_max: number | null;
+            /**
+             * Format: uint64
+             * @description Capsules, held ones too. A capsule with several paths counts once.
+             */
+            capsules: number;
+            /** @description The capsules that are degraded. */
+            degraded: {
+                /**
+                 * Format: uint64
+                 * @description Their number.
+                 */
+                count: number;
+                /** @description Up to 100 of their paths. A held capsule has the path of its first hold. */
+                paths: string[];
+            };
+            /**
+             * Format: uint64
+             * @description Bytes of capsules that the running repairs and moves have done, summed over the members.
+             */
+            done_bytes: number;
+            /** @description Whether all capsules are whole, and nothing is left to check, decide, move or delete. */
+            is_settled: boolean;
+            /**
+             * Format: uint64
+             * @description Bytes that they have left.
+             */
+            left_bytes: number;
+            /** @description The capsules that are lost. */
+            lost: {
+                /**
+                 * Format: uint64
+                 * @description Their number.
+                 */
+                count: number;
+                /** @description Up to 100 of their paths. A held capsule has the path of its first hold. */
+                paths: string[];
+            };
+            /** @description The members, in the order of their numbers. */
+            members: {
+                /**
+                 * Format: uint64
+                 * @description Bytes of capsules that the member has yet to obtain or to read back.
+                 */
+                left_bytes: number;
+                /**
+                 * Format: uint64
+                 * @description The number of the member.
+                 */
+                member: number;
+                /** @description The reason why the member does not answer, or does not get on. */
+                obstacle: string | null;
+                /** @description Whether the member takes part. */
+                state: "answers" | "silent" | "gone" | "leaving";
+            }[];
+            /**
+             * Format: uint64
+             * @description Capsules on their way to another layout.
+             */
+            moving: number;
+            /**
+             * Format: uint64
+             * @description The time that the slowest member needs for them. Null if that time is unknown, or if no byte is left.
+             */
+            seconds_left: number | null;
+            /** @description The worst state of any capsule. */
+            state: "whole" | "being-repaired" | "degraded" | "lost";
+            /**
+             * Format: uint64
+             * @description Copies and shards that members have yet to delete.
+             */
+            surplus: number;
+            /**
+             * Format: uint64
+             * @description Capsules whose parts a member has yet to look for.
+             */
+            to_check: number;
+            /**
+             * Format: uint64
+             * @description Capsules for which the leader has yet to decide.
+             */
+            to_decide: number;
+            /**
+             * Format: uint64
+             * @description Capsules that move if the answer of their placement program stays the same.
+             */
+            waiting: number;
+            /** @description The most frequent warnings of placement programs. */
+            warnings: {
+                /**
+                 * Format: uint64
+                 * @description The capsules with this warning.
+                 */
+                count: number;
+                /** @description The path of one of them. */
+                path: string;
+                /** @description The id of the program. */
+                program: string;
+                /** @description The reason why its answer does not hold. */
+                warning: string;
+            }[];
+        };
+        /**
          * ListInput
          * @description A page of capsules.
          */
@@ -8823,27 +9698,63 @@ export interface components {
                     damaged: number;
                     /**
                      * Format: uint64
+                     * @description Capsules that lack copies or shards because members are gone, and that no repair makes whole.
+                     * @default 0
+                     */
+                    degraded: number;
+                    /**
+                     * Format: uint64
                      * @description Free bytes of the disk. Null if the system does not say.
                      */
                     free_bytes: number | null;
                     /** @description Whether the disk is too full for new chunks. */
                     full: boolean;
-                    /** @description Whether this node keeps a copy of all chunks. */
+                    /** @description Whether this node is a keeper: it has a copy of each capsule that no placement program has placed. */
                     keeps: boolean;
                     /**
                      * Format: uint64
                      * @description The number of realm keys that this node has.
                      */
                     keys: number;
+                    /**
+                     * Format: uint64
+                     * @description Bytes of capsules that this node has yet to obtain or to read back.
+                     * @default 0
+                     */
+                    left_bytes: number;
+                    /**
+                     * Format: uint64
+                     * @description Capsules that cannot be read because members are gone.
+                     * @default 0
+                     */
+                    lost: number;
+                    /**
+                     * Format: uint64
+                     * @description Capsules on their way to another layout.
+                     * @default 0
+                     */
+                    moving: number;
                     /** @description Whether the realm has keys that no member can open. `althing keys import` brings them back. */
                     needs_import: boolean;
                     /** @description Whether a former member has the newest realm key. `althing keys rotate` makes another one. */
                     needs_rotation: boolean;
                     /**
                      * Format: uint64
-                     * @description Paths in the realm that hold a capsule.
+                     * @description Paths in the realm that hold a capsule. In a mount, each capsule counts once.
                      */
                     paths: number;
+                    /**
+                     * Format: uint64
+                     * @description Capsules of which a placement program has given this node copies or shards.
+                     * @default 0
+                     */
+                    placed: number;
+                    /**
+                     * Format: uint64
+                     * @description Copies and shards that this node has yet to delete.
+                     * @default 0
+                     */
+                    surplus: number;
                     /**
                      * Format: uint64
                      * @description Capsules whose chunks this node has yet to look for, and to fetch. At 0, its copy is complete.
@@ -11759,6 +12670,124 @@ export interface components {
             }[];
         };
         /**
+         * TestInput
+         * @description An image, and a page of capsules.
+         */
+        QueryPlacementTestV1Input: {
+            /** @description The `next` of the page before. */
+            after?: string | null;
+            /** @description The arguments. Default: those in the policy of each capsule. */
+            args?: {
+                [key: string]: string;
+            } | null;
+            /** @description BLAKE3 of a placement program that was uploaded to this node. */
+            image: string;
+            /**
+             * Format: uint
+             * @description Most capsules to return, up to 1,000. Default: 100.
+             */
+            limit?: number | null;
+            /**
+             * @description Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
+             * @default
+             */
+            prefix: string;
+        };
+        /**
+         * Forecasts
+         * @description The decisions for a page of capsules.
+         */
+        QueryPlacementTestV1Output: {
+            /** @description The capsules, in the order of their paths. */
+            capsules: {
+                /** @description The layout that a put would get, with each member that can stay. */
+                after: {
+                    /** @description No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on. */
+                    members: number[];
+                    /** @description Absent if each of the members has whole copies. */
+                    stripe?: {
+                        /**
+                         * Format: uint8
+                         * @description Shards that hold a part of the chunk.
+                         */
+                        data: number;
+                        /**
+                         * Format: uint8
+                         * @description Further shards. So many nodes may be lost.
+                         */
+                        parity: number;
+                    } | null;
+                };
+                /** @description The layout in force. */
+                before: {
+                    /** @description No member stands here twice. With a stripe, the first member has the first shard of each chunk, and so on. */
+                    members: number[];
+                    /** @description Absent if each of the members has whole copies. */
+                    stripe?: {
+                        /**
+                         * Format: uint8
+                         * @description Shards that hold a part of the chunk.
+                         */
+                        data: number;
+                        /**
+                         * Format: uint8
+                         * @description Further shards. So many nodes may be lost.
+                         */
+                        parity: number;
+                    } | null;
+                };
+                /** @description The answer of the program. Null if it gave none. */
+                decision: {
+                    /** @description No node with any of these labels. */
+                    avoid?: [
+                        string,
+                        string
+                    ][];
+                    /** @description If absent, the policy decides. */
+                    compression?: ("zstd" | "lz4" | "none") | null;
+                    /** @description If absent, the policy decides. If the policy encrypts, `none` has no effect. */
+                    encryption?: ("aes-256-gcm" | "chacha20-poly1305" | "none") | null;
+                    /** @description Only nodes with all of these labels, each as name and value. */
+                    require?: [
+                        string,
+                        string
+                    ][];
+                    /** @description Copies or shards. */
+                    scheme: {
+                        /** Format: uint8 */
+                        replicate: number;
+                    } | {
+                        /** @description Any `data` of the `data + parity` shards of a chunk give the chunk back. */
+                        erasure: {
+                            /**
+                             * Format: uint8
+                             * @description Shards that hold a part of the chunk.
+                             */
+                            data: number;
+                            /**
+                             * Format: uint8
+                             * @description Further shards. So many nodes may be lost.
+                             */
+                            parity: number;
+                        };
+                    };
+                    /** @description No two of the nodes have the same value of this label. */
+                    spread_by?: string | null;
+                } | null;
+                /** @description The path. */
+                path: string;
+                /**
+                 * Format: uint64
+                 * @description Bytes of the original.
+                 */
+                size: number;
+                /** @description The reason why the default would hold. */
+                warning: string | null;
+            }[];
+            /** @description If there is another page, its `after`. */
+            next?: string | null;
+        };
+        /**
          * GetInput
          * @description A place in the tree.
          */
@@ -11788,6 +12817,18 @@ export interface components {
                  * @default aes-256-gcm
                  */
                 encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
+                placement?: {
+                    /**
+                     * @description Its arguments. Each value is a text, exactly as it is written.
+                     * @default {}
+                     */
+                    args: {
+                        [key: string]: string;
+                    };
+                    /** @description The id of a program of the realm. Its active image decides. */
+                    program: string;
+                } | null;
                 /**
                  * @description Whether each transform needs the signature of a trusted publisher.
                  * @default false
@@ -11878,6 +12919,18 @@ export interface components {
                      * @default aes-256-gcm
                      */
                     encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                    /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
+                    placement?: {
+                        /**
+                         * @description Its arguments. Each value is a text, exactly as it is written.
+                         * @default {}
+                         */
+                        args: {
+                            [key: string]: string;
+                        };
+                        /** @description The id of a program of the realm. Its active image decides. */
+                        program: string;
+                    } | null;
                     /**
                      * @description Whether each transform needs the signature of a trusted publisher.
                      * @default false
@@ -11967,7 +13020,7 @@ export interface components {
              * @description Index of the last entry that this read saw.
              */
             index: number;
-            /** @description `contract`, or `actor`. */
+            /** @description `contract`, `actor` or `placement`. */
             kind: string;
             /** @description The program's id. */
             program: string;
@@ -12006,7 +13059,7 @@ export interface components {
                     fuel_max: number;
                     /** @description BLAKE3 of the component. */
                     image: string;
-                    /** @description `contract`, or `actor`. */
+                    /** @description `contract`, `actor` or `placement`. */
                     kind: string;
                     /**
                      * Format: uint64
@@ -12039,6 +13092,16 @@ export interface components {
                     /** @description Whether the program's keys are being deleted. If so, the program cannot be enabled again. */
                     removing: boolean;
                 } | null;
+                /**
+                 * Format: uint64
+                 * @description Bytes of their content. A capsule that is held several times counts once. Absent if there are none.
+                 */
+                held_bytes?: number;
+                /**
+                 * Format: uint64
+                 * @description Number of the capsules that the program holds. Absent if there are none.
+                 */
+                held_capsules?: number;
                 /** @description Public key of the program's owner, who may manage it. */
                 owner: string;
                 /** @description The program's id. */
@@ -12070,7 +13133,7 @@ export interface components {
                     fuel_max: number;
                     /** @description BLAKE3 of the component. */
                     image: string;
-                    /** @description `contract`, or `actor`. */
+                    /** @description `contract`, `actor` or `placement`. */
                     kind: string;
                     /**
                      * Format: uint64
@@ -12111,7 +13174,7 @@ export interface components {
                     fuel_max: number;
                     /** @description BLAKE3 of the component. */
                     image: string;
-                    /** @description `contract`, or `actor`. */
+                    /** @description `contract`, `actor` or `placement`. */
                     kind: string;
                     /**
                      * Format: uint64
@@ -12251,7 +13314,7 @@ export interface components {
                 fuel_max: number;
                 /** @description BLAKE3 of the component. */
                 image: string;
-                /** @description `contract`, or `actor`. */
+                /** @description `contract`, `actor` or `placement`. */
                 kind: string;
                 /**
                  * Format: uint64
@@ -12284,6 +13347,16 @@ export interface components {
                 /** @description Whether the program's keys are being deleted. If so, the program cannot be enabled again. */
                 removing: boolean;
             } | null;
+            /**
+             * Format: uint64
+             * @description Bytes of their content. A capsule that is held several times counts once. Absent if there are none.
+             */
+            held_bytes?: number;
+            /**
+             * Format: uint64
+             * @description Number of the capsules that the program holds. Absent if there are none.
+             */
+            held_capsules?: number;
             /**
              * Format: uint64
              * @description Number of the program's keys. Present if the input asked for it.
@@ -12325,7 +13398,7 @@ export interface components {
                 fuel_max: number;
                 /** @description BLAKE3 of the component. */
                 image: string;
-                /** @description `contract`, or `actor`. */
+                /** @description `contract`, `actor` or `placement`. */
                 kind: string;
                 /**
                  * Format: uint64
@@ -12366,7 +13439,7 @@ export interface components {
                 fuel_max: number;
                 /** @description BLAKE3 of the component. */
                 image: string;
-                /** @description `contract`, or `actor`. */
+                /** @description `contract`, `actor` or `placement`. */
                 kind: string;
                 /**
                  * Format: uint64
@@ -12714,6 +13787,8 @@ export interface components {
             voters: number;
             /** @description What this node waits for before it can do all its work. Null if it waits for nothing. */
             waits_for: string | null;
+            /** @description Of an observer that was meant to run entries: why it no longer does. */
+            went_light?: string | null;
         };
         /**
          * Nothing

@@ -5,9 +5,9 @@ use crate::{
         actor, alarm, board, build, capsule, command, completions, credentials, deploy, describe,
         entry, explain, extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv,
         leases, leave, lifecycle, lock, log, members, models, mqtt, new, observe, ocr, ops, outbox,
-        packages, page, plugins, policy, program, programs, readings, receipts, repair, role,
-        semantics, sidecar, sign, snapshot, spokes, status, test, token, transform, trust, up,
-        worker,
+        packages, page, placement, plugins, policy, program, programs, readings, receipts, repair,
+        role, semantics, sidecar, sign, snapshot, spokes, status, test, token, transform, trust,
+        up, worker, zfs,
     },
     context::{Context, Globals},
     exit::{self, Outcome, Stop},
@@ -55,8 +55,11 @@ enum Command {
     Kv(kv::Command),
     #[command(subcommand)]
     Capsule(capsule::Command),
+    Zfs(zfs::Args),
     #[command(subcommand)]
     Policy(policy::Command),
+    #[command(subcommand)]
+    Placement(placement::Command),
     #[command(subcommand)]
     Trust(trust::Command),
     #[command(subcommand)]
@@ -176,6 +179,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Kv(command) => kv::run(&context, command).await,
         Command::Capsule(command) => capsule::run(&context, command).await,
         Command::Policy(command) => policy::run(&context, command).await,
+        Command::Placement(command) => placement::run(&context, command).await,
         Command::Trust(command) => trust::run(&context, command).await,
         Command::Entry(command) => entry::run(&context, command).await,
         Command::Sidecar(command) => sidecar::run(&context, command).await,
@@ -187,6 +191,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Leases(args) => leases::run(&context, args).await,
         Command::Ocr(args) => ocr::run(&context, args).await,
         Command::Models(command) => models::run(&context, command).await,
+        Command::Zfs(args) => zfs::run(&context, args).await,
         Command::Alarm(command) => alarm::run(&context, command).await,
         Command::Readings(command) => readings::run(&context, command).await,
         Command::Plugins(args) => plugins::run(&context, args).await,

@@ -342,8 +342,9 @@ impl Remote {
     pub(crate) async fn change(&self, operation: &str, mut input: Value) -> Result<Option<u64>> {
         input["sign"] = self.signs().into();
         let Concluded { index, unsigned } = self.ask(operation, input).await?;
-        let Some(Unsigned { txn, ticket }) = unsigned else { return Ok(index) };
-        let done = match self.ask::<TxnOutput>("action:kv.txn.v1", txn).await {
+        let Some(Unsigned { txn, action, ticket }) = unsigned else { return Ok(index) };
+        let action = action.as_deref().unwrap_or("action:kv.txn.v1");
+        let done = match self.ask::<TxnOutput>(action, txn).await {
             // The entry may be committed yet, so the node must go on holding the chunks.
             Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Internal) => {
                 return Err(error);

@@ -33,6 +33,8 @@ impl Shelf {
     pub(crate) const EXTENSIONS: Self =
         Self { kind: "extension", names: &EXTENSIONS, open: open_extension };
     pub(crate) const TASKS: Self = Self { kind: "task", names: &TASKS, open: open_task };
+    pub(crate) const PLACEMENT: Self =
+        Self { kind: "placement program", names: &["placement"], open: open_program };
 }
 
 /// A shipped package.
@@ -78,8 +80,12 @@ fn packages_in(sources: &'static Dir<'static>) -> Result<Vec<Shipped>> {
 /// # Errors
 /// Those of the file system.
 pub(crate) fn open(package: &Shipped, dir: &Path) -> Result<Project> {
+    open_program(package.name, dir)
+}
+
+fn open_program(name: &str, dir: &Path) -> Result<Project> {
     lay_out(&SOURCES, "guests", &SKIPPED, dir)?;
-    Project::open(&dir.join("guests").join(package.name))
+    Project::open(&dir.join("guests").join(name))
 }
 
 /// As [`open`], for the shipped extension `name`.
@@ -144,7 +150,7 @@ mod tests {
             assert_eq!(project.name(), package.name);
             assert_eq!(project.manifest().package, package.manifest);
         }
-        for Shelf { names, open, .. } in [Shelf::EXTENSIONS, Shelf::TASKS] {
+        for Shelf { names, open, .. } in [Shelf::EXTENSIONS, Shelf::TASKS, Shelf::PLACEMENT] {
             for name in names {
                 assert_eq!(open(name, dir.path()).unwrap().name(), *name);
             }

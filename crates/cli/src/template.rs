@@ -30,6 +30,7 @@ pub(crate) enum Kind {
     Extension,
     Task,
     Driver,
+    Placement,
 }
 
 impl Kind {
@@ -42,6 +43,7 @@ impl Kind {
             Self::Extension => "extension",
             Self::Task => "task",
             Self::Driver => "driver",
+            Self::Placement => "placement",
         }
     }
 
@@ -54,6 +56,7 @@ impl Kind {
             Self::Extension => "wordcount",
             Self::Task => "sieve",
             Self::Driver => "frostwatch",
+            Self::Placement => "stowage",
         }
     }
 
@@ -246,6 +249,7 @@ mod tests {
             ),
             (Kind::Task, &[Language::Rust], ["src/lib.rs", "vendor/sdk/rust/wit/task/world.wit"]),
             (Kind::Driver, &Language::ALL[..], ["permission.toml", "vendor/wit/driver/world.wit"]),
+            (Kind::Placement, &[Language::Rust], ["src/lib.rs", "vendor/wit/placement/world.wit"]),
         ] {
             for language in languages {
                 check(kind, *language, own);

@@ -42,6 +42,7 @@ pages! {
     cluster: "docs/cluster.md",
     board_commands: "docs/commands.md",
     configuration: "docs/configuration.md",
+    contract_files: "docs/contract-files.md",
     credentials: "docs/credentials.md",
     entries: "docs/entries.md",
     extensions: "docs/extensions.md",
@@ -57,12 +58,14 @@ pages! {
     ocr: "docs/ocr.md",
     outbox: "docs/outbox.md",
     page: "docs/page.md",
+    placement: "docs/placement.md",
     policies: "docs/policies.md",
     programs: "docs/programs.md",
     prometheus: "docs/prometheus.md",
     readings: "docs/readings.md",
     receipts: "docs/receipts.md",
     remote: "docs/remote.md",
+    repair: "docs/repair.md",
     s3: "docs/s3.md",
     schedules: "docs/schedules.md",
     spokes: "docs/spokes.md",
@@ -74,6 +77,7 @@ pages! {
     writing_extensions: "docs/writing-extensions.md",
     writing_plugins: "docs/writing-plugins.md",
     writing_programs: "docs/writing-programs.md",
+    zfs: "docs/zfs.md",
 }
 
 #[test]

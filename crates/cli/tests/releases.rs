@@ -80,6 +80,23 @@ fn released_data_opens_whole() {
 }
 
 #[test]
+fn packages_for_a_later_semantics_do_not_keep_a_released_realm_from_starting() {
+    let user = User::new();
+    unpack("data.tar.gz", &user);
+    let packages = user.path("packages");
+    fs::create_dir(&packages).unwrap();
+    for guest in ["placement", "relay", "wc"] {
+        let (component, manifest) = common::package(guest);
+        fs::copy(component, packages.join(format!("{guest}.wasm"))).unwrap();
+        fs::copy(manifest, packages.join(format!("{guest}.toml"))).unwrap();
+    }
+    let (_node, said) = user.up_with(&["--packages", packages.to_str().unwrap()]);
+    assert_eq!(said["packages"], serde_json::json!(["relay"]));
+    let (_, _, refusal) = user.fails(&["zfs", "list", "--yes"]);
+    assert!(refusal.contains("althing semantics 2"), "{refusal}");
+}
+
+#[test]
 fn a_released_realm_takes_capsules_and_extensions_after_the_grants_that_up_prints() {
     let user = User::new();
     unpack("data.tar.gz", &user);

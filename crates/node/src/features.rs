@@ -3,7 +3,7 @@
 use crate::config::Settings;
 use crate::{job_types, plugins, spokes};
 use althing_alarms::Alarms;
-use althing_capsules::Capsules;
+use althing_capsules::{Capsules, Supplier};
 use althing_drivers::Drivers;
 use althing_extensions::Extensions;
 use althing_neighbours::Neighbours;
@@ -18,6 +18,7 @@ use std::sync::Arc;
 #[derive(Clone)]
 pub(crate) struct Features {
     pub(crate) capsules: Arc<Capsules>,
+    pub(crate) supplier: Arc<Supplier>,
     pub(crate) extensions: Arc<Extensions>,
     /// The plugins of this machine, if it has a board.
     pub(crate) drivers: Option<Arc<Drivers>>,
@@ -33,10 +34,11 @@ impl Features {
         settings: &Settings,
         realm: &Arc<Realm>,
         secret: SecretKey,
-        observes: bool,
+        supplier: Arc<Supplier>,
     ) -> Result<Self> {
         let capsules = Capsules::start(realm, secret.clone(), settings.for_capsules(dir)?)?;
-        let drivers = match observes {
+        supplier.attach(&capsules);
+        let drivers = match realm.observes() {
             true => None,
             false => {
                 // A client that asks now finds this node among the members as it is.
@@ -49,7 +51,7 @@ impl Features {
         let neighbours = Neighbours::start(realm, &capsules, secret.clone());
         let alarms =
             Alarms::start(Arc::clone(realm), secret, Arc::<Neighbours>::clone(&neighbours));
-        Ok(Self { capsules, extensions, drivers, spokes, neighbours, alarms })
+        Ok(Self { capsules, supplier, extensions, drivers, spokes, neighbours, alarms })
     }
 
     pub(crate) fn operations(&self, realm: &Arc<Realm>) -> Vec<Operation> {

@@ -13,6 +13,7 @@ use crate::server::{
     waiting::{self, Room},
 };
 use crate::worker::{self, Working};
+use althing_capsules::{Outside, Supplier};
 use althing_client::Keystore;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
@@ -86,8 +87,11 @@ impl Node {
         if let Some(observer) = &observer {
             observer.guide(&opening);
         }
+        let outside = observer.clone().map(|observer| observer as Arc<dyn Outside>);
+        let supplier =
+            Supplier::open(&opening, secret.clone(), &settings.for_capsules(&dir)?, outside);
         let realm = open_realm(opening, &listener, &callers, &dir).await?;
-        let features = Features::start(&dir, &settings, &realm, secret, observer.is_some()).await?;
+        let features = Features::start(&dir, &settings, &realm, secret, supplier).await?;
         let observing = observer.as_ref().map(|observer| observer.start(&realm));
         let host = Host::new(realm, callers, settings, features, (key, reach), observer)?;
         write_address(&dir, address)?;

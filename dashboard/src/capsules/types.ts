@@ -43,6 +43,7 @@ export interface Policy {
   encryption: string;
   dedupe: boolean;
   require_signature: boolean;
+  placement?: { program: string; args: Record<string, string> };
 }
 
 export interface Transform {
@@ -68,6 +69,8 @@ export interface Report {
   paths: number;
   bytes: number;
   keeps: boolean;
+  /** Capsules of which a placement program has given this member copies or shards. */
+  placed: number;
   to_fill: number;
   to_measure: number;
   damaged: number;

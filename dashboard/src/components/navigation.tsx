@@ -4,7 +4,14 @@ import { house } from "../live.ts";
 import { type Route, to } from "../route.ts";
 import { plain } from "../words.ts";
 
-export const OF_CAPSULES: Route["page"][] = ["folder", "capsule", "policies", "store"];
+export const OF_CAPSULES: Route["page"][] = [
+  "folder",
+  "capsule",
+  "policies",
+  "store",
+  "datasets",
+  "dataset",
+];
 export const OF_JOBS: Route["page"][] = ["jobs", "job", "job-group"];
 export const OF_RECEIPTS: Route["page"][] = ["receipts", "receipt"];
 

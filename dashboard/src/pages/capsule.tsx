@@ -7,6 +7,7 @@ import type { Capsule, Rule, Stat } from "../capsules/types.ts";
 import { Attached } from "../components/capsules/attached.tsx";
 import { Changes } from "../components/capsules/changes.tsx";
 import { Frame, Paths } from "../components/capsules/frame.tsx";
+import { Place } from "../components/capsules/place.tsx";
 import { PolicyWords } from "../components/capsules/policy.tsx";
 import { Side } from "../components/capsules/preview.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -36,6 +37,7 @@ export function CapsulePage({ path }: { path: string }) {
           <Sides key={stat.capsule.revision} capsule={stat.capsule} rule={rule} />
           <h2>Facts</h2>
           <Facts {...stat} />
+          <Place path={path} />
           <Attached path={path} />
           <h2>{rule.prefix === "" ? "Default policy" : `Policy of ${plain(rule.prefix)}`}</h2>
           <PolicyWords policy={rule.policy} />

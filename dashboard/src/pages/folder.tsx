@@ -25,7 +25,8 @@ export function FolderPage({ folder, after }: Props) {
       {folder === "/" && (
         <p class="lead">
           The files of this house. <a href={to.policies}>Policies</a> say how they are kept and
-          changed. <a href={to.store}>The store</a> shows which machines have copies.
+          changed. <a href={to.store}>The store</a> shows whether they are whole.{" "}
+          <a href={to.datasets}>Datasets</a> are folders with snapshots.
         </p>
       )}
       <AddFiles folder={folder} />

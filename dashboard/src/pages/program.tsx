@@ -10,7 +10,7 @@ import { Title } from "../components/title.tsx";
 import { to } from "../route.ts";
 import { isRefused, useSender } from "../send.ts";
 import type { Actor, Program } from "../types.ts";
-import { plain } from "../words.ts";
+import { count, plain, size } from "../words.ts";
 import { ActorList, stateOf } from "./programs.tsx";
 
 export function ProgramPage({ id }: { id: string }) {
@@ -27,9 +27,20 @@ export function ProgramPage({ id }: { id: string }) {
         <>
           <p class="lead">{plain((value.active ?? value.staged)?.description ?? "")}</p>
           <p class="soft">It {stateOf(value)}.</p>
+          {value.held_capsules !== undefined && (
+            <p class="soft">
+              It holds {count(value.held_capsules, "capsule")}, {size(value.held_bytes ?? 0)} in
+              all.
+            </p>
+          )}
         </>
       )}
       {kind === "contract" && <UseContract program={id} />}
+      {kind === "placement" && (
+        <p>
+          It decides where capsules lie, if their <a href={to.policies}>policy</a> names it.
+        </p>
+      )}
       {value === null && isDenied(error) && (
         // Who may not see programs may still be allowed to use this one.
         <details>

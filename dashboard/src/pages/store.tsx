@@ -1,12 +1,13 @@
 import type { ComponentChildren } from "preact";
-import { copyOf, summaryOf } from "../capsules/store.ts";
+import { summaryOf } from "../capsules/health.ts";
+import { copyOf } from "../capsules/store.ts";
 import type { Answers, Checked, Collected, Report } from "../capsules/types.ts";
-import { useCell } from "../cell.ts";
 import { Frame, Paths } from "../components/capsules/frame.tsx";
-import { useStore } from "../components/capsules/store-line.tsx";
+import { HealthCard } from "../components/capsules/health.tsx";
+import { Name } from "../components/capsules/member.tsx";
+import { useHealth, useStore } from "../components/capsules/store-line.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
-import { house } from "../live.ts";
 import { Unanswered, useSender } from "../send.ts";
 import { count, plain, size } from "../words.ts";
 
@@ -15,18 +16,22 @@ const ASK_EVERY_MS = 3_000;
 
 export function StorePage() {
   const { value, error } = useStore(ASK_EVERY_MS);
+  const health = useHealth(ASK_EVERY_MS);
   return (
     <Frame title="The store">
-      <Problem error={error} />
+      <Problem error={error ?? health.error} />
+      {health.value && (
+        <p class="lead">{summaryOf(health.value) ?? "There are no capsules yet."}</p>
+      )}
+      {health.value && health.value.capsules > 0 && <HealthCard health={health.value} />}
       {value && (
         <>
-          <p class="lead">{summaryOf(value) ?? "No machine reports a capsule."}</p>
           <h2>Machines</h2>
           <table>
             <thead>
               <tr>
                 <th scope="col">Machine</th>
-                <th scope="col">Copy</th>
+                <th scope="col">State</th>
                 <th scope="col">Free disk</th>
               </tr>
             </thead>
@@ -40,7 +45,7 @@ export function StorePage() {
       )}
       <h2>Care</h2>
       <Care operation="action:capsule.verify.v1" label="Verify the copies" tell={checked}>
-        Each machine reads its copy, and replaces damaged chunks from another machine.
+        Each machine reads its copies and shards, and rebuilds damaged ones from other machines.
       </Care>
       <Care operation="action:capsule.gc.v1" label="Free unused space" tell={collected}>
         Each machine deletes the chunks that no capsule and no saved snapshot needs.
@@ -49,22 +54,17 @@ export function StorePage() {
   );
 }
 
-function Name({ member }: { member: number }) {
-  const machine = useCell(house)?.machines.find(({ id }) => id === member);
-  return <>{plain(machine?.name ?? `Machine ${member}`)}</>;
-}
-
 function Member({ member, answer, error }: Answers<Report>["members"][number]) {
-  const [state, words] = answer ? copyOf(answer) : ["away", plain(error ?? "")];
+  const [state, words] = answer ? copyOf(answer) : ["away", "does not answer"];
   const free = answer?.free_bytes ?? null;
   return (
     <tr>
       <th scope="row" class={`dot ${state}`}>
         <Name member={member} />
       </th>
-      <td>
+      <td title={plain(error ?? "")}>
         {words}
-        {answer?.keeps && <Backlog left={answer.to_fill} all={answer.paths} work="to copy" />}
+        {answer && <Backlog left={answer.to_fill} all={answer.paths} work="to copy" />}
         {answer && (
           <Backlog left={answer.to_measure} all={answer.paths} work="to measure after transforms" />
         )}

@@ -301,7 +301,7 @@ fn is_of(info: &Image, package: &Package) -> bool {
     info.image == package.hash.to_string() && info.manifest == package.manifest
 }
 
-async fn upload(context: &Context, remote: &Remote, package: &Package) -> Result<()> {
+pub(super) async fn upload(context: &Context, remote: &Remote, package: &Package) -> Result<()> {
     let bar = if context.out.json() {
         ProgressBar::hidden()
     } else {

@@ -60,6 +60,11 @@ fn in_file(file: &Path) -> Result<(String, Option<Value>)> {
 fn shown(name: &str, program: &str, kind: &str, description: Option<Value>) -> String {
     let description = match &description {
         Some(description) if !description.is_null() => description,
+        _ if kind == "placement" => {
+            return format!(
+                "{name}: is a placement program, and has no calls; a policy names it with `placement`"
+            );
+        }
         _ if kind == "actor" => {
             return format!("{name}: does not describe its messages and states");
         }

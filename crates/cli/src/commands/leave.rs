@@ -1,6 +1,6 @@
 //! `althing leave` and `transfer-leader`: what a node does about its own place.
 
-use super::{capsule::check_may_depart, confirm, members::consequence};
+use super::{capsule::hand_over, confirm, members::consequence};
 use crate::{answer::Answer, context::Context, exit::Outcome, output::fields};
 use althing_node::outputs::{admin::Status, members::Transferred, node::Left};
 use serde_json::{Map, json};
@@ -8,8 +8,11 @@ use serde_json::{Map, json};
 /// End this node's membership in its realm
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The node stops, and its data directory is of no more use. The machine can come back as a new member:
-it needs a new invitation and an empty data directory. If a machine is lost, run
+First the other members take over the capsules that this node keeps. If a capsule would be lost
+without this node, the node does not leave.
+
+Then the node stops, and its data directory is of no more use. The machine can come back as a new
+member: it needs a new invitation and an empty data directory. If a machine is lost, run
 `althing remove MEMBER` on another one.
 
 The machine still knows the realm keys. If the realm has capsules, run `althing keys rotate` on a
@@ -61,14 +64,14 @@ pub(crate) async fn leave(context: &Context, args: Leave) -> Outcome {
         });
     }
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
-    if voters > 0 {
-        check_may_depart(&remote, id).await?;
-    }
     if voters > 0 && !args.yes {
         let realm = &status.name;
         let question =
             format!("Leave realm {realm} as member {id}, {role}, for good? Then {then}.");
         confirm(&question, "--yes")?;
+    }
+    if voters > 0 {
+        hand_over(context, &remote, None).await?;
     }
     let Left { index } = remote.ask("action:node.leave.v1", json!({})).await?;
     let document = json!({ "member": id, "index": index });

@@ -1,8 +1,7 @@
 //! `althing members`, `promote`, `demote`, and `remove` of a member.
 
 use super::{
-    capsule::check_may_depart, confirm, grant, keys::rotate_after_removal, lifecycle::Remove,
-    names::Names,
+    capsule::hand_over, confirm, grant, keys::rotate_after_removal, lifecycle::Remove, names::Names,
 };
 use crate::{
     answer::Answer,
@@ -197,11 +196,12 @@ pub(super) async fn remove(context: &Context, id: u64, args: &Remove) -> Outcome
         });
     }
     // The last voter is refused by the realm, which says what to do: nobody need be asked.
-    if voters > 0 {
-        check_may_depart(&remote, id).await?;
-    }
+
     if voters > 0 && !args.yes {
         confirm(&format!("Remove {}? Then {}.", named(member), consequence(voters)), "--yes")?;
+    }
+    if voters > 0 {
+        hand_over(context, &remote, Some(id)).await?;
     }
     end_membership(context, &remote, member, args.grants).await
 }

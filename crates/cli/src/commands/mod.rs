@@ -41,6 +41,7 @@ pub(crate) mod ops;
 pub(crate) mod outbox;
 pub(crate) mod packages;
 pub(crate) mod page;
+pub(crate) mod placement;
 pub(crate) mod plugins;
 pub(crate) mod policy;
 mod prepare;
@@ -64,6 +65,7 @@ pub(crate) mod transform;
 pub(crate) mod trust;
 pub(crate) mod up;
 pub(crate) mod worker;
+pub(crate) mod zfs;
 
 use crate::exit::{Outcome, Stop};
 use althing_protocol::Error;

@@ -20,6 +20,7 @@ pub(crate) enum Command {
     Extension(Extension),
     Task(Task),
     Driver(Driver),
+    Placement(Placement),
 }
 
 /// Make a contract that builds at once, with tests and a README
@@ -119,6 +120,26 @@ pub(crate) struct Driver {
     project: Project,
 }
 
+/// Make a placement program, which says where capsules lie, with tests and a README
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The new program gives small capsules 3 copies, and large ones 2+1 shards. To build the project, you
+need `althing` and a toolchain for Rust.
+
+Examples:
+  althing new placement stowage
+  althing new placement stowage --dir programs/stowage")]
+pub(crate) struct Placement {
+    /// Name of the project and id of the program: a-z 0-9 - _, a letter first
+    name: String,
+    /// Language of the project; only Rust has an SDK for placement programs
+    #[arg(long = "lang", value_name = "LANGUAGE", default_value = "rust")]
+    language: Language,
+    /// Directory of the project; must be new or empty [default: NAME]
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+}
+
 #[derive(Debug, clap::Args)]
 struct Project {
     /// Name of the project and id of the program: 1 to 64 characters of a-z 0-9 - _, a letter first
@@ -140,6 +161,9 @@ pub(crate) fn run(context: &Context, command: Command) -> Outcome {
         Command::Extension(args) => extension(context, args),
         Command::Task(Task { name, language, dir }) => {
             make(context, Kind::Task, Project { name, language, dir })
+        }
+        Command::Placement(Placement { name, language, dir }) => {
+            make(context, Kind::Placement, Project { name, language, dir })
         }
     }
 }
@@ -176,6 +200,7 @@ fn next(kind: Kind, name: &ProgramId, language: Language, dir: &Path) -> String 
         Kind::Extension => ("an extension", built("extension install")),
         Kind::Task => ("a task", "althing job install .".into()),
         Kind::Driver => ("a driver", "althing build".into()),
+        Kind::Placement => ("a placement program", built("deploy")),
     };
     let dir = dir.display();
     format!(

@@ -126,7 +126,14 @@ async fn install(context: &Context, remote: &Remote, args: Install) -> Outcome {
             left.push(name);
             continue;
         }
-        installed.push(bring(context, remote, &package).await?);
+        let done = bring(context, remote, &package).await;
+        let done =
+            if args.all { super::semantics::unless_too_new(name, done)? } else { Some(done?) };
+        let Some(done) = done else {
+            left.push(name);
+            continue;
+        };
+        installed.push(done);
         context.out.say(format!("{name}: installed"))?;
     }
     context.out.show(&json!({ "installed": installed, "left": left }), String::new)

@@ -13,7 +13,7 @@ use crate::{
 };
 use althing_node::outputs::programs::{self, Lines};
 use althing_operations::{sys::CallOutput, text::decode_base64};
-use althing_protocol::{Error, Kind, ProgramId, Result, limits};
+use althing_protocol::{Error, Hash, Kind, ProgramId, Result, limits};
 use data_encoding::BASE64;
 use serde_json::{Map, Value, json};
 use std::time::Duration;
@@ -24,11 +24,18 @@ use std::time::Duration;
 Examples:
   althing call counter increment '{\"by\": 2}'
   althing call tagger set_rule @rule.json
+  althing call wc count '{\"path\": \"/books/edda.txt\"}' --capsule /books/edda.txt
 
 `althing describe PROGRAM` lists the methods and their arguments.")]
 pub(crate) struct Call {
     #[command(flatten)]
     method: Method,
+    /// A capsule that the contract may open: a path, or the id of a held capsule; may be repeated
+    #[arg(long, value_name = "PATH|ID")]
+    capsule: Vec<String>,
+    /// Let the contract write capsules, although it opens none
+    #[arg(long)]
+    writes: bool,
 }
 
 /// Query a program, without changing anything
@@ -100,7 +107,10 @@ impl Method {
 
 pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
     const CALL: &str = "action:program.call.v1";
-    let input = args.method.input()?;
+    let mut input = args.method.input()?;
+    if args.writes || !args.capsule.is_empty() {
+        input["capsules"] = args.capsule.into_iter().map(capsule).collect();
+    }
     context.defer(CALL, &input)?;
     let remote = context.remote().await?;
     arguments::check(&remote, By::Call, &input).await?;
@@ -115,6 +125,12 @@ pub(crate) async fn call(context: &Context, args: Call) -> Outcome {
         }
     }
     Ok(())
+}
+
+/// As in the other commands, a path may lack its first slash.
+fn capsule(text: String) -> String {
+    let is_whole = text.starts_with('/') || text.parse::<Hash>().is_ok();
+    if is_whole { text } else { format!("/{text}") }
 }
 
 pub(crate) async fn query(context: &Context, args: Query) -> Outcome {

@@ -22,7 +22,7 @@ Examples:
   althing programs
   althing programs counter")]
 pub(crate) struct Programs {
-    /// Show this program: its images, its managers, and how many keys it stores
+    /// Show this program: its images, its managers, how many keys it stores, and the capsules it holds
     program: Option<String>,
 }
 
@@ -107,10 +107,12 @@ pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
                 hash(program.active.as_ref()),
                 hash(program.staged.as_ref()),
                 state(program).to_owned(),
+                or_blank((program.held_capsules > 0).then(|| output::size(program.held_bytes))),
                 or_blank(current.map(|info| &info.manifest.description)),
             ]
         };
-        let titles = ["PROGRAM", "KIND", "VERSION", "ACTIVE", "STAGED", "STATE", "DESCRIPTION"];
+        let titles =
+            ["PROGRAM", "KIND", "VERSION", "ACTIVE", "STAGED", "STATE", "HOLDS", "DESCRIPTION"];
         table(
             &titles,
             output.programs.iter().map(row),
@@ -149,6 +151,10 @@ fn shown(counted: &Shown, upgrades: Option<&ShownUpgrade>, names: &Names) -> Str
     match upgrades {
         Some(told) => pairs.extend(actors(told)),
         None => pairs.push(("keys", keys(counted))),
+    }
+    if program.held_capsules > 0 {
+        let capsules = output::counted(program.held_capsules, "capsule");
+        pairs.push(("holds", format!("{} in {capsules}", output::size(program.held_bytes))));
     }
     let image = |which: &str, info: &Image| {
         vec![

@@ -8,7 +8,7 @@ use crate::{
 };
 use althing_node::outputs::semantics::{MemberSemantics, SemanticsShown, SwitchChecked};
 use althing_operations::sys::Done;
-use althing_protocol::{Error, Kind, SEMANTICS_FIRST};
+use althing_protocol::{Error, Kind, Result, SEMANTICS_FIRST};
 use serde::Serialize;
 use serde_json::json;
 
@@ -45,6 +45,19 @@ struct Switched {
     /// The entry of the switch.
     #[serde(skip_serializing_if = "Option::is_none")]
     index: Option<u64>,
+}
+
+/// For a command that deploys many packages. If `package` needs a later number, tells so and gives None.
+pub(super) fn unless_too_new<T>(package: &str, deployed: Result<T>) -> Result<Option<T>> {
+    match deployed {
+        Err(error)
+            if error.kind == Kind::Conflict && error.message.contains("`althing semantics ") =>
+        {
+            eprintln!("{package} is left out: {}", printable(&error.message));
+            Ok(None)
+        }
+        deployed => deployed.map(Some),
+    }
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {

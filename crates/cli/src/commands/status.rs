@@ -98,6 +98,7 @@ fn shown(status: &Status, reads: Option<&Reads>) -> String {
         );
         pairs.push(("actors", told));
     }
+    pairs.extend(status.went_light.clone().map(|reason| ("LIGHT", reason)));
     for (title, reason) in [("WAITS FOR", &status.waits_for), ("STOPPED", &status.stopped)] {
         if let Some(reason) = reason {
             pairs.insert(0, (title, reason.clone()));

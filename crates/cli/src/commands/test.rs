@@ -37,6 +37,10 @@ A scenario:
   args = { number = 1 }
   fails = \"was written by key:{ada}\"    # a part of the error
 
+  [[step]]
+  put = \"/books/edda.txt\"               # or remove = PATH; a call names it in capsules = [PATH]
+  text = \"Hear me\"
+
 Examples:
   althing test
   althing test guestbook --unit")]

@@ -1,6 +1,8 @@
 //! `althing up`.
 
-use super::{deploy, init, observe, packages, page, plugins, settings::Settings};
+use super::{
+    deploy, init, observe, packages, page, plugins, semantics::unless_too_new, settings::Settings,
+};
 use crate::{
     context::{ANSWER_WAIT, Context, Remote},
     exit::{Outcome, Stop},
@@ -197,8 +199,9 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
     if let Some(dir) = packages {
         let remote = Remote::connect(&endpoint, None, Freshness::default(), ANSWER_WAIT).await?;
         for package in Package::read_all(dir)? {
-            deploy::deploy_package(context, &remote, &package, false).await?;
-            deployed.push(package.program.to_string());
+            let name = package.program.to_string();
+            let done = deploy::deploy_package(context, &remote, &package, false).await;
+            deployed.extend(unless_too_new(&name, done)?.map(|_| name));
         }
     }
     let (status, peers) = (node.realm().status()?, node.realm().peer_address());

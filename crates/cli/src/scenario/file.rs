@@ -38,12 +38,16 @@ pub(crate) struct Step {
 /// What a step does.
 #[derive(Debug)]
 pub(crate) enum Action {
-    /// An instruction.
-    Call { method: String, args: Value, signer: String },
+    /// An instruction. With `capsules`, the contract may open these and create others.
+    Call { method: String, args: Value, signer: String, capsules: Option<Vec<String>> },
     /// A query, by [`OPERATOR`].
     Query { method: String, args: Value },
     /// The package that was built takes over.
     Upgrade,
+    /// [`OPERATOR`] stores a capsule.
+    Put { path: String, text: String },
+    /// [`OPERATOR`] removes a capsule.
+    Remove { path: String },
 }
 
 /// What must come of a step.
@@ -71,6 +75,10 @@ struct WrittenStep {
     call: Option<String>,
     query: Option<String>,
     upgrade: Option<bool>,
+    put: Option<String>,
+    text: Option<String>,
+    remove: Option<String>,
+    capsules: Option<Vec<String>>,
     #[serde(rename = "as")]
     signer: Option<String>,
     args: Option<Value>,
@@ -141,20 +149,51 @@ impl WrittenStep {
         if self.events.is_some() && !is_call {
             return refused("only a call has events: leave `events` out".to_owned());
         }
+        if self.capsules.is_some() && !is_call {
+            return refused("only a call names capsules: leave `capsules` out".to_owned());
+        }
+        if let Some(action) = self.on_capsule()? {
+            return Ok(Step { line, action, expected: self.expected()? });
+        }
         let args = self.args.clone().unwrap_or_else(|| Value::Object(Default::default()));
         let action = match (&self.call, &self.query, self.upgrade) {
-            (Some(method), None, None) => Action::Call { method: method.clone(), args, signer },
+            (Some(method), None, None) => Action::Call {
+                method: method.clone(),
+                args,
+                signer,
+                capsules: self.capsules.clone(),
+            },
             (None, Some(method), None) => Action::Query { method: method.clone(), args },
             (None, None, Some(true)) if self.args.is_none() => Action::Upgrade,
             _ => {
                 return refused(
-                    "a step has one of `call = METHOD`, `query = METHOD` and `upgrade = true`, and \
-                     an upgrade has no args"
+                    "a step has one of `call = METHOD`, `query = METHOD`, `upgrade = true`, \
+                     `put = PATH` and `remove = PATH`, and an upgrade has no args"
                         .to_owned(),
                 );
             }
         };
         Ok(Step { line, action, expected: self.expected()? })
+    }
+
+    /// The action of a step that puts or removes a capsule.
+    fn on_capsule(&self) -> Result<Option<Action>> {
+        let has_more = [&self.args, &self.expect, &self.contains].iter().any(|part| part.is_some())
+            || self.call.is_some()
+            || self.query.is_some()
+            || self.upgrade.is_some();
+        let is_fine = |path: &str| path.starts_with('/') && !has_more;
+        match (self.put.clone(), self.text.clone(), self.remove.clone()) {
+            (None, None, None) => Ok(None),
+            (Some(path), Some(text), None) if is_fine(&path) => {
+                Ok(Some(Action::Put { path, text }))
+            }
+            (None, None, Some(path)) if is_fine(&path) => Ok(Some(Action::Remove { path })),
+            _ => Err(Error::invalid(
+                "a step for a capsule has only `put = \"/PATH\"` and `text`, or only \
+                 `remove = \"/PATH\"`",
+            )),
+        }
     }
 
     fn expected(self) -> Result<Expected> {
@@ -192,7 +231,7 @@ mod tests {
         let scenario = Scenario::parse(Path::new("x"), text).unwrap();
         let lines: Vec<_> = scenario.steps.iter().map(|step| step.line).collect();
         assert_eq!(lines, [3, 9, 12]);
-        let Action::Call { method, args, signer } = &scenario.steps[0].action else { panic!() };
+        let Action::Call { method, args, signer, .. } = &scenario.steps[0].action else { panic!() };
         assert_eq!((method.as_str(), args, signer.as_str()), ("add", &json!({"by": 2}), "ada"));
         assert!(matches!(&scenario.steps[1].expected, Expected::Failure(text) if text == "no"));
         assert!(matches!(scenario.steps[2].action, Action::Upgrade));
@@ -213,6 +252,10 @@ mod tests {
             ("[[step]]\ncall = \"x\"\nexpect = 1\nfails = \"y\"", "one of `expect`"),
             ("[[step]]\ncall = \"x\"\nexpect = 1\ncontains = 1", "one of `expect`"),
             ("[[step]]\ncall = \"x\"\nevents = []\nfails = \"y\"", "has no events"),
+            ("[[step]]\nquery = \"x\"\ncapsules = []", "leave `capsules` out"),
+            ("[[step]]\nput = \"/a\"", "and `text`"),
+            ("[[step]]\nput = \"a\"\ntext = \"\"", "/PATH"),
+            ("[[step]]\nremove = \"/a\"\ncall = \"x\"", "or only"),
             ("signers = [\"me\"]\n[[step]]\ncall = \"x\"", "is taken"),
             ("signers = [\"a b\"]\n[[step]]\ncall = \"x\"", "a b"),
         ] {

@@ -3,11 +3,13 @@
 //! ```text
 //!   file      tests/*.toml: what a contract is asked
 //!   run       a node in a temporary directory, and the steps through a client
+//!   capsules  the steps that put and remove capsules
 //!   actors    tests/*.yaml: what actors are sent, with no node
 //!   compare   what came against what was expected
 //! ```
 
 pub(crate) mod actors;
+mod capsules;
 mod compare;
 mod file;
 mod run;

@@ -1,7 +1,7 @@
 //! A node of its own, and the steps of a scenario on it.
 
 use super::{
-    Scenario,
+    Scenario, capsules,
     compare::{Extent, differences},
     file::{Action, Expected, OPERATOR, Step},
 };
@@ -21,7 +21,7 @@ use althing_operations::{
     sys::{CallOutput, Emitted},
 };
 use althing_protocol::{Error, Hash, Result, SecretKey};
-use serde::{Serialize, de::DeserializeOwned};
+use serde::Serialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
@@ -130,6 +130,9 @@ impl<'a> Session<'a> {
                 deploy::deploy_package(context, &own, package, false).await?;
             }
         }
+        if scenario.steps.iter().any(|step| matches!(step.action, Action::Put { .. })) {
+            capsules::grant(&own, &package.program).await?;
+        }
         for name in &scenario.signers {
             // The same in each run, so that what is said of a failure stays the same.
             let key = SecretKey::from_seed(Hash::of(name.as_bytes()).as_bytes());
@@ -166,18 +169,28 @@ impl<'a> Session<'a> {
     }
 
     async fn step(&self, step: &Step) -> Result<Done> {
+        let own = self.remote(OPERATOR)?;
+        let no_answer = |()| Got::default();
         let (does, result) = match &step.action {
-            Action::Call { method, args, signer } => {
+            Action::Call { method, args, signer, capsules } => {
                 let by = if signer == OPERATOR { String::new() } else { format!(" as {signer}") };
-                let output = self.ask("action:program.call.v1", signer, method, args).await;
+                let mut input = self.input(method, args);
+                if let Some(capsules) = capsules {
+                    input["capsules"] = json!(capsules);
+                }
+                let output = self.remote(signer)?.ask("action:program.call.v1", input).await;
                 (format!("call {method}{by}"), output.map(Got::of_call))
             }
             Action::Query { method, args } => {
-                let output = self.ask("query:program.query.v1", OPERATOR, method, args).await;
+                let output = own.ask("query:program.query.v1", self.input(method, args)).await;
                 (format!("query {method}"), output.map(Got::of_query))
             }
-            Action::Upgrade => {
-                ("upgrade".to_owned(), self.upgrade().await.map(|()| Got::default()))
+            Action::Upgrade => ("upgrade".to_owned(), self.upgrade().await.map(no_answer)),
+            Action::Put { path, text } => {
+                (format!("put {path}"), capsules::put(own, path, text).await.map(no_answer))
+            }
+            Action::Remove { path } => {
+                (format!("remove {path}"), capsules::remove(own, path).await.map(no_answer))
             }
         };
         let fuel = result.as_ref().ok().and_then(|got| got.fuel);
@@ -193,17 +206,10 @@ impl<'a> Session<'a> {
             .ok_or_else(|| Error::internal(format!("scenario: nobody connected as {signer}")))
     }
 
-    async fn ask<T: DeserializeOwned>(
-        &self,
-        operation: &str,
-        signer: &str,
-        method: &str,
-        args: &Value,
-    ) -> Result<T> {
-        let input = json!({
+    fn input(&self, method: &str, args: &Value) -> Value {
+        json!({
             "program": self.package.program.as_str(), "method": method, "args": self.named(args),
-        });
-        self.remote(signer)?.ask(operation, input).await
+        })
     }
 
     /// Puts what was built in place of what runs. Where that is the same, its bytes are made others.

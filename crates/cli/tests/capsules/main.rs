@@ -7,9 +7,11 @@ mod contents;
 mod extensions;
 mod files;
 mod keys;
+mod languages;
 mod policies;
 mod resume;
 mod sidecars;
+mod zfs;
 
 use common::{Ran, Running, User};
 use serde_json::Value;

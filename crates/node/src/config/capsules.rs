@@ -19,8 +19,12 @@ section! {
         cache_bytes: u64 = 2 << 30,
         /// Chains of transforms that run at once for reads, and as many for puts.
         chains_max: usize = 4,
-        /// The speed of filling and scrubbing; 0 for no limit.
+        /// The speed of repairs, moves and scrubs; 0 for no limit.
         background_bytes_per_second: u64 = 32 << 20,
+        /// Seconds of silence after which other members take the place of a member.
+        gone_seconds: u32 = 600,
+        /// Seconds for which a placement program must give the same answer before data moves.
+        steady_seconds: u32 = 86_400,
         /// Hours between two collections; 0 for never.
         gc_hours: u32 = 24,
         /// Hours between two scrubs; 0 for never.
@@ -65,6 +69,8 @@ impl Settings {
             chains_max: own.chains_max,
             background_bytes_per_second: Some(own.background_bytes_per_second)
                 .filter(|rate| *rate > 0),
+            gone_after: Duration::from_secs(own.gone_seconds.into()),
+            steady_for: Duration::from_secs(own.steady_seconds.into()),
             collect_every: every(own.gc_hours),
             scrub_every: every(own.scrub_hours),
         })

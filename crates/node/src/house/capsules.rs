@@ -31,6 +31,24 @@ pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
             "althing capsule verify",
         )
     });
+    let lost = (report.lost > 0).then(|| {
+        need(
+            "capsules-lost",
+            "Capsules cannot be read",
+            "Too many of the machines that keep them are gone.",
+            "See which they are. Start these machines, or put the files again.",
+            "althing capsule health",
+        )
+    });
+    let degraded = (report.degraded > 0).then(|| {
+        need(
+            "capsules-degraded",
+            "Capsules lack copies",
+            "A machine that keeps them is gone, and no other machine can take its place.",
+            "Start that machine, or let another one join.",
+            "althing capsule health",
+        )
+    });
     let full = (report.full && report.paths > 0).then(|| {
         need(
             "capsules-full",
@@ -49,5 +67,5 @@ pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
             "althing keys rotate",
         )
     });
-    [locked, damaged, full, known].into_iter().flatten()
+    [locked, lost, damaged, degraded, full, known].into_iter().flatten()
 }

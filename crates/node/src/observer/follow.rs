@@ -56,10 +56,11 @@ impl Observer {
 
 /// Reads from one node until it ends.
 async fn read(observer: &Observer, realm: &Realm, at: usize, node: &Endpoint) -> Result<()> {
-    let mut body = match open(realm, node).await {
+    let has_results = realm.keeps().is_some();
+    let mut body = match open(realm, node, has_results).await {
         Err(error) if error.kind == Kind::NotFound => {
             state::fetch(observer, realm, at).await?;
-            open(realm, node).await?
+            open(realm, node, has_results).await?
         }
         body => body?,
     };
@@ -69,13 +70,16 @@ async fn read(observer: &Observer, realm: &Realm, at: usize, node: &Endpoint) ->
     loop {
         let piece = timeout(SILENCE_MAX, body.next()).await;
         let piece = piece.map_err(|_| Error::unavailable("it sends nothing any more"))??;
-        let Some(piece) = piece else { return Ok(()) };
+        // An observer that has gone light asks anew, for the results too.
+        let Some(piece) = piece.filter(|_| has_results == realm.keeps().is_some()) else {
+            return Ok(());
+        };
         observer.told().heard = Some(Instant::now());
         let mut decided = records.take(&piece)?.into_iter();
         while let Some(last) =
             decided.as_slice().iter().take(AT_ONCE).next_back().map(|last| last.index)
         {
-            realm.follow(decided.by_ref().take(AT_ONCE).collect()).await?;
+            realm.follow(decided.by_ref().take(AT_ONCE).collect(), has_results).await?;
             let stopped = applied.wait_for(|applied| applied + AHEAD_MAX > last).await.is_err();
             if stopped || realm.stopped().is_some() {
                 return Ok(());
@@ -84,17 +88,17 @@ async fn read(observer: &Observer, realm: &Realm, at: usize, node: &Endpoint) ->
     }
 }
 
-async fn open(realm: &Realm, node: &Endpoint) -> Result<Body> {
-    let results = if realm.keeps().is_some() { "&results" } else { "" };
+async fn open(realm: &Realm, node: &Endpoint, has_results: bool) -> Result<Body> {
+    let results = if has_results { "&results" } else { "" };
     node.get(&format!("/v1/log?bytes{results}&follow&from={}", realm.next_entry()?)).await
 }
 
 /// Takes records out of pieces of any size.
 #[derive(Default)]
-struct Records(Vec<u8>);
+pub(super) struct Records(Vec<u8>);
 
 impl Records {
-    fn take(&mut self, piece: &[u8]) -> Result<Vec<v1::LogRecord>> {
+    pub(super) fn take(&mut self, piece: &[u8]) -> Result<Vec<v1::LogRecord>> {
         self.0.extend_from_slice(piece);
         let (mut records, mut rest) = (Vec::new(), &self.0[..]);
         loop {

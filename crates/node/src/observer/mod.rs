@@ -4,11 +4,13 @@
 //!   follow   entries, from one node after the other      state    the whole state, where the log was cut
 //!   vouch    the chains that voters sign, and those here  house    how the realm's machines are, by their word
 //!   images   programs that entries run                    found    a directory of its own
+//!   contents chunks and keys that entries need
 //! ```
 //!
 //! The token names the realm, where its nodes are, and the keys that count. The node that is read from is not
 //! trusted: authors sign their instructions, and voters sign the results.
 
+mod contents;
 mod follow;
 mod found;
 mod house;
@@ -88,7 +90,7 @@ impl Observer {
 
     /// Tells a realm that opens how to learn more.
     pub(crate) fn guide(self: &Arc<Self>, opening: &Opening) {
-        let (guide, images) = (Arc::clone(self), Arc::clone(self));
+        let (guide, images, results) = (Arc::clone(self), Arc::clone(self), Arc::clone(self));
         opening.observes_by(
             Box::new(move || {
                 let observer = Arc::clone(&guide);
@@ -97,6 +99,10 @@ impl Observer {
             Box::new(move |hash, offset| {
                 let observer = Arc::clone(&images);
                 async move { observer.image(&hash, offset).await }.boxed()
+            }),
+            Box::new(move |from| {
+                let observer = Arc::clone(&results);
+                async move { observer.results(from).await }.boxed()
             }),
         );
     }

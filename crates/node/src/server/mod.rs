@@ -8,6 +8,7 @@ mod grpc;
 mod guard;
 mod http;
 pub(crate) mod identity;
+mod lending;
 mod lingering;
 mod live;
 mod log;
@@ -111,6 +112,7 @@ fn router(host: &Arc<Host>) -> Router {
         .merge(push::routes(Arc::clone(host)))
         .merge(capsules::routes(Arc::clone(host)))
         .merge(source::routes(Arc::clone(host)))
+        .merge(lending::routes(Arc::clone(host)))
         .merge(openapi::routes(Arc::clone(host)))
         .merge(grpc::routes(Arc::clone(host)));
     guard::protect(router, Arc::clone(host))

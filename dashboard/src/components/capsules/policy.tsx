@@ -25,6 +25,15 @@ export function PolicyWords({ policy, trusted }: Props) {
       <dd>{chain("on-write")}</dd>
       <dt>On disk</dt>
       <dd>{storageOf(policy)}</dd>
+      {policy.placement && (
+        <>
+          <dt>Placement</dt>
+          <dd>
+            The program <b>{plain(policy.placement.program)}</b> decides
+            {argumentsOf(policy.placement)}.
+          </dd>
+        </>
+      )}
       <dt>On read</dt>
       <dd>{chain("on-read")}</dd>
       {policy.require_signature && (
@@ -37,7 +46,7 @@ export function PolicyWords({ policy, trusted }: Props) {
   );
 }
 
-function argumentsOf({ args }: Transform): string {
+function argumentsOf({ args }: Pick<Transform, "args">): string {
   const pairs = Object.entries(args).map(([name, value]) => `${name} ${value}`);
   return pairs.length === 0 ? "" : ` with ${plain(pairs.join(", "))}`;
 }

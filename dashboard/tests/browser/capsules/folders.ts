@@ -12,6 +12,7 @@ const PAGES: [hash: string, words: string][] = [
   ["#/policies", "resize runs with width 64."],
   [to.capsule(`/${ODD}/${ODD}`), "Download"],
   ["#/store", "Free disk"],
+  ["#/datasets", "There are no datasets yet."],
 ];
 
 export function folders(shelf: Shelf): void {

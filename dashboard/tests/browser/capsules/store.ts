@@ -40,8 +40,8 @@ export function store(shelf: Shelf): void {
     await page.getByText(/kitchen: read [1-9].* No capsule is damaged/).waitFor();
     await press(page, "Free unused space");
     await page.getByText(/kitchen: freed [1-9]/).waitFor();
-    await pretend(page, { paths: 10, to_fill: 3, to_measure: 1 });
-    await page.getByText("0 machines have a complete copy.").waitFor();
+    await pretend(page, { paths: 10, to_fill: 3, to_measure: 1, done_bytes: 9, left_bytes: 3 });
+    assert.equal(await page.getByLabel("3 bytes left").getAttribute("value"), "9");
     assert.equal(await page.getByLabel("3 capsules to copy").getAttribute("value"), "7");
     assert.equal(await page.getByLabel("1 capsule to measure").getAttribute("value"), "9");
   });
@@ -57,9 +57,11 @@ export function store(shelf: Shelf): void {
     await first.fetch("/v1/capsules/a", { method: "PUT", body: "abc" });
     await second.join(first);
     await goTo(page, "#/store");
-    await page.getByText("1 capsule, 3 bytes in all. 2 machines have a complete copy.").waitFor();
+    await page.getByText("1 capsule, 3 bytes in all.").waitFor();
+    await page.getByText("has its share").nth(1).waitFor();
+    await page.getByText("All capsules are whole.").waitFor();
     await second.kill();
-    await page.getByText("1 machine has a complete copy.").waitFor();
+    await page.getByText("1 capsule is degraded").waitFor();
     await page.locator(".dot.away").waitFor();
   });
 

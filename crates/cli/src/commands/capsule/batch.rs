@@ -26,19 +26,19 @@ struct Summary {
 }
 
 /// The work on one capsule.
-pub(super) struct Done {
+pub(crate) struct Done {
     pub bytes: u64,
     pub index: Option<u64>,
 }
 
-pub(super) struct Batch {
+pub(crate) struct Batch {
     out: Output,
     bar: ProgressBar,
 }
 
 impl Batch {
     /// A batch of `bytes` in all, if that number is known.
-    pub(super) fn new(out: Output, bytes: Option<u64>) -> Self {
+    pub(crate) fn new(out: Output, bytes: Option<u64>) -> Self {
         // indicatif hides a bar by itself where stderr is no terminal.
         let bar = if out.json() { ProgressBar::hidden() } else { ProgressBar::no_length() };
         let template = match bytes {
@@ -56,12 +56,12 @@ impl Batch {
     }
 
     /// The part of the bar for one more capsule.
-    pub(super) fn progress(&self) -> Progress {
+    pub(crate) fn progress(&self) -> Progress {
         Progress { bar: self.bar.clone(), bytes: Cell::new(0) }
     }
 
     /// Does `work` for all jobs, and prints a summary that begins with `verb`. One failure does not stop the others.
-    pub(super) async fn run<J>(
+    pub(crate) async fn run<J>(
         self,
         verb: &str,
         jobs: Vec<J>,
@@ -115,26 +115,26 @@ impl Summary {
 }
 
 /// The share of one capsule in a progress bar.
-pub(super) struct Progress {
+pub(crate) struct Progress {
     bar: ProgressBar,
     bytes: Cell<u64>,
 }
 
 impl Progress {
     /// Progress that no bar shows.
-    pub(super) fn hidden() -> Self {
+    pub(crate) fn hidden() -> Self {
         Self { bar: ProgressBar::hidden(), bytes: Cell::new(0) }
     }
 
     /// Notes that the capsule has come as far as `bytes`. Bytes that are sent again do not count twice.
-    pub(super) fn set(&self, bytes: u64) {
+    pub(crate) fn set(&self, bytes: u64) {
         let before = self.bytes.replace(bytes.max(self.bytes.get()));
         self.bar.inc(bytes.saturating_sub(before));
     }
 }
 
 /// `error` with the capsule's `path` in front, unless the error has the path, or is about the node.
-pub(super) fn naming(path: &str, error: Error) -> Error {
+pub(crate) fn naming(path: &str, error: Error) -> Error {
     if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) || error.message.contains(path) {
         return error;
     }

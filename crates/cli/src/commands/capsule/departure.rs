@@ -1,38 +1,90 @@
-//! The check before a membership ends: the last complete copy of the capsules must not go.
+//! The step before a membership ends: the other members take over the capsules of the member.
 
-use crate::context::Remote;
-use althing_capsules::{Report, operations::store::Answers};
+use super::health::{ASK_AGAIN, Meter};
+use crate::{
+    context::{Context, Remote},
+    output::counted,
+};
+use althing_capsules::{Drained, Health, Presence};
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
 
-/// For the copies of the latest puts.
-const FILL_WAIT: Duration = Duration::from_secs(5);
-const ASK_AGAIN: Duration = Duration::from_millis(250);
+/// For so long the work may stand still at an obstacle, like a full disk or a silent member.
+const OBSTACLE_WAIT: Duration = Duration::from_secs(5);
+/// For so long it may stand still for no known reason.
+const STANDSTILL_WAIT: Duration = Duration::from_secs(60);
 
-/// Refuses while `member` answers, and no other member has a complete copy.
-pub(crate) async fn check_may_depart(remote: &Remote, member: u64) -> Result<()> {
-    let until = Instant::now() + FILL_WAIT;
-    while Instant::now() < until {
-        match remote.ask("query:capsule.status.v1", json!({})).await {
-            Ok(reports) if is_needed(&reports, member) => sleep(ASK_AGAIN).await,
-            // An older node and an observer have no report, and the end of a membership needs no grant for it.
-            Ok(_) | Err(Error { kind: Kind::NotFound | Kind::Conflict | Kind::Denied, .. }) => {
-                return Ok(());
-            }
-            Err(error) => return Err(error),
+/// Waits until the data of `member`, or of the node itself, has moved. If the move cannot end, refuses only if a
+/// capsule would be lost. A member that does not answer hands nothing over.
+pub(crate) async fn hand_over(
+    context: &Context,
+    remote: &Remote,
+    member: Option<u64>,
+) -> Result<()> {
+    let meter = Meter::new(context);
+    let (mut last, mut since) = (None, Instant::now());
+    loop {
+        let Drained { dependent, health } =
+            match remote.ask("action:capsule.drain.v1", json!({ "member": member })).await {
+                Ok(drained) => drained,
+                // An older node and an observer cannot drain. The caller learns of a missing grant in the next step.
+                Err(Error { kind: Kind::NotFound | Kind::Conflict | Kind::Denied, .. }) => {
+                    return Ok(());
+                }
+                Err(error) => return Err(error),
+            };
+        let is_away = |id| health.members.iter().any(|it| it.member == id && is_away(it.state));
+        if member.is_some_and(is_away) {
+            warn_of_loss(context, &health);
+            return Ok(());
         }
+        let work = [health.moving, health.to_check, health.to_decide, health.left_bytes];
+        if last.replace(work) != Some(work) {
+            since = Instant::now();
+        }
+        let obstacle = obstacle(&health);
+        let patience = if obstacle.is_some() { OBSTACLE_WAIT } else { STANDSTILL_WAIT };
+        let is_done = work == [0; 4];
+        match dependent {
+            0 if is_done || since.elapsed() > patience => return Ok(()),
+            _ if since.elapsed() > if is_done { OBSTACLE_WAIT } else { patience } => {
+                return Err(refusal(member, dependent, obstacle));
+            }
+            _ => meter.show(&health),
+        }
+        sleep(ASK_AGAIN).await;
     }
-    Err(Error::conflict(format!(
-        "member {member}: no other member has a complete copy of the capsules; wait until \
-         `althing capsule status` shows one"
-    )))
 }
 
-fn is_needed(reports: &Answers<Report>, member: u64) -> bool {
-    let all =
-        || reports.members.iter().filter_map(|each| Some((each.member, each.answer.as_ref()?)));
-    all().any(|(id, report)| id == member && report.paths > 0)
-        && !all().any(|(id, report)| id != member && report.keeps && report.to_fill == 0)
+fn is_away(presence: Presence) -> bool {
+    matches!(presence, Presence::Silent | Presence::Gone)
+}
+
+fn obstacle(health: &Health) -> Option<String> {
+    health
+        .members
+        .iter()
+        .find_map(|it| Some(format!("member {}: {}", it.member, it.obstacle.as_ref()?)))
+}
+
+fn warn_of_loss(context: &Context, health: &Health) {
+    if health.lost.count > 0 {
+        context.out.note(&format!(
+            "the members that answer cannot give {}; `althing capsule health` names them. Keep the disk of the \
+             removed member: docs/repair.md says how its files bring them back",
+            counted(health.lost.count, "capsule")
+        ));
+    }
+}
+
+fn refusal(member: Option<u64>, dependent: u64, obstacle: Option<String>) -> Error {
+    let name = member.map_or_else(|| "this node".to_owned(), |id| format!("member {id}"));
+    let reason = obstacle.unwrap_or_else(|| "no other member offers to keep capsules".to_owned());
+    Error::conflict(format!(
+        "{name}: stays, because no other member has a complete copy of {} ({reason}); mend that, or let \
+         another machine join, and try again",
+        counted(dependent, "capsule")
+    ))
 }

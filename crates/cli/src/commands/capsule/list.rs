@@ -19,10 +19,10 @@ use serde_json::json;
 pub(crate) struct Args {
     /// The folder
     #[arg(default_value = "/")]
-    folder: String,
+    pub folder: String,
     /// List the capsules of deeper folders too
     #[arg(short, long)]
-    recursive: bool,
+    pub recursive: bool,
     /// Start after this path
     #[arg(long, value_name = "PATH")]
     after: Option<String>,

@@ -1,18 +1,21 @@
 //! `althing capsule`: files of any size in the realm.
 
-mod batch;
-mod copy;
+pub(super) mod batch;
+pub(super) mod copy;
 mod departure;
-mod get;
-mod list;
-mod put;
-mod remove;
+mod explain;
+pub(super) mod get;
+mod health;
+pub(super) mod list;
+pub(super) mod put;
+pub(super) mod remove;
 pub(super) mod select;
 mod sink;
 mod source;
 mod store;
 
-pub(super) use departure::check_may_depart;
+pub(super) use departure::hand_over;
+pub(super) use put::pair;
 pub(crate) use source::{send_file, send_part};
 
 use crate::{context::Context, exit::Outcome};
@@ -37,6 +40,11 @@ pub(crate) enum Command {
         /// Path or UUID of the capsule
         path: String,
     },
+    /// Show where a capsule lies and why, and run the decision again; exit code 1 if it differs
+    Explain {
+        /// Path or UUID of the capsule
+        path: String,
+    },
     #[command(visible_alias = "ls")]
     List(list::Args),
     /// Give a capsule, or all capsules of a folder, one more path
@@ -44,6 +52,7 @@ pub(crate) enum Command {
     /// Move a capsule or a folder
     Mv(copy::Args),
     Rm(remove::Args),
+    Health(health::Args),
     /// Show which machines keep capsules, and how far their copies are
     Status,
     /// Read the chunks on all machines, and replace damaged ones; exit code 1 if damage stays
@@ -61,10 +70,12 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Put(args) => put::run(context, &args).await,
         Command::Get(args) => get::run(context, &args).await,
         Command::Stat { path } => list::stat(context, &path).await,
+        Command::Explain { path } => explain::run(context, &path).await,
         Command::List(args) => list::run(context, args).await,
         Command::Cp(args) => copy::run(context, &args, "action:capsule.copy.v1", "copied").await,
         Command::Mv(args) => copy::run(context, &args, "action:capsule.move.v1", "moved").await,
         Command::Rm(args) => remove::run(context, &args).await,
+        Command::Health(args) => health::run(context, &args).await,
         Command::Status => store::status(context).await,
         Command::Verify { path } => store::verify(context, &path).await,
         Command::Gc => store::collect(context).await,

@@ -50,7 +50,7 @@ pub(crate) struct Args {
     meta: Vec<(String, String)>,
 }
 
-fn pair(text: &str) -> Result<(String, String), String> {
+pub(crate) fn pair(text: &str) -> Result<(String, String), String> {
     let pair = text.split_once('=').filter(|(name, _)| !name.is_empty());
     let (name, value) = pair.ok_or("wants NAME=VALUE, like place=Vik")?;
     Ok((name.to_owned(), value.to_owned()))
@@ -93,6 +93,17 @@ async fn put(
     progress: &Progress,
 ) -> Result<Done> {
     let mut upload = Upload::new(&path::parse(&job.path)?, raw);
+    let said = [
+        // The files of /proc claim to be empty.
+        ("size", job.bytes.filter(|bytes| *bytes > 0).map(|bytes| bytes.to_string())),
+        ("type", attributes.content_type.clone()),
+        ("metadata", Some(json!(attributes.metadata).to_string()).filter(|all| all != "{}")),
+    ];
+    for (name, value) in said {
+        if let Some(value) = value {
+            upload.announce(name, &value);
+        }
+    }
     let put = async {
         let bytes = match &job.file {
             Some(file) => source::send(&remote.client, &mut upload, file, progress).await?,

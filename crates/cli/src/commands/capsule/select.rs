@@ -11,12 +11,14 @@ use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 
 /// The facts about a capsule that the work on a folder needs. A folder may have millions of capsules.
-pub(super) struct Item {
+pub(crate) struct Item {
     pub path: String,
     pub size: u64,
     /// Bytes after the `on-read` transforms, if the node knows them.
     pub read_size: Option<u64>,
     pub is_transformed: bool,
+    /// The prefix of the policy that holds.
+    pub policy: Option<String>,
 }
 
 impl From<Capsule> for Item {
@@ -27,18 +29,19 @@ impl From<Capsule> for Item {
             size: capsule.size,
             read_size,
             is_transformed: !capsule.transforms.is_empty(),
+            policy: capsule.policy,
         }
     }
 }
 
-pub(super) enum Selected {
+pub(crate) enum Selected {
     One(Item),
     /// A path that ends with a slash, and all capsules below it in the order of their paths.
     Folder(String, Vec<Item>),
 }
 
 /// The capsule that `path` names. If there is none, or `path` ends with a slash, the folder.
-pub(super) async fn select(remote: &Remote, path: &str) -> Result<Selected> {
+pub(crate) async fn select(remote: &Remote, path: &str) -> Result<Selected> {
     let missing = match path.ends_with('/') {
         true => empty(path),
         false => match stat(remote, path).await {
@@ -55,12 +58,12 @@ pub(super) async fn select(remote: &Remote, path: &str) -> Result<Selected> {
     }
 }
 
-pub(super) async fn stat(remote: &Remote, path: &str) -> Result<Stat> {
+pub(crate) async fn stat(remote: &Remote, path: &str) -> Result<Stat> {
     remote.ask("query:capsule.stat.v1", json!({ "path": path })).await
 }
 
 /// All capsules whose paths begin with `prefix`.
-pub(super) async fn starting_with(remote: &Remote, prefix: &str) -> Result<Vec<Item>> {
+pub(crate) async fn starting_with(remote: &Remote, prefix: &str) -> Result<Vec<Item>> {
     let mut input = json!({ "prefix": prefix, "recursive": true, "limit": PAGE_ITEMS_MAX });
     let mut items = Vec::new();
     loop {
@@ -78,7 +81,7 @@ pub(crate) async fn is_folder(remote: &Remote, path: &str) -> Option<bool> {
     Some(!page.capsules.is_empty())
 }
 
-pub(super) fn empty(folder: &str) -> Error {
+pub(crate) fn empty(folder: &str) -> Error {
     Error::not_found(format!(
         "folder {folder}: has no capsules; `althing capsule list` shows the folders"
     ))
@@ -91,11 +94,11 @@ pub(crate) fn folder(path: &str) -> String {
 }
 
 /// The last part of `path`. It is empty if `path` stands for the content of a folder.
-pub(super) fn name(path: &str) -> &str {
+pub(crate) fn name(path: &str) -> &str {
     path.rsplit('/').next().filter(|name| !matches!(*name, "." | "..")).unwrap_or_default()
 }
 
 /// The path that `source` gets. Below a `target` that ends with a slash, `source` keeps its name.
-pub(super) fn placed(source: &str, target: &str) -> String {
+pub(crate) fn placed(source: &str, target: &str) -> String {
     if target.ends_with('/') { format!("{target}{}", name(source)) } else { target.to_owned() }
 }

@@ -31,7 +31,7 @@ pub(super) async fn status(context: &Context) -> Outcome {
 fn copy(report: &Report) -> String {
     match report {
         Report { needs_import: true, .. } => "unknown".to_owned(),
-        Report { keeps: false, .. } => "keeps none".to_owned(),
+        Report { keeps: false, placed: 0, .. } => "keeps none".to_owned(),
         Report { damaged: 1.., .. } => format!("{} damaged", counted(report.damaged, "capsule")),
         Report { to_fill: 1.., .. } => {
             format!("{} to check or fetch", counted(report.to_fill, "capsule"))
@@ -97,6 +97,19 @@ pub(super) async fn collect(context: &Context) -> Outcome {
     survey.check_all_answered().and(shown)
 }
 
+/// The names of the machines of the members `ids`. A caller without the grant for members sees numbers.
+pub(super) async fn machines(context: &Context, remote: &Remote, ids: Vec<u64>) -> Vec<String> {
+    let list = members::list(remote, false).await;
+    let members = list.map(|list| list.output.members).unwrap_or_default();
+    let names = Names::of(context, remote).await;
+    let machine = |id: u64| {
+        let member = members.iter().find(|member| member.id == id);
+        let name = member.and_then(|member| names.find(&member.key));
+        name.unwrap_or_else(|| format!("member {id}"))
+    };
+    ids.into_iter().map(machine).collect()
+}
+
 /// The answers of all members, and the names of their machines in the same order.
 struct Survey<T> {
     answers: Answers<T>,
@@ -111,16 +124,8 @@ impl<T: Serialize + DeserializeOwned> Survey<T> {
             spinner.enable_steady_tick(Duration::from_millis(200));
         }
         let answers: Answers<T> = remote.ask(operation, input).await?;
-        // A caller without the grant for members sees numbers.
-        let list = members::list(remote, false).await;
-        let members = list.map(|list| list.output.members).unwrap_or_default();
-        let names = Names::of(context, remote).await;
-        let machine = |id: u64| {
-            let member = members.iter().find(|member| member.id == id);
-            let name = member.and_then(|member| names.find(&member.key));
-            name.unwrap_or_else(|| format!("member {id}"))
-        };
-        let machines = answers.members.iter().map(|answer| machine(answer.member)).collect();
+        let ids = answers.members.iter().map(|answer| answer.member).collect();
+        let machines = machines(context, remote, ids).await;
         Ok(Self { answers, machines })
     }
 

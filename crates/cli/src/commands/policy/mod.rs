@@ -3,6 +3,8 @@
 mod file;
 mod yaml;
 
+pub(super) use yaml::word;
+
 use super::capsule::select;
 use crate::{
     context::{Context, Remote},
@@ -96,9 +98,12 @@ async fn set(context: &Context, proposal: &Proposal) -> Outcome {
     context.out.show(&json!({ "index": index }), || {
         let (on_read, on_write) =
             (chain(&policy, Trigger::OnRead), chain(&policy, Trigger::OnWrite));
+        let placed =
+            placer(&policy).map(|program| format!("; the program {program} places the capsules"));
         format!(
-            "policy of {}: set; reads run {on_read}; later puts run {on_write}",
-            proposal.prefix
+            "policy of {}: set; reads run {on_read}; later puts run {on_write}{}",
+            proposal.prefix,
+            placed.unwrap_or_default()
         )
     })
 }
@@ -140,12 +145,18 @@ async fn list(context: &Context) -> Outcome {
                 chain(policy, Trigger::OnRead),
                 yaml::word(policy.compression),
                 yaml::word(policy.encryption),
+                placer(policy).unwrap_or_default().to_owned(),
             ]
         };
-        let titles = ["PREFIX", "ON WRITE", "ON READ", "COMPRESSION", "ENCRYPTION"];
+        let titles = ["PREFIX", "ON WRITE", "ON READ", "COMPRESSION", "ENCRYPTION", "PLACEMENT"];
         let none = "no policies; set one with `althing policy set PREFIX FILE`";
         table(&titles, all.policies.iter().map(row), none)
     })
+}
+
+/// The name of the placement program.
+fn placer(policy: &Policy) -> Option<&str> {
+    policy.placement.as_ref().map(|placement| placement.program.as_str())
 }
 
 /// The names of the transforms with this trigger.

@@ -3,7 +3,7 @@
 use crate::{commands::shown, output::printable};
 use althing_capsules::Rule;
 use althing_operations::text::steers;
-use althing_transforms::{Policy, Resources, Transform, Verification};
+use althing_transforms::{Placement, Policy, Resources, Transform, Verification};
 use serde::Serialize;
 use serde_json::json;
 
@@ -13,7 +13,9 @@ pub(super) fn document(rule: &Rule) -> String {
         "" => "No policy is set here. These are the defaults.".to_owned(),
         prefix => format!("The policy of {}", printable(prefix)),
     };
-    format!("# {title}\n{}", blocks(&rule.policy).join("\n"))
+    let mut blocks = blocks(&rule.policy);
+    blocks.retain(|block| !block.is_empty());
+    format!("# {title}\n{}", blocks.join("\n"))
 }
 
 /// The settings and transforms that differ, marked as in a patch.
@@ -33,17 +35,29 @@ pub(super) fn difference(before: &Policy, after: &Policy) -> String {
     }
 }
 
-/// A text for each setting and each transform.
+/// A text for each setting and each transform. The text of an absent setting is empty.
 fn blocks(policy: &Policy) -> Vec<String> {
-    let Policy { transform, compression, encryption, dedupe, require_signature } = policy;
+    let Policy { transform, compression, encryption, dedupe, require_signature, placement } =
+        policy;
     let settings = [
         format!("compression: {}", word(compression)),
         format!("encryption: {}", word(encryption)),
         format!("dedupe: {dedupe}"),
         format!("require_signature: {require_signature}"),
+        placement.as_ref().map(placement_block).unwrap_or_default(),
         format!("transform:{}", if transform.is_empty() { " []" } else { "" }),
     ];
     settings.into_iter().chain(transform.iter().map(block)).collect()
+}
+
+fn placement_block(Placement { program, args }: &Placement) -> String {
+    if args.is_empty() {
+        return format!("placement: {}", quoted(program));
+    }
+    let arg =
+        |(name, value): (&String, &String)| format!("\n    {}: {}", quoted(name), quoted(value));
+    let args: String = args.iter().map(arg).collect();
+    format!("placement:\n  program: {}\n  args:{args}", quoted(program))
 }
 
 fn block(transform: &Transform) -> String {
@@ -66,7 +80,7 @@ fn block(transform: &Transform) -> String {
 }
 
 /// A choice as a policy file spells it.
-pub(super) fn word(choice: impl Serialize) -> String {
+pub(crate) fn word(choice: impl Serialize) -> String {
     shown(&json!(choice))
 }
 
@@ -92,7 +106,8 @@ mod tests {
         #[test]
         fn a_printed_policy_is_read_back(name in "(?s).{0,8}|null|no", value in "(?s).{0,16}|007|~") {
             let transform = vec![Transform::of("a #b.wasm".as_ref(), &[(name, value)]).unwrap()];
-            let rule = Rule { policy: Policy { transform, ..Policy::default() }, ..Rule::default() };
+            let placement = Some(Placement { program: "no".into(), args: transform[0].args.clone() });
+            let rule = Rule { policy: Policy { transform, placement, ..Policy::default() }, ..Rule::default() };
             prop_assert_eq!(Policy::parse(&document(&rule)), Ok(rule.policy));
         }
     }

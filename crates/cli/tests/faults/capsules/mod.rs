@@ -2,9 +2,14 @@
 
 mod bytes;
 mod collection;
+mod contents;
 mod copies;
 mod derived;
+mod placement;
+mod repair;
 mod secrecy;
+mod shards;
+mod storm;
 
 use crate::machine::{HTTP_PORT, Machine, until};
 use rand::{Rng, SeedableRng, rngs::StdRng};

@@ -3,7 +3,7 @@
 use crate::host::Host;
 use crate::server::http::parameters;
 use crate::server::lingering::Lingering;
-use althing_capsules::{Attributes, UploadId, operations::capsule::Uploaded};
+use althing_capsules::{Announced, Attributes, UploadId, operations::capsule::Uploaded};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use axum::Json;
@@ -23,6 +23,24 @@ struct Parameters {
     if_revision: Option<u64>,
     upload: Option<String>,
     offset: Option<u64>,
+    size: Option<u64>,
+    #[serde(rename = "type")]
+    content_type: Option<String>,
+    /// An object of texts, in JSON.
+    metadata: Option<String>,
+}
+
+impl Parameters {
+    /// The things that the first request of an upload tells the placement program.
+    fn announced(&self) -> Result<Announced> {
+        let metadata = serde_json::from_str(self.metadata.as_deref().unwrap_or("{}"));
+        let metadata = metadata.map_err(|error| {
+            Error::invalid(format!("parameter metadata: wants an object of texts: {error}"))
+        })?;
+        let attributes =
+            Attributes { content_type: self.content_type.clone(), metadata, etag: None };
+        Ok(Announced { size: self.size, attributes, upload: None })
+    }
 }
 
 pub(super) async fn put(
@@ -34,25 +52,38 @@ pub(super) async fn put(
 ) -> Result<Response> {
     let (capsules, body) = (&host.features.capsules, Lingering::of(body));
     check_headers(head)?;
-    match parameters(&head.uri)? {
-        Parameters { raw, upload: Some(name), offset, if_revision: None } => {
+    let given: Parameters = parameters(&head.uri)?;
+    let announced = given.announced()?;
+    match given {
+        Parameters { raw, upload: Some(name), offset, if_revision: None, .. } => {
             let id = UploadId::new(&context, path, &name)?;
-            let offset = capsules.append(&context, &id, raw, offset.unwrap_or(0), body).await?;
+            let offset = offset.unwrap_or(0);
+            let offset = capsules.append(&context, &id, raw, announced, offset, body).await?;
             Ok(Json(Uploaded { offset }).into_response())
         }
-        Parameters { raw, upload: None, offset: None, if_revision } => {
+        Parameters {
+            raw,
+            upload: None,
+            offset: None,
+            if_revision,
+            size: None,
+            content_type: None,
+            metadata: None,
+        } => {
             let given = head.headers.get(header::CONTENT_TYPE).filter(|given| *given != FORM);
             let content_type =
                 given.map(|given| String::from_utf8_lossy(given.as_bytes()).into_owned());
             let attributes = Attributes { content_type, ..Attributes::default() };
-            attributes.check()?;
-            let received = capsules.receive(&context, path, raw, body).await?;
+            let length = head.headers.get(header::CONTENT_LENGTH);
+            let size = length.and_then(|length| length.to_str().ok()?.parse().ok());
+            let announced = Announced { size, attributes: attributes.clone(), upload: None };
+            let received = capsules.receive_announced(&context, path, raw, announced, body).await?;
             let change =
                 capsules.seal(&context, &received, attributes).await?.expect(path, if_revision);
             Ok(Json(capsules.conclude(&context, change, false).await?).into_response())
         }
         _ => Err(Error::invalid(
-            "parameters: `offset` needs `upload`, and `if_revision` excludes it",
+            "parameters: `offset`, `size`, `type` and `metadata` need `upload`, and `if_revision` excludes it",
         )),
     }
 }

@@ -1,0 +1,123 @@
+//! Six nodes with the shipped placement program.
+
+use crate::{
+    Bench,
+    cluster::members::Cluster,
+    node::{Launch, Node, status},
+};
+use althing_operations::Freshness;
+use anyhow::{Context, Result, ensure};
+use serde_json::{Value, json};
+use std::{
+    fs, thread,
+    time::{Duration, Instant},
+};
+use walkdir::WalkDir;
+
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+const POLL: Duration = Duration::from_millis(200);
+const METRICS_BYTES_MAX: usize = 1 << 20;
+
+/// The founder takes all puts and gets, and never dies.
+pub(super) struct Six(Cluster);
+
+impl Six {
+    pub(super) fn start(bench: &Bench) -> Result<Self> {
+        let cluster = bench.runtime.block_on(Cluster::start_of::<6>(bench, "placement", &[]))?;
+        cluster.founder().deploy(&bench.guest("placement"))?;
+        Ok(Self(cluster))
+    }
+
+    pub(super) fn founder(&self) -> &Node {
+        self.0.founder()
+    }
+
+    /// Sets a policy with this scheme, and gives a path under it.
+    pub(super) fn prepare(&self, bench: &Bench, scheme: &str) -> Result<String> {
+        let (prefix, file) = (format!("/{}", scheme.replace('+', "-")), bench.place("scheme.json"));
+        let placement = json!({"program": "placement", "args": {"scheme": scheme}});
+        fs::write(&file, json!({"dedupe": false, "placement": placement}).to_string())?;
+        self.founder().althing(&["policy", "set", &prefix, &file.to_string_lossy()])?;
+        Ok(format!("{prefix}/file"))
+    }
+
+    pub(super) fn ask(&self, bench: &Bench, operation: &str, input: Value) -> Result<Value> {
+        bench.runtime.block_on(async {
+            let client = self.founder().client(None).await?;
+            Ok(client.call(operation, input, Freshness::Linearizable).await?)
+        })
+    }
+
+    /// Waits until all capsules are whole, and no node has work left.
+    pub(super) fn settle(&self, bench: &Bench) -> Result<()> {
+        let begun = Instant::now();
+        loop {
+            let health = self.ask(bench, "query:capsule.health.v1", json!({}))?;
+            if health["is_settled"] == true {
+                return Ok(());
+            }
+            ensure!(begun.elapsed() < SETTLE_TIMEOUT, "the capsules do not come to rest: {health}");
+            thread::sleep(POLL);
+        }
+    }
+
+    pub(super) fn disk_bytes(&self) -> Result<u64> {
+        let dirs = self.0.nodes().iter().map(|node| node.launch.data.join("capsules"));
+        let files = dirs.filter(|dir| dir.exists()).flat_map(WalkDir::new);
+        files.map(|file| Ok(file?.metadata()?.len())).sum()
+    }
+
+    /// The bytes of chunks that the running nodes have sent to each other.
+    pub(super) fn sent_bytes(&self, bench: &Bench) -> Result<u64> {
+        self.counted(bench, "peer_sent_bytes")
+    }
+
+    /// The sum of a counter of capsules over the running nodes.
+    pub(super) fn counted(&self, bench: &Bench, counter: &str) -> Result<u64> {
+        let name = format!("althing_capsules_{counter}_total ");
+        let of = async |node: &Node| {
+            let text = node.endpoint().get("/metrics").await?.all(METRICS_BYTES_MAX).await?;
+            let text = String::from_utf8(text)?;
+            let value = text.lines().find_map(|line| line.strip_prefix(&name));
+            Ok(value.with_context(|| format!("the metric {name}"))?.parse::<u64>()?)
+        };
+        self.0.nodes().iter().map(|node| bench.runtime.block_on(of(node))).sum()
+    }
+
+    /// Kills the first `count` members that hold the capsule at `path`, and waits for a leader.
+    pub(super) fn kill_holders(
+        &mut self,
+        bench: &Bench,
+        path: &str,
+        count: usize,
+    ) -> Result<Vec<Launch>> {
+        let explained = self.ask(bench, "query:capsule.explain.v1", json!({"path": path}))?;
+        let holders: Vec<u64> = serde_json::from_value(explained["layout"]["members"].clone())
+            .with_context(|| format!("the holders in {explained}"))?;
+        let mut ranked = Vec::new();
+        for node in &self.0.nodes()[1..] {
+            let member = bench.runtime.block_on(node.number("member"))?;
+            let rank = holders.iter().position(|holder| *holder == member);
+            ranked.extend(rank.map(|rank| (rank, node.process.id())));
+        }
+        ranked.sort_unstable();
+        let mut dead = Vec::new();
+        for (_, process) in ranked.into_iter().take(count) {
+            let Node { process, launch, .. } = self.0.take(process)?;
+            process.kill()?;
+            dead.push(launch);
+        }
+        ensure!(dead.len() == count, "{path}: only the members {holders:?} hold it");
+        let client = bench.runtime.block_on(self.founder().client(None))?;
+        bench.runtime.block_on(status(&client, Freshness::Linearizable))?;
+        Ok(dead)
+    }
+
+    pub(super) fn revive(&mut self, bench: &Bench, launch: &Launch) -> Result<()> {
+        bench.runtime.block_on(launch.start()).map(|node| self.0.add(node))
+    }
+
+    pub(super) fn stop(self) -> Result<()> {
+        self.0.stop()
+    }
+}

@@ -1,0 +1,183 @@
+//! `althing capsule health`: one state for all capsules, and the progress of repairs.
+
+use super::store::machines;
+use crate::{
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{counted, fields, number, printable, size, table},
+    values,
+};
+use althing_capsules::{Affected, Health, Presence, State};
+use althing_protocol::{Error, Kind, Result};
+use indicatif::{ProgressBar, ProgressFinish};
+use serde_json::json;
+use std::time::Duration;
+use tokio::time::{Instant, sleep};
+
+pub(super) const ASK_AGAIN: Duration = Duration::from_millis(300);
+/// A member that starts needs a moment, so a wait ends only if capsules stay lost for this long.
+const LOST_WAIT: Duration = Duration::from_secs(10);
+/// A wait outlasts an election or a restart of the node, if the node answers again within this time.
+const ANSWER_WAIT: Duration = Duration::from_secs(30);
+
+/// Say whether all capsules are whole, degraded, being repaired or lost; exit code 1 if any is lost
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+whole           all copies and shards are there
+being repaired  some are missing, and members are making new ones
+degraded        some are missing, and no member can make new ones now; all bytes can be read
+lost            the members that answer have too little to give the capsule
+
+Examples:
+  althing capsule health
+  althing capsule health --wait --within 10m")]
+pub(crate) struct Args {
+    /// Wait until all capsules are whole, and nothing is left to move or to delete
+    #[arg(long)]
+    wait: bool,
+    /// Give up after this time, with exit code 1
+    #[arg(long, value_name = "DURATION", requires = "wait", value_parser = values::duration)]
+    within: Option<Duration>,
+}
+
+pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
+    let remote = context.remote().await?;
+    let health =
+        if args.wait { wait(context, &remote, args.within).await? } else { ask(&remote).await? };
+    let machines =
+        machines(context, &remote, health.members.iter().map(|it| it.member).collect()).await;
+    context.out.show(&health, || text(&health, &machines))?;
+    if health.state == State::Lost || (args.wait && !health.is_settled) {
+        Err(Stop::Refuted)
+    } else {
+        Ok(())
+    }
+}
+
+async fn ask(remote: &Remote) -> Result<Health> {
+    remote.ask("query:capsule.health.v1", json!({})).await
+}
+
+async fn wait(context: &Context, remote: &Remote, within: Option<Duration>) -> Result<Health> {
+    let (meter, began) = (Meter::new(context), Instant::now());
+    let (mut answered, mut not_lost) = (began, began);
+    loop {
+        let is_late = within.is_some_and(|within| began.elapsed() >= within);
+        match ask(remote).await {
+            Ok(health) => {
+                answered = Instant::now();
+                if health.state != State::Lost {
+                    not_lost = answered;
+                }
+                if health.is_settled || is_late || not_lost.elapsed() >= LOST_WAIT {
+                    return Ok(health);
+                }
+                meter.show(&health);
+            }
+            Err(Error { kind: Kind::Unavailable, .. })
+                if !is_late && answered.elapsed() < ANSWER_WAIT => {}
+            Err(error) => return Err(error),
+        }
+        sleep(ASK_AGAIN).await;
+    }
+}
+
+/// Shows state and progress on a terminal.
+pub(super) struct Meter(ProgressBar);
+
+impl Meter {
+    pub(super) fn new(context: &Context) -> Self {
+        let bar =
+            if context.out.json() { ProgressBar::hidden() } else { ProgressBar::new_spinner() };
+        Self(bar.with_finish(ProgressFinish::AndClear))
+    }
+
+    pub(super) fn show(&self, health: &Health) {
+        let parts =
+            [Some(health.state.to_string()), work(health), progress(health), time_left(health)];
+        self.0.set_message(Vec::from_iter(parts.into_iter().flatten()).join("; "));
+        self.0.tick();
+    }
+}
+
+fn work(health: &Health) -> Option<String> {
+    let all = [
+        (health.to_check, "capsule", "to check"),
+        (health.to_decide, "capsule", "to decide on"),
+        (health.moving, "capsule", "moving"),
+        (health.surplus, "surplus file", "to delete"),
+    ];
+    let due = all.into_iter().filter(|(count, ..)| *count > 0);
+    let texts: Vec<_> =
+        due.map(|(count, noun, rest)| format!("{} {rest}", counted(count, noun))).collect();
+    (!texts.is_empty()).then(|| texts.join(", "))
+}
+
+fn progress(health: &Health) -> Option<String> {
+    let (done, all) = (health.done_bytes, health.done_bytes + health.left_bytes);
+    (done < all).then(|| format!("{} of {} ({}%)", size(done), size(all), done * 100 / all))
+}
+
+fn time_left(health: &Health) -> Option<String> {
+    let left = Duration::from_secs(health.seconds_left?);
+    Some(format!("about {} left", humantime::format_duration(left)))
+}
+
+fn text(health: &Health, machines: &[String]) -> String {
+    let limit = health.bytes_per_second_max.map(|rate| format!("{}/s on each machine", size(rate)));
+    let waiting = format!(
+        "{}, if the placement program keeps its answer",
+        counted(health.waiting, "capsule")
+    );
+    let all = [
+        ("state", Some(health.state.to_string())),
+        ("capsules", Some(format!("{}, {}", number(health.capsules), size(health.bytes)))),
+        ("work", work(health)),
+        ("progress", progress(health)),
+        ("time", time_left(health)),
+        ("rate limit", limit.or_else(|| Some("none".to_owned()))),
+        ("to move later", (health.waiting > 0).then_some(waiting)),
+    ];
+    let facts: Vec<_> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+    let rows = machines.iter().zip(&health.members).map(|(machine, member)| {
+        let state = match member.state {
+            Presence::Answers => "answers",
+            Presence::Silent => "silent",
+            Presence::Gone => "gone",
+            Presence::Leaving => "leaving",
+        };
+        let obstacle = member.obstacle.clone().unwrap_or_default();
+        vec![machine.clone(), state.to_owned(), size(member.left_bytes), obstacle]
+    });
+    let mut blocks =
+        vec![fields(&facts), table(&["MACHINE", "STATE", "TO DO", "OBSTACLE"], rows, "")];
+    blocks.extend(named(State::Lost, &health.lost));
+    if health.lost.count > 0 {
+        blocks.push("Start the machines that do not answer. If their disks are gone, put these files again.".into());
+    }
+    blocks.extend(named(State::Degraded, &health.degraded));
+    blocks.extend(named(State::BeingRepaired, &health.being_repaired));
+    blocks.extend(health.warnings.iter().map(|it| {
+        let (count, program) = (counted(it.count, "capsule"), &it.program);
+        let example =
+            if it.path.is_empty() { String::new() } else { format!(", like {}", it.path) };
+        printable(&format!(
+            "warning for {count}{example}: placement program {program}: {}",
+            it.warning
+        ))
+        .into()
+    }));
+    blocks.join("\n\n")
+}
+
+/// All lost capsules that the answer names, and the first few of the others.
+fn named(state: State, affected: &Affected) -> Option<String> {
+    const OTHERS_MAX: usize = 10;
+    let shown =
+        affected.paths.iter().take(if state == State::Lost { usize::MAX } else { OTHERS_MAX });
+    let mut lines: Vec<_> = shown.map(|path| format!("  {}", printable(path))).collect();
+    let more = affected.count.saturating_sub(lines.len() as u64);
+    lines.extend((more > 0).then(|| format!("  and {} more", number(more))));
+    (affected.count > 0)
+        .then(|| format!("{state}: {}\n{}", counted(affected.count, "capsule"), lines.join("\n")))
+}

@@ -1,0 +1,170 @@
+//! `althing placement`: programs that say where capsules lie.
+
+use super::{
+    build,
+    capsule::{pair, select::folder},
+    deploy::upload,
+    inspect,
+    prepare::prepare,
+};
+use crate::{
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{counted, number, printable, size, table},
+    package::Package,
+    shipped::Shelf,
+};
+use althing_capsules::{
+    Labels, Layout,
+    limits::PAGE_ITEMS_MAX,
+    operations::placement::{Forecast, Forecasts},
+};
+use althing_protocol::{Error, Hash, ProgramId, Result, v1::Manifest};
+use althing_sandbox::Kind;
+use serde_json::json;
+use std::{collections::BTreeMap, path::PathBuf};
+
+/// Capsules that get a row of their own. The summary counts all.
+const ROWS_MAX: usize = 20;
+
+/// Try programs that say where capsules lie
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+A placement program gives each capsule copies or shards. `althing deploy` brings the program into
+the realm, and a policy names it with `placement: NAME`.
+
+Examples:
+  althing new placement stowage
+  althing placement test stowage
+  althing capsule explain /films/a.mp4")]
+pub(crate) enum Command {
+    Test(Test),
+}
+
+/// Show the decisions of a program for the capsules that exist; exit code 1 if there is a warning
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The command changes nothing. It runs the program on each capsule, whatever its policy names.
+
+Examples:
+  althing placement test build/stowage.wasm
+  althing placement test placement --prefix /films --arg scheme=2+1")]
+pub(crate) struct Test {
+    /// A .wasm file, the folder of a project, or `placement` for the shipped program
+    file: PathBuf,
+    /// Only the capsules in this folder
+    #[arg(long, default_value = "/", value_name = "FOLDER")]
+    prefix: String,
+    /// An argument for the program; may be repeated [default: those in each capsule's policy]
+    #[arg(long = "arg", value_name = "NAME=VALUE", value_parser = pair)]
+    args: Vec<(String, String)>,
+    /// Stop after this many capsules
+    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(1..))]
+    limit: u32,
+}
+
+pub(crate) async fn run(context: &Context, Command::Test(test): Command) -> Outcome {
+    let file = build::component(context, Shelf::PLACEMENT, &test.file).await?;
+    let image = inspect::image(&file)?;
+    if althing_sandbox::report(&image).kind != Some(Kind::Placement) {
+        return Err(Error::invalid(format!(
+            "{}: is no placement program; `althing new placement NAME` makes one",
+            file.display()
+        ))
+        .into());
+    }
+    // Nothing is staged, so the file needs no manifest.
+    let (program, hash) = (ProgramId::new("trial")?, Hash::of(&image));
+    let package = Package { program, manifest: Manifest::default(), image, hash, signature: None };
+    let remote = context.patient_remote().await?;
+    upload(context, &remote, &package).await?;
+    prepare(context, &remote, &package).await?;
+    let all = forecasts(&remote, &package, &test).await?;
+    let shown = context.out.show(&all, || match all.capsules.is_empty() {
+        true => format!("no capsule lies below {}", printable(&folder(&test.prefix))),
+        false => [rows(&all.capsules), changes(&all.capsules), summary(&all)].join("\n\n"),
+    });
+    match all.capsules.iter().any(|capsule| capsule.warning.is_some()) {
+        true => Err(Stop::Refuted),
+        false => shown,
+    }
+}
+
+async fn forecasts(remote: &Remote, package: &Package, test: &Test) -> Result<Forecasts> {
+    let args = (!test.args.is_empty()).then(|| Labels::from_iter(test.args.clone()));
+    let mut all = Forecasts { capsules: Vec::new(), next: None };
+    loop {
+        let left = test.limit as usize - all.capsules.len();
+        let input = json!({
+            "image": package.hash.to_string(), "prefix": folder(&test.prefix), "args": args,
+            "after": all.next, "limit": left.min(PAGE_ITEMS_MAX),
+        });
+        let page: Forecasts = remote.ask("query:placement.test.v1", input).await?;
+        all.capsules.extend(page.capsules);
+        all.next = page.next;
+        if all.next.is_none() || all.capsules.len() >= test.limit as usize {
+            return Ok(all);
+        }
+    }
+}
+
+/// The first capsules. Those with a warning come before all others, then those that would move.
+fn rows(all: &[Forecast]) -> String {
+    let mut sorted: Vec<_> = all.iter().collect();
+    sorted.sort_by_key(|capsule| (capsule.warning.is_none(), !moves(capsule)));
+    let row = |capsule: &&Forecast| {
+        let then = match &capsule.warning {
+            Some(warning) => format!("the default, because the program {warning}"),
+            None => with_members(&capsule.after),
+        };
+        vec![capsule.path.clone(), size(capsule.size), with_members(&capsule.before), then]
+    };
+    let rows =
+        table(&["CAPSULE", "SIZE", "NOW", "THEN"], sorted.iter().take(ROWS_MAX).map(row), "");
+    match all.len().saturating_sub(ROWS_MAX) {
+        0 => rows,
+        more => format!("{rows}\nand {} more; --json shows all", number(more as u64)),
+    }
+}
+
+fn with_members(layout: &Layout) -> String {
+    let members: Vec<_> = layout.members.iter().map(u64::to_string).collect();
+    format!("{layout} on members {}", members.join(", "))
+}
+
+/// The capsules that would move, by their schemes.
+fn changes(all: &[Forecast]) -> String {
+    let mut sums = BTreeMap::<_, (u64, u64)>::new();
+    for capsule in all.iter().filter(|capsule| moves(capsule)) {
+        let sum = sums.entry((capsule.before.to_string(), capsule.after.to_string())).or_default();
+        *sum = (sum.0 + 1, sum.1 + capsule.size);
+    }
+    let row = |((from, to), (count, bytes))| vec![from, to, number(count), size(bytes)];
+    table(&["FROM", "TO", "CAPSULES", "SIZE"], sums.into_iter().map(row), "No capsule would move.")
+}
+
+/// If the program fails, data that exists stays where it is.
+fn moves(capsule: &Forecast) -> bool {
+    capsule.warning.is_none() && capsule.before != capsule.after
+}
+
+fn summary(Forecasts { capsules, next }: &Forecasts) -> String {
+    let count = |test: fn(&Forecast) -> bool| capsules.iter().filter(|it| test(it)).count() as u64;
+    let before: u64 = capsules.iter().map(|it| space(it.size, &it.before)).sum();
+    let after =
+        capsules.iter().map(|it| space(it.size, if moves(it) { &it.after } else { &it.before }));
+    format!(
+        "{} of {} would move, with {}. Before compression, all would take {} in place of {}.{}",
+        number(count(moves)),
+        counted(capsules.len() as u64, "capsule"),
+        counted(count(|it| it.warning.is_some()), "warning"),
+        size(after.sum()),
+        size(before),
+        if next.is_some() { "\nThere are more capsules; raise --limit." } else { "" },
+    )
+}
+
+/// The bytes on all disks together.
+fn space(size: u64, layout: &Layout) -> u64 {
+    size * layout.members.len() as u64 / layout.stripe.map_or(1, |stripe| stripe.data.max(1).into())
+}

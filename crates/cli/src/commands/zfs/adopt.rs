@@ -1,0 +1,90 @@
+//! `althing zfs adopt`: the capsules of a folder move into a dataset.
+
+use super::{ROOT, volume};
+use crate::{
+    commands::capsule::{
+        batch::{Batch, Done, naming},
+        select::{Item, empty, folder, is_folder, starting_with, stat},
+    },
+    context::{Context, Remote},
+    exit::Outcome,
+};
+use althing_capsules::Rule;
+use althing_protocol::{Error, Kind, Result};
+use serde_json::json;
+use std::collections::BTreeSet;
+
+/// Move the capsules of a folder into a dataset, without copying their bytes
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+No file of the dataset is replaced. If the command ends early, run it again. Policies and grants
+stay at their paths: set the folder's policy for /zfs/DATASET first, and give the grants anew.
+
+Examples:
+  althing zfs adopt /photos
+  althing zfs adopt /backup/documents papers")]
+pub(super) struct Args {
+    /// The folder
+    folder: String,
+    /// The dataset [default: the folder's own name]
+    #[arg(value_parser = volume)]
+    dataset: Option<String>,
+}
+
+pub(super) async fn run(context: &Context, remote: &Remote, args: &Args) -> Outcome {
+    let from = folder(&args.folder);
+    if from.starts_with(ROOT) || from == "/" {
+        return Err(Error::invalid(format!(
+            "folder {from}: overlaps the datasets in {ROOT}; name a folder beside them, like /photos"
+        ))
+        .into());
+    }
+    let own_name = from.rsplit('/').nth(1).unwrap_or_default();
+    let to = format!("{ROOT}{}/", args.dataset.as_deref().unwrap_or(own_name));
+    let items = starting_with(remote, &from).await?;
+    // If the dataset has files, an earlier run has moved the last capsule.
+    if items.is_empty() && is_folder(remote, &to).await != Some(true) {
+        return Err(empty(&from).into());
+    }
+    let target = |item: &Item| item.path.replacen(&from, &to, 1);
+    let mut checked = BTreeSet::new();
+    // The mark of a folder has no policy.
+    for item in items.iter().filter(|item| !item.path.ends_with('/')) {
+        if checked.insert(&item.policy) {
+            check_policies(remote, &item.path, &target(item)).await?;
+        }
+    }
+    let batch = Batch::new(context.out, Some(items.iter().map(|item| item.size).sum()));
+    let all = batch.run("moved", items, async |item, _| {
+        let index = take(remote, &item.path, &target(&item)).await;
+        Ok(Done { bytes: item.size, index: index.map_err(|error| naming(&item.path, error))? })
+    });
+    all.await
+}
+
+/// Moves one capsule, unless its new path is taken.
+async fn take(remote: &Remote, from: &str, to: &str) -> Result<Option<u64>> {
+    let input = json!({ "from": from, "to": to, "if_revision": 0 });
+    let moved = remote.change("action:capsule.move.v1", input).await;
+    let is_conflict = moved.as_ref().is_err_and(|error| error.kind == Kind::Conflict);
+    if is_conflict && stat(remote, to).await.is_ok() {
+        return Err(Error::conflict(format!(
+            "capsule {from}: stays, because {to} exists; remove one of the two"
+        )));
+    }
+    moved
+}
+
+/// Under another policy, a node may store the bytes anew, and readers may see bytes that a transform hid.
+async fn check_policies(remote: &Remote, from: &str, to: &str) -> Result<()> {
+    let rule =
+        async |path| remote.ask::<Rule>("query:policy.get.v1", json!({ "path": path })).await;
+    if rule(from).await?.policy == rule(to).await?.policy {
+        return Ok(());
+    }
+    Err(Error::conflict(format!(
+        "capsule {from}: has another policy than {to}, so nothing was moved; give the dataset \
+         the same policy with `althing policy get` and `althing policy set /zfs/DATASET FILE`, \
+         or change the policy on purpose with `althing capsule mv`"
+    )))
+}

@@ -1,0 +1,120 @@
+//! `althing zfs`: datasets with snapshots and clones.
+//!
+//! The commands for files are those of `althing capsule`, so the caller's grants and the policies at the paths
+//! hold. The other commands call the contract `guests/zfs`.
+
+mod adopt;
+mod setup;
+mod volumes;
+
+use super::capsule::{self, copy, get, list, put, remove};
+use crate::{context::Context, exit::Outcome};
+use clap::Arg;
+
+/// The program, and the name of its mount.
+const PROGRAM: &str = "zfs";
+/// The folder of the datasets.
+const ROOT: &str = "/zfs/";
+
+/// Keep files in datasets, with snapshots and clones
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The files of the dataset photos lie at /zfs/photos, also for `althing capsule`, HTTP and S3. Here, a
+path may lack the /zfs/ in front. The first use deploys the program zfs, after a question.
+
+Examples:
+  althing zfs adopt /photos
+  althing zfs put beach.jpg photos/2026/
+  althing zfs snapshot photos@monday
+  althing zfs diff photos@monday
+  althing zfs get photos@monday/2026/beach.jpg old.jpg
+  althing zfs rollback photos@monday")]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    command: Command,
+    /// Do not ask
+    #[arg(long, global = true)]
+    yes: bool,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// Put files, folders or stdin into a dataset; the first file makes the dataset
+    #[command(
+        mut_args(in_datasets),
+        after_help = "\
+Examples:
+  althing zfs put beach.jpg photos/2026/
+  althing zfs put Documents/ documents"
+    )]
+    Put(put::Args),
+    /// Read a file or a folder of a dataset or a snapshot
+    #[command(
+        mut_args(in_datasets),
+        after_help = "\
+Examples:
+  althing zfs get photos/2026/beach.jpg copy.jpg
+  althing zfs get photos@monday/2026 restored"
+    )]
+    Get(get::Args),
+    /// List the datasets and snapshots, or the files in one of their folders
+    #[command(mut_args(in_datasets), visible_alias = "ls")]
+    List(list::Args),
+    /// Move a file or a folder, also to another dataset
+    #[command(mut_args(in_datasets), visible_alias = "mv")]
+    Move(copy::Args),
+    /// Remove a file or a folder; snapshots keep their files
+    #[command(mut_args(in_datasets), visible_alias = "rm")]
+    Remove(remove::Args),
+    Adopt(adopt::Args),
+    #[command(flatten)]
+    Volumes(volumes::Command),
+}
+
+/// Makes an argument of `althing capsule` a path below [`ROOT`], if the argument is a path of the realm.
+fn in_datasets(arg: Arg) -> Arg {
+    match arg.get_id().as_str() {
+        "path" | "from" | "to" => arg.value_parser(path),
+        "folder" => arg.value_parser(path).default_value(ROOT),
+        _ => arg,
+    }
+}
+
+/// A dataset or a snapshot alone stands for its folder.
+fn path(text: &str) -> Result<String, String> {
+    let inside = match text.strip_prefix(ROOT) {
+        Some(inside) => inside,
+        None if text == ROOT.trim_end_matches('/') => "",
+        None if text.starts_with('/') || text.is_empty() => {
+            return Err(format!("wants DATASET/NAME, like photos/a.jpg, or a path below {ROOT}"));
+        }
+        None => text,
+    };
+    let slash = if inside.contains('/') || inside.is_empty() { "" } else { "/" };
+    Ok(format!("{ROOT}{inside}{slash}"))
+}
+
+/// The name of a dataset or a snapshot. Its folder means the same.
+fn volume(text: &str) -> Result<String, String> {
+    let name = text.strip_prefix(ROOT).unwrap_or(text).trim_end_matches('/');
+    let is_name = !name.is_empty() && !name.contains('/');
+    is_name.then(|| name.to_owned()).ok_or_else(|| "wants a name without a slash".into())
+}
+
+pub(crate) async fn run(context: &Context, Args { command, yes }: Args) -> Outcome {
+    let remote = context.remote().await?;
+    setup::provide(context, &remote, yes).await?;
+    let for_files = match command {
+        Command::Put(args) => capsule::Command::Put(args),
+        Command::Get(args) => capsule::Command::Get(args),
+        Command::List(args) if args.folder == ROOT && !args.recursive => {
+            return volumes::list(context, &remote).await;
+        }
+        Command::List(args) => capsule::Command::List(args),
+        Command::Move(args) => capsule::Command::Mv(args),
+        Command::Remove(args) => capsule::Command::Rm(args),
+        Command::Adopt(args) => return adopt::run(context, &remote, &args).await,
+        Command::Volumes(command) => return volumes::run(context, &remote, command, yes).await,
+    };
+    capsule::run(context, for_files).await
+}

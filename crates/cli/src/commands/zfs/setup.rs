@@ -1,0 +1,110 @@
+//! The first use of `althing zfs`: the program, its grant and its mount. An interrupted setup goes on next time.
+
+use super::{PROGRAM, ROOT};
+use crate::{
+    commands::{confirm, packages},
+    context::{Context, Remote},
+    exit::Outcome,
+    output::preview,
+    pages::Pages,
+    shipped,
+};
+use althing_node::outputs::{
+    kv::Item,
+    programs::{Program, Programs},
+    semantics::SemanticsShown,
+};
+use althing_protocol::{Error, Kind, Result, capsules::MOUNTS};
+use serde_json::json;
+
+/// The number of the semantics that brings holds and mounts.
+const SEMANTICS_MIN: u32 = 2;
+
+pub(super) async fn provide(context: &Context, remote: &Remote, yes: bool) -> Outcome {
+    let (mounted, program) = match look(remote).await {
+        // This caller could not set anything up either.
+        Err(error) if error.kind == Kind::Denied => return Ok(()),
+        seen => seen?,
+    };
+    if let Some(other) = mounted.as_deref().filter(|name| *name != PROGRAM.as_bytes()) {
+        return Err(Error::conflict(format!(
+            "folder {ROOT}: the key {MOUNTS}{PROGRAM} mounts the program {} there; use `althing \
+             capsule` for its files",
+            preview(other, 64)
+        ))
+        .into());
+    }
+    let is_active = program.as_ref().is_some_and(|program| program.active.is_some());
+    if mounted.is_some() && is_active {
+        return Ok(());
+    }
+    program.iter().try_for_each(check_is_shipped)?;
+    check_semantics(remote).await?;
+    check_root_is_free(remote).await?;
+    if !yes {
+        let question =
+            format!("Deploy the program {PROGRAM}, and let it keep the files below {ROOT}?");
+        confirm(&question, "--yes")?;
+    }
+    if !is_active {
+        packages::install_if_missing(context, remote, PROGRAM).await?;
+    }
+    let grant = json!({
+        "subject": format!("program:{PROGRAM}"), "program": "sys", "method": "get",
+        "prefix": ROOT.trim_end_matches('/'),
+    });
+    remote.call("action:grant.add.v1", grant).await?;
+    // The build takes a while, and the mount would hide the capsules that came meanwhile.
+    check_root_is_free(remote).await?;
+    let mount = json!({ "key": format!("{MOUNTS}{PROGRAM}"), "value": PROGRAM });
+    remote.call("action:kv.put.v1", mount).await?;
+    context.out.note(&format!("the program {PROGRAM} keeps the files below {ROOT} from now on"));
+    Ok(())
+}
+
+/// The value of the mount's key, and the program.
+async fn look(remote: &Remote) -> Result<(Option<Vec<u8>>, Option<Program>)> {
+    let key = json!({ "key": format!("{MOUNTS}{PROGRAM}") });
+    let mounted = match remote.ask::<Item>("query:kv.get.v1", key).await {
+        Err(error) if error.kind == Kind::NotFound => None,
+        item => Some(item?.value_bytes()?),
+    };
+    let Programs { programs } = remote.ask("query:program.list.v1", json!({})).await?;
+    Ok((mounted, programs.into_iter().find(|row| row.program == PROGRAM)))
+}
+
+/// `althing packages install` deploys our program without a mount. Each machine builds other bytes, so the
+/// manifest tells whether the program is ours.
+fn check_is_shipped(program: &Program) -> Result<()> {
+    let shipped = shipped::all()?.into_iter().find(|package| package.name == PROGRAM);
+    let description = shipped.map(|package| package.manifest.description);
+    let mut images = program.active.iter().chain(&program.staged);
+    if images.all(|image| Some(&image.manifest.description) == description.as_ref()) {
+        return Ok(());
+    }
+    Err(Error::conflict(format!(
+        "program {PROGRAM}: the realm has a program of its own with this name, which stays as it is; \
+         for datasets, deploy that program with --as under another name, and remove {PROGRAM}"
+    )))
+}
+
+async fn check_semantics(remote: &Remote) -> Result<()> {
+    let shown = remote.ask_if_offered::<SemanticsShown>("query:semantics.show.v1").await?;
+    if shown.is_some_and(|shown| shown.semantics >= SEMANTICS_MIN) {
+        return Ok(());
+    }
+    Err(Error::conflict(format!(
+        "datasets: need semantics {SEMANTICS_MIN}; once all machines have this version, run: althing \
+         semantics {SEMANTICS_MIN}"
+    )))
+}
+
+async fn check_root_is_free(remote: &Remote) -> Result<()> {
+    let page = Pages::new(remote, ROOT.as_bytes()).keys_only().limit(1).next().await?;
+    let Some(item) = page.into_iter().flatten().next() else { return Ok(()) };
+    Err(Error::conflict(format!(
+        "folder {ROOT}: has ordinary keys, like {}, and the datasets need this place; move the keys \
+         away, with `althing capsule mv {ROOT} /old-zfs/` for capsules",
+        preview(&item.key_bytes()?, 200)
+    )))
+}

@@ -1,0 +1,238 @@
+//! The commands for whole datasets and snapshots. Each calls the contract, and needs a grant for its method.
+
+use super::{PROGRAM, volume};
+use crate::{
+    answer,
+    commands::confirm,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{counted, number, printable, size, table, time},
+};
+use althing_protocol::{Kind, Result};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::{Value, json};
+
+#[derive(Debug, clap::Subcommand)]
+pub(super) enum Command {
+    /// Keep the present files of a dataset under a name
+    Snapshot {
+        /// Like photos@monday
+        #[arg(value_name = "DATASET@NAME", value_parser = snapshot)]
+        snapshot: Snapshot,
+    },
+    /// Make a new dataset with the files of a snapshot
+    Clone {
+        /// The snapshot
+        #[arg(value_name = "DATASET@NAME", value_parser = snapshot)]
+        snapshot: Snapshot,
+        /// The name of the new dataset
+        #[arg(value_parser = volume)]
+        dataset: String,
+    },
+    /// Give a dataset the files of a snapshot again; asks first. All snapshots stay
+    Rollback {
+        /// The snapshot
+        #[arg(value_name = "DATASET@NAME", value_parser = snapshot)]
+        snapshot: Snapshot,
+    },
+    /// Name the files that were added (+), removed (-) or changed (M) since a snapshot
+    Diff {
+        /// The snapshot
+        #[arg(value_name = "DATASET@NAME", value_parser = snapshot)]
+        from: Snapshot,
+        /// Another snapshot, or a dataset [default: the snapshot's dataset]
+        #[arg(value_parser = volume)]
+        to: Option<String>,
+    },
+    /// Remove a snapshot or a dataset; asks first. `althing capsule gc` frees the disk space
+    Destroy {
+        /// Like photos or photos@monday
+        #[arg(value_parser = volume)]
+        name: String,
+        /// Remove the snapshots of the dataset too
+        #[arg(short, long)]
+        recursive: bool,
+    },
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Snapshot {
+    /// Like `photos@monday`.
+    full: String,
+    dataset: String,
+    name: String,
+}
+
+fn snapshot(text: &str) -> Result<Snapshot, String> {
+    let full = volume(text)?;
+    let (dataset, name) = full.split_once('@').ok_or("wants DATASET@NAME, like photos@monday")?;
+    Ok(Snapshot { dataset: dataset.to_owned(), name: name.to_owned(), full })
+}
+
+/// A dataset or a snapshot, as the contract describes it.
+#[derive(Serialize, Deserialize)]
+struct Volume {
+    name: String,
+    files: u64,
+    bytes: u64,
+    created_us: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    origin: Option<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Difference {
+    name: String,
+    change: String,
+}
+
+#[derive(Deserialize)]
+struct Page<T> {
+    items: Vec<T>,
+    next: Option<String>,
+}
+
+#[derive(Deserialize)]
+struct Freeing {
+    freeing: bool,
+}
+
+pub(super) async fn run(
+    context: &Context,
+    remote: &Remote,
+    command: Command,
+    yes: bool,
+) -> Outcome {
+    let made = |volume: Volume| {
+        let Volume { name, files, bytes, .. } = &volume;
+        let line = || format!("{}: {}, {}", printable(name), counted(*files, "file"), size(*bytes));
+        context.out.show(&volume, line)
+    };
+    match command {
+        Command::Snapshot { snapshot: Snapshot { dataset, name, .. } } => {
+            made(call(remote, "snapshot", json!({ "dataset": dataset, "name": name })).await?)
+        }
+        Command::Clone { snapshot, dataset } => made(
+            call(remote, "clone", json!({ "snapshot": snapshot.full, "dataset": dataset })).await?,
+        ),
+        Command::Rollback { snapshot: Snapshot { full, dataset, .. } } => {
+            if !yes {
+                confirm(&format!("Drop all changes of {dataset:?} since {full:?}?"), "--yes")?;
+            }
+            free(context, remote, call(remote, "rollback", json!({ "snapshot": full })).await?)
+                .await?;
+            context.out.show(&json!({ "rolled_back": full }), || format!("rolled back to {full}"))
+        }
+        Command::Diff { from, to } => {
+            diff(context, remote, &from.full, &to.unwrap_or(from.dataset)).await
+        }
+        Command::Destroy { name, recursive } => {
+            destroy(context, remote, name, recursive, yes).await
+        }
+    }
+}
+
+pub(super) async fn list(context: &Context, remote: &Remote) -> Outcome {
+    let mut volumes = Vec::new();
+    for dataset in all::<Volume>(remote, "datasets", json!({})).await? {
+        let snapshots = snapshots(remote, &dataset.name).await?;
+        volumes.extend([dataset].into_iter().chain(snapshots));
+    }
+    context.out.show(&json!({ "items": volumes }), || {
+        let row = |Volume { name, files, bytes, created_us, origin }: &Volume| {
+            let origin = origin.clone().unwrap_or_default();
+            vec![name.clone(), number(*files), size(*bytes), time(*created_us), origin]
+        };
+        let none = "no datasets; `althing zfs put` and `althing zfs adopt` make one";
+        table(&["NAME", "FILES", "SIZE", "CREATED", "CLONE OF"], volumes.iter().map(row), none)
+    })
+}
+
+/// The snapshots of `dataset`, the oldest first.
+async fn snapshots(remote: &Remote, dataset: &str) -> Result<Vec<Volume>> {
+    let mut snapshots: Vec<Volume> =
+        all(remote, "snapshots", json!({ "dataset": dataset })).await?;
+    snapshots.sort_by_key(|snapshot| snapshot.created_us);
+    Ok(snapshots)
+}
+
+async fn diff(context: &Context, remote: &Remote, from: &str, to: &str) -> Outcome {
+    let items: Vec<Difference> = all(remote, "diff", json!({ "from": from, "to": to })).await?;
+    context.out.show(&json!({ "items": items }), || {
+        let line = |Difference { name, change }: &Difference| {
+            let sign = match change.as_str() {
+                "added" => '+',
+                "removed" => '-',
+                _ => 'M',
+            };
+            format!("{sign} {}", printable(if name.is_empty() { "/" } else { name }))
+        };
+        let lines: Vec<_> = items.iter().map(line).collect();
+        if lines.is_empty() { "no differences".to_owned() } else { lines.join("\n") }
+    })
+}
+
+async fn destroy(
+    context: &Context,
+    remote: &Remote,
+    name: String,
+    recursive: bool,
+    yes: bool,
+) -> Outcome {
+    let snapshots = if recursive { snapshots(remote, &name).await? } else { Vec::new() };
+    let also = match snapshots.len() {
+        0 => String::new(),
+        count => format!(" and {}", counted(count as u64, "snapshot")),
+    };
+    if !yes {
+        confirm(&format!("Destroy {name:?}{also}?"), "--yes")?;
+    }
+    let names: Vec<_> = snapshots.iter().map(|snapshot| &snapshot.name).chain([&name]).collect();
+    for name in &names {
+        free(context, remote, call(remote, "destroy", json!({ "name": name })).await?).await?;
+    }
+    context.out.show(&json!({ "destroyed": names }), || format!("destroyed {name}{also}"))
+}
+
+/// Has the contract release the capsules that have lost their last name.
+async fn free(context: &Context, remote: &Remote, mut left: Freeing) -> Result<()> {
+    while left.freeing {
+        left = match call(remote, "free", json!({})).await {
+            Err(error) if error.kind == Kind::Denied => {
+                context.out.note("without the grant zfs/free, later writes release the old files");
+                return Ok(());
+            }
+            left => left?,
+        };
+    }
+    Ok(())
+}
+
+async fn call<T: DeserializeOwned>(remote: &Remote, method: &str, args: Value) -> Result<T> {
+    ask(remote, "action:program.call.v1", method, &args).await
+}
+
+/// The items of all pages of a query.
+async fn all<T: DeserializeOwned>(
+    remote: &Remote,
+    method: &str,
+    mut args: Value,
+) -> Result<Vec<T>> {
+    let mut items = Vec::new();
+    loop {
+        let page: Page<T> = ask(remote, "query:program.query.v1", method, &args).await?;
+        items.extend(page.items);
+        let Some(next) = page.next else { return Ok(items) };
+        args["after"] = next.into();
+    }
+}
+
+async fn ask<T: DeserializeOwned>(
+    remote: &Remote,
+    operation: &str,
+    method: &str,
+    args: &Value,
+) -> Result<T> {
+    let input = json!({ "program": PROGRAM, "method": method, "args": args });
+    answer::read(operation, remote.call(operation, input).await?["output"].take())
+}

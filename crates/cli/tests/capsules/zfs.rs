@@ -1,0 +1,230 @@
+//! Datasets: the contract `zfs` behind its mount, and `althing zfs`.
+
+use crate::House;
+use std::{fs, process::Command};
+use walkdir::WalkDir;
+
+const LOUD: &str = "transform:\n  - name: loud\n    image: file://uppercase.wasm\n";
+
+impl House {
+    /// Deploys a sample as the test suite has built it, so that no test waits for a build.
+    fn deploy_sample(&self, name: &str, program: &str) {
+        for file in [format!("{name}.wasm"), format!("{name}.toml")] {
+            self.take(&format!("target/guests/{file}"), &file);
+        }
+        self.says(&format!("deploy {name}.wasm --as {program}"));
+    }
+
+    fn with_datasets() -> Self {
+        let house = Self::new();
+        house.deploy_sample("zfs", "zfs");
+        house.says("zfs list --yes");
+        house
+    }
+
+    /// The bytes of all chunks on the disk.
+    fn stored_bytes(&self) -> u64 {
+        let files = WalkDir::new(self.user.path("data/capsules")).into_iter().flatten();
+        files.flat_map(|file| file.metadata()).filter(|it| it.is_file()).map(|it| it.len()).sum()
+    }
+}
+
+#[test]
+fn the_first_use_asks_and_takes_nothing_from_the_user() {
+    let house = House::new();
+    house.ends("zfs list", 2, "confirm with --yes");
+    house.deploy_sample("counter", "zfs");
+    house.ends("zfs list --yes", 5, "a program of its own");
+    assert!(
+        house.says("programs").contains("zfs") && !house.says("grants").contains("program:zfs")
+    );
+
+    house.says("disable zfs");
+    house.says("remove zfs --yes");
+    house.deploy_sample("zfs", "zfs");
+    house.put("/zfs/mine/a", "mine");
+    house.ends("zfs list --yes", 5, "/zfs/mine/a");
+    house.says("capsule mv /zfs/ /old-zfs/");
+    house.ends("zfs list --yes", 0, "no datasets");
+    house.says("zfs adopt /old-zfs/mine");
+    assert_eq!(house.says("zfs get mine/a"), "mine");
+    // The files of a mount have no keys, and still count.
+    assert!(house.says("capsule status").contains("1 capsule"));
+    house.deploy_sample("wc", "wc");
+    house.says("grant program:wc sys/get --prefix /zfs");
+    let count = ["call", "wc", "count", r#"{"path": "/zfs/mine/a"}"#, "--capsule", "/zfs/mine/a"];
+    assert!(house.user.fails(&count).2.contains("lies in a mount"));
+
+    house.says("disable zfs");
+    house.ends("capsule list /", 0, "/zfs/");
+    house.ends("capsule list /zfs", 5, "mount /zfs");
+}
+
+#[test]
+fn files_of_datasets_and_snapshots_lie_in_the_one_tree() {
+    let house = House::with_datasets();
+    for path in
+        ["/a/1", "/zfs-old/1", "/zz/1", "/zfs/p/d/1", "/zfs/p/d/2", "/zfs/p/e", "/zfs/p-2/f"]
+    {
+        house.put(path, path);
+    }
+    house.says("zfs snapshot p@one");
+    let all = ["/a/1", "/zfs-old/1", "/zfs/p-2/f", "/zfs/p/d/1", "/zfs/p/d/2", "/zfs/p/e", "/zz/1"];
+    assert_eq!(house.paths("/"), all);
+    for pair in all.windows(2) {
+        let page = house.json(&format!("capsule list -r / --limit 1 --after {}", pair[0]));
+        assert_eq!(page["capsules"][0]["path"], pair[1]);
+    }
+    assert_eq!(house.json("zfs list p")["folders"][0], "/zfs/p/d/");
+
+    house.says("zfs move p/d/1 p-2/");
+    house.says("--key founder capsule cp /a/1 /zfs/p/e");
+    house.says("--key founder capsule mv /zfs/p/d/2 /zfs/p/g");
+    assert_eq!(house.says("zfs diff p@one"), "- d/1\n- d/2\nM e\n+ g\n");
+    let token = String::from_utf8(house.read("data/callers/local.token")).unwrap();
+    let url = format!("{}/v1/capsules/zfs/p@one/e", house.url);
+    let curl = Command::new("curl").args(["-sf", "--oauth2-bearer", token.trim(), &url]).output();
+    assert_eq!(curl.unwrap().stdout, b"/zfs/p/e");
+    house.says("capsule cp /zfs/p@one/d/2 /a/2");
+    assert_eq!(house.says("capsule get /a/2"), "/zfs/p/d/2");
+
+    let revision = house.json("capsule stat /zfs/p/g")["capsule"]["revision"].as_u64().unwrap();
+    let remove = |revision| {
+        format!(
+            r#"ops call action:capsule.remove.v1 {{"path":"/zfs/p/g","if_revision":{revision}}}"#
+        )
+    };
+    house.ends(&remove(revision - 1), 5, "expected revision");
+    house.says(&remove(revision));
+
+    house.ends("zfs remove p@one/e", 2, "lies in a snapshot");
+    house.ends("capsule cp /a/1 /zfs/p@one/new", 2, "lies in a snapshot");
+    house.ends("capsule cp /a/1 /zfs/loose", 2, "holds only folders");
+    house.ends("entry show /zfs/p/e", 2, "have no entries");
+    house.says("zfs rollback p@one --yes");
+    assert_eq!(house.paths("/zfs/p"), all[3..6]);
+}
+
+#[test]
+fn no_path_gets_around_grants_and_policies() {
+    let house = House::with_datasets();
+    house.take("target/transforms/uppercase.wasm", "uppercase.wasm");
+    house.user.write("loud.yaml", LOUD);
+    house.says("policy set /p/loud loud.yaml");
+    for path in ["/p/loud/a", "/p/private/a", "/p/open"] {
+        house.put(path, "abc");
+    }
+    house.ends("zfs adopt /p", 5, "has another policy");
+    house.says("policy set /zfs/p/loud loud.yaml");
+    house.says("zfs adopt /p");
+    house.says("zfs snapshot p@one");
+    house.says("zfs clone p@one q");
+    house.says("grant local sys/get|list --prefix /zfs/p/private --exclusive");
+
+    house.says("token new all --grant sys/get|list --prefix /zfs --out all.token");
+    for volume in ["p", "p@one", "q"] {
+        let get = format!("--token-file all.token zfs get {volume}/loud/a");
+        assert_eq!(house.says(&get), "ABC");
+        house.ends(&format!("{get} --raw"), 4, "sys/get_raw");
+        assert_eq!(house.says(&format!("zfs get {volume}/loud/a --raw")), "abc");
+    }
+    for path in ["p/private/a", "p@one/private/a", "p@one/private/missing"] {
+        house.ends(&format!("--token-file all.token zfs get {path}"), 4, "/zfs/p/private");
+    }
+    let listed = house.says("--token-file all.token zfs list -r p@one");
+    assert!(listed.contains("/open") && !listed.contains("private"), "{listed}");
+
+    house.says("token new one --grant sys/get|put --prefix /zfs/q --out one.token");
+    house.says("--token-file one.token zfs put loud.yaml q/");
+    house.ends("--token-file one.token zfs put loud.yaml p/", 4, "sys/put");
+    house.ends("--token-file one.token zfs clone p@one r", 4, "zfs/clone");
+
+    house.user.write("other.yaml", &LOUD.replace("loud", "other"));
+    house.says("policy set /zfs/q other.yaml");
+    house.ends("zfs get q/loud/a", 4, "different on-read transforms");
+}
+
+#[test]
+fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
+    const SIZE: u64 = 1 << 20;
+    let house = House::with_datasets();
+    let bytes = house.random("big", SIZE as usize);
+    house.says("capsule put big /p/");
+    house.put("/p/taken", "old");
+    house.put("/zfs/p/taken", "new");
+    house.put("/p/tagged", "with a sidecar");
+    house.says("sidecar put /p/tagged note paid");
+    house.ends("zfs adopt /p", 5, "sidecars");
+    house.ends("zfs adopt /p", 5, "/zfs/p/taken exists");
+    assert_eq!(house.paths("/p"), ["/p/tagged", "/p/taken"]);
+    house.says("capsule rm -r /p --yes");
+    house.ends("zfs adopt /p", 0, "moved 0 capsules");
+    assert_eq!(house.says("zfs get p/taken"), "new");
+
+    house.says("zfs snapshot p@one");
+    house.says("zfs remove -r p --yes");
+    house.says("capsule gc");
+    assert!((SIZE..2 * SIZE).contains(&house.stored_bytes()));
+    assert!(house.bytes("zfs get p@one/big") == bytes);
+
+    house.ends("zfs destroy p --yes", 8, "has the snapshot p@one");
+    house.says("zfs destroy p --recursive --yes");
+    house.says("capsule gc");
+    assert!(house.stored_bytes() < SIZE / 8);
+}
+
+/// A contract that gives `answer` to each query. Without an answer, the contract loops.
+fn hostile(answer: Option<&str>) -> Vec<u8> {
+    let (text, length) =
+        (answer.unwrap_or_default().replace('"', "\\22"), answer.map_or(0, str::len));
+    let work = if answer.is_some() { "" } else { "(loop br 0)" };
+    let export = |name| {
+        format!(
+            r#"(func (export "{name}") (param "method" string) (param "args" (list u8))
+                 (result (result (list u8) (error string)))
+                 (canon lift (core func $i "run")
+                   (memory (core memory $i "memory")) (realloc (core func $i "realloc"))))"#
+        )
+    };
+    let component = format!(
+        r#"(component
+             (core module $m
+               (memory (export "memory") 1)
+               (data (i32.const 16) "{text}")
+               (func (export "realloc") (param i32 i32 i32 i32) (result i32) i32.const 4096)
+               (func (export "run") (param i32 i32 i32 i32) (result i32)
+                 {work}
+                 (i32.store (i32.const 4) (i32.const 16))
+                 (i32.store (i32.const 8) (i32.const {length}))
+                 i32.const 0))
+             (core instance $i (instantiate $m))
+             {} {})"#,
+        export("apply"),
+        export("query")
+    );
+    wat::parse_str(component).unwrap()
+}
+
+#[test]
+fn a_hostile_mount_fails_alone() {
+    let house = House::new();
+    house.put("/a/1", "one");
+    house.says("kv put /.althing/mounts/odd odd");
+    assert_eq!(house.paths("/"), ["/a/1"], "a mount without its program is empty");
+    house.user.write("odd.toml", "name = \"odd\"\n");
+    let foreign = format!(r#"{{"items":[{{"path":"/odd/b","id":"{}"}}]}}"#, "0".repeat(64));
+    for (answer, reason) in [
+        (None, "mount /odd"),
+        (Some("[1"), "bad answer"),
+        (Some(r#"{"items":[],"next":"on"}"#), "empty page"),
+        (Some(r#"{"items":[{"path":"/odd/a/"}],"next":"on"}"#), "misplaced"),
+        (Some(r#"{"items":[{"path":"/odd/..","id":""}]}"#), "misplaced"),
+        (Some(foreign.as_str()), "holds no capsule"),
+    ] {
+        fs::write(house.user.path("odd.wasm"), hostile(answer)).unwrap();
+        house.says("deploy odd.wasm");
+        let ran = house.user.run(&["capsule", "list", "/odd"]);
+        assert!(ran.code != 0 && ran.err.contains(reason), "{ran:?}");
+        assert_eq!(house.json("capsule list /")["folders"], serde_json::json!(["/a/", "/odd/"]));
+    }
+}

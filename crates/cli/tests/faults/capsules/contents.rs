@@ -1,0 +1,296 @@
+//! Contracts read and write capsules: on every node, again after a restart, and with damaged chunks.
+
+use super::{Http, MIB, Reply, alone, flip, noise};
+use crate::{
+    cluster::{Cluster, SHORT_LOG},
+    common::{self, Running, User},
+    machine::{Machine, until},
+};
+use serde_json::{Value, json};
+use std::{
+    fs::{self, File},
+    path::PathBuf,
+    thread,
+    time::{Duration, SystemTime},
+};
+
+const BOOK: &str = "/books/edda";
+const STEP: usize = 64 << 10;
+
+fn deploy(user: &User) {
+    user.deploy("wc");
+    user.says(&["grant", "program:wc", "sys/get", "--prefix", "/books"]);
+}
+
+impl Http {
+    fn count_step(&self, path: &str, step_bytes: usize) -> Reply {
+        let args = json!({"path": path, "step_bytes": step_bytes});
+        let call = json!({"program": "wc", "method": "count", "args": args, "capsules": [path]});
+        self.try_call("action:program.call.v1", call)
+    }
+
+    /// Counts to the end, and compares the answer with `bytes`. Gives the last entry.
+    #[track_caller]
+    fn count_all(&self, path: &str, bytes: &[u8]) -> u64 {
+        let steps = std::iter::repeat_with(|| self.count_step(path, 6 * MIB).json());
+        let last = steps.take(bytes.len() / MIB + 1).find(|step| step["output"]["done"] == true);
+        let last = last.unwrap();
+        assert_eq!(last["output"]["blake3"], blake3::hash(bytes).to_hex().as_str());
+        last["index"].as_u64().unwrap()
+    }
+}
+
+impl Machine {
+    /// The chunks that the node keeps for entries.
+    fn kept_for_entries(&self) -> Vec<PathBuf> {
+        let mut files = self.files("capsules/contents");
+        files.retain(|file| file.file_name().unwrap().len() == 64);
+        files
+    }
+
+    /// Damages all chunks, and keeps the node from storing better ones until [`unblock`].
+    fn damage(&self) -> Vec<PathBuf> {
+        self.chunks().iter().for_each(|file| fs::write(file, "rot").unwrap());
+        self.block()
+    }
+
+    /// Puts directories in the place of the chunks for entries.
+    fn block(&self) -> Vec<PathBuf> {
+        let kept = self.kept_for_entries();
+        for file in &kept {
+            fs::remove_file(file).and_then(|()| fs::create_dir(file)).unwrap();
+        }
+        kept
+    }
+
+    async fn waits_for_the_book(&mut self) {
+        until("apply waits", async || {
+            let status = self.status().await.unwrap_or_default();
+            status["waits_for"].as_str().is_some_and(|words| words.contains(BOOK))
+        })
+        .await;
+    }
+
+    /// A number of `/proc/PID/FILE`.
+    fn kernel_says(&self, file: &str, name: &str) -> usize {
+        let text = fs::read_to_string(self.process().join(file)).unwrap();
+        let line = text.lines().find_map(|line| line.strip_prefix(name)).unwrap();
+        line.split_whitespace().next().unwrap().parse().unwrap()
+    }
+}
+
+fn unblock(blocked: &[PathBuf]) {
+    blocked.iter().for_each(|file| fs::remove_dir(file).unwrap());
+}
+
+fn report(user: &User) -> Value {
+    user.json(&["query", "wc", "report", &json!({"path": BOOK}).to_string()])["output"].clone()
+}
+
+fn write_report(user: &User) {
+    user.says(&["call", "wc", "write_report", &json!({"path": BOOK}).to_string(), "--writes"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn all_nodes_agree_through_damage_restarts_and_collections() {
+    let mut cluster = Cluster::with(3, SHORT_LOG).await;
+    let (http, book) = (cluster.machines[0].http(), noise(1, 13 * MIB));
+    deploy(&cluster.machines[0].user);
+    http.put(BOOK, &book).ok();
+    http.settle().await;
+    let chunks = cluster.machines[0].chunks().len();
+    assert!(chunks > 9, "the record has a list");
+    each_voter_fetches(&mut cluster, chunks).await;
+    no_entry_comes_before_a_quorum(&mut cluster).await;
+    each_voter_fetches(&mut cluster, chunks).await;
+    a_damaged_leader_hands_over(&mut cluster).await;
+    each_voter_fetches(&mut cluster, chunks).await;
+    a_waiting_node_stops_and_fetches_while_it_starts(&mut cluster).await;
+
+    let last = http.count_all(BOOK, &book);
+    cluster.machines[0].user.says(&["keys", "rotate"]);
+    write_report(&cluster.machines[1].user);
+    http.remove(BOOK);
+    cluster.agree().await;
+    http.gc();
+    assert!(cluster.machines.iter().all(|machine| machine.stored() < MIB));
+    // Both run the entries again, although no shelf has the book.
+    cluster.machines[2].kill();
+    cluster.machines[2].start().await;
+    cluster.agree_on_leader().await;
+    let late = cluster.add_as("learner", Machine::new(SHORT_LOG)).await;
+    cluster.agree().await;
+    assert!(cluster.machines[late].kept_for_entries().len() >= chunks, "it took no snapshot");
+    for machine in &cluster.machines {
+        assert!(report(&machine.user).as_str().unwrap().contains(&book.len().to_string()));
+    }
+    let explained = cluster.machines[0].user.says(&["explain", &last.to_string()]);
+    assert!(explained.contains("capsules.read"), "{explained:.2000}");
+    the_chunks_go_with_the_entries(&mut cluster).await;
+}
+
+async fn each_voter_fetches(cluster: &mut Cluster, chunks: usize) {
+    let http = cluster.machines[0].http();
+    // If a fetch of a node fails, only the next call makes the node fetch again.
+    until("each voter has the book", async || {
+        http.count_step(BOOK, STEP).ok();
+        cluster.machines.iter().all(|machine| machine.kept_for_entries().len() == chunks)
+    })
+    .await;
+    cluster.agree().await;
+}
+
+async fn no_entry_comes_before_a_quorum(cluster: &mut Cluster) {
+    let leader = cluster.leader().await;
+    let blocked = [1, 2].map(|next| cluster.machines[(leader + next) % 3].block());
+    let http = cluster.machines[leader].http();
+    let progress = json!({"program": "wc", "method": "progress", "args": {"path": BOOK}});
+    let progress = || http.call("query:program.query.v1", progress.clone())["output"].clone();
+    let (before, begun, caller) = (progress(), SystemTime::now(), http.clone());
+    let call = thread::spawn(move || caller.count_step(BOOK, STEP).ok());
+    until("both followers have tried for a second", async || {
+        let tried =
+            |files: &Vec<PathBuf>| files[0].parent().unwrap().metadata().unwrap().modified();
+        blocked.iter().all(|files| tried(files).unwrap() > begun + Duration::from_secs(1))
+    })
+    .await;
+    assert_eq!(progress(), before);
+    unblock(&blocked.concat());
+    call.join().unwrap();
+}
+
+async fn a_damaged_leader_hands_over(cluster: &mut Cluster) {
+    let leader = cluster.leader().await;
+    let blocked = cluster.machines[leader].damage();
+    let http = cluster.machines[(leader + 1) % 3].http();
+    let call = thread::spawn(move || http.count_step(BOOK, STEP).json());
+    cluster.machines[leader].waits_for_the_book().await;
+    until("another voter leads", async || cluster.leader().await != leader).await;
+    assert_eq!(call.join().unwrap()["output"]["done"], false);
+    unblock(&blocked);
+    cluster.agree().await;
+}
+
+async fn a_waiting_node_stops_and_fetches_while_it_starts(cluster: &mut Cluster) {
+    let (leader, follower) = (cluster.leader().await, cluster.follower().await);
+    let blocked = cluster.machines[follower].damage();
+    cluster.machines[leader].http().count_step(BOOK, STEP).ok();
+    cluster.machines[follower].waits_for_the_book().await;
+    cluster.machines[follower].terminate();
+    unblock(&blocked);
+    cluster.machines[follower].start().await;
+    cluster.agree().await;
+}
+
+async fn the_chunks_go_with_the_entries(cluster: &mut Cluster) {
+    let long_ago = SystemTime::now() - Duration::from_secs(3_600);
+    for file in cluster.machines.iter().flat_map(Machine::kept_for_entries) {
+        File::open(file.parent().unwrap()).unwrap().set_modified(long_ago).unwrap();
+    }
+    cluster.cut_logs().await;
+    for machine in &cluster.machines {
+        until("the chunks go", async || machine.kept_for_entries().is_empty()).await;
+        assert!(report(&machine.user).is_string(), "the report is held");
+    }
+}
+
+/// `ALTHING_TEST_MIB=1024` counts a whole GiB.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_large_capsule_takes_little_memory_and_bad_records_stall_nothing() {
+    let mib = std::env::var("ALTHING_TEST_MIB").map_or(54, |mib| mib.parse().unwrap());
+    let mut machine = alone(&[]).await;
+    let (http, small, book) = (machine.http(), noise(2, 6 * MIB), noise(3, mib * MIB));
+    deploy(&machine.user);
+    http.put("/books/small", &small).ok();
+    http.put(BOOK, &book).ok();
+    // The memory of the puts would hide a buffer.
+    machine.terminate();
+    machine.start().await;
+    http.count_all("/books/small", &small);
+    fs::write(machine.process().join("clear_refs"), "5").unwrap();
+    let before_kib = machine.kernel_says("status", "VmHWM:");
+    http.count_step(BOOK, STEP).ok();
+    let read = machine.kernel_says("io", "rchar:");
+    http.count_step(BOOK, STEP).ok();
+    let read = machine.kernel_says("io", "rchar:") - read;
+    assert!(read < 8 * MIB, "the second call read {read} bytes");
+    http.count_all(BOOK, &book);
+    let grown_mib = machine.kernel_says("status", "VmHWM:").saturating_sub(before_kib) >> 10;
+    println!("{mib} MiB were counted, and the node grew by {grown_mib} MiB");
+    assert!(grown_mib < 40, "the node grew by {grown_mib} MiB");
+
+    let record = http.call("query:kv.get.v1", json!({"key": BOOK}))["value_base64"].clone();
+    http.call("action:kv.put.v1", json!({"key": "/books/forged", "value_base64": record}));
+    http.count_step("/books/forged", STEP).refused(400, "no node sealed this record");
+    let many: Vec<_> = (0..1_000).map(|n| format!("/books/{n}")).collect();
+    let call = json!({"program": "wc", "method": "count", "args": {}, "capsules": many});
+    http.try_call("action:program.call.v1", call).refused(400, "capsules");
+
+    // The node has checked this capsule before, and must notice the damage all the same.
+    machine.kept_for_entries().iter().for_each(flip);
+    http.count_step("/books/small", STEP).refused(500, "missing or damaged on every node");
+    http.put("/books/small", &small).ok();
+    http.count_step("/books/small", STEP).ok();
+    let held = &machine.user.json(&["programs"])["programs"][0];
+    assert_eq!((&held["held_capsules"], &held["held_bytes"]), (&json!(1), &json!(small.len())));
+    assert!(machine.user.says(&["programs", "wc"]).contains("in 1 capsule"));
+    let log = machine.user.says(&["log", "tail"]);
+    assert!(log.contains("wc/count") && log.contains("/books/small"), "{log}");
+}
+
+fn start(user: &User, args: &[&str]) -> Running {
+    let mut node = user.start(args);
+    node.line();
+    node
+}
+
+fn observer(member: &User, is_granted: bool) -> (User, Running) {
+    let (hub, invited) = (User::new(), member.json(&["invite", "--role", "observer"]));
+    if is_granted {
+        member.says(&["grant", invited["name"].as_str().unwrap(), "sys/get_keys"]);
+    }
+    hub.write("token", invited["token"].as_str().unwrap());
+    let token = format!("@{}", hub.path("token").display());
+    let node = start(&hub, &["observe", &token, "--listen", "127.0.0.1:0"]);
+    (hub, node)
+}
+
+/// Waits until the member has signed the chains that the hub has, behind a new key.
+fn follows(hub: &User, member: &User, value: &str) {
+    member.says(&["kv", "put", "/lamp", value]);
+    let index = member.json(&["status"])["index"].as_u64().unwrap();
+    common::until("the voter vouches", || {
+        (hub.json(&["status"])["house"]["reads"]["vouched_to"].as_u64()? >= index).then_some(())
+    });
+    assert_eq!(hub.says(&["kv", "get", "/lamp"]), value);
+}
+
+#[test]
+fn an_observer_runs_the_entries_with_the_keys_and_goes_light_without_them() {
+    let member = User::new();
+    let reached = ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0"];
+    let _node = start(&member, &[&["up", "--set", "http.names=127.0.0.1"], &reached[..]].concat());
+    deploy(&member);
+    assert_eq!(member.run_with(&["capsule", "put", "-", BOOK], b"two words\n").code, 0);
+    let ((full, _full), (light, running)) = (observer(&member, true), observer(&member, false));
+    follows(&light, &member, "off");
+    assert_eq!(light.json(&["status"]).get("went_light"), None);
+
+    let args = json!({"path": BOOK}).to_string();
+    assert_eq!(member.fails(&["call", "wc", "count", &args]).1, "guest-failed");
+    member.says(&["call", "wc", "count", &args, "--capsule", &BOOK[1..]]);
+    member.says(&["keys", "rotate"]);
+    write_report(&member);
+    follows(&full, &member, "on");
+    assert_eq!(report(&full), report(&member));
+    assert_eq!(full.json(&["status"]).get("went_light"), None);
+
+    follows(&light, &member, "dim");
+    let said = light.says(&["status"]);
+    assert!(said.contains("--light") && said.contains("sys/get_keys"), "{said}");
+    // After a kill, the log has entries whose results nobody tells again.
+    drop(running);
+    let _node = start(&light, &["up", "--listen", "127.0.0.1:0"]);
+    follows(&light, &member, "bright");
+    assert!(light.fails(&["query", "wc", "report", &args]).2.contains("light observer"));
+}

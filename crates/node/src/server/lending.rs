@@ -1,0 +1,50 @@
+//! The chunks and keys for observers that run the entries of contracts with capsules.
+
+use super::refusal::Refusal;
+use crate::host::Host;
+use althing_capsules::GET_KEYS;
+use althing_operations::{Authority, Caller, Freshness};
+use althing_protocol::{Error, Need, Result, SYS};
+use axum::extract::{Path, State};
+use axum::routing::get;
+use axum::{Extension, Router};
+use std::sync::Arc;
+
+pub(super) fn routes(host: Arc<Host>) -> Router {
+    Router::new()
+        .route("/v1/keys/{node}", get(keys))
+        .route("/v1/contents/{id}/{chunk}", get(chunk))
+        .with_state(host)
+}
+
+/// Some chunks lie in the clear, and the keys open all others. So both need a grant that reaches every path.
+async fn check(host: &Host, caller: &Caller) -> Result<()> {
+    if host.realm.observes() {
+        return Err(Error::conflict("capsules: an observer has none; ask a member of the realm"));
+    }
+    let allow = || host.allow(caller, &Need::new(SYS, GET_KEYS).at("/"));
+    if allow().is_err() {
+        // An observer takes a refusal for final, so a new grant must count.
+        host.realm.view(Freshness::Linearizable).await?;
+    }
+    allow()
+}
+
+async fn keys(
+    State(host): State<Arc<Host>>,
+    Extension(caller): Extension<Caller>,
+    Path(node): Path<String>,
+) -> Result<Vec<u8>, Refusal> {
+    check(&host, &caller).await?;
+    Ok(host.features.supplier.lend_keys(vec![node.parse()?]).await?)
+}
+
+async fn chunk(
+    State(host): State<Arc<Host>>,
+    Extension(caller): Extension<Caller>,
+    Path((id, name)): Path<(String, String)>,
+) -> Result<Vec<u8>, Refusal> {
+    check(&host, &caller).await?;
+    let stored = host.features.supplier.lend_chunk(id.parse()?, name.parse()?).await?;
+    Ok(stored.ok_or_else(|| Error::not_found(format!("chunk {name}: is no longer kept")))?)
+}

@@ -1,0 +1,121 @@
+import { useState } from "preact/hooks";
+import { contentsOf, type Difference, folderOf, type Volume, ZFS } from "../capsules/zfs.ts";
+import { Frame } from "../components/capsules/frame.tsx";
+import { Pages } from "../components/capsules/pages.tsx";
+import { Failure } from "../components/failure.tsx";
+import { Time } from "../components/time.tsx";
+import { to } from "../route.ts";
+import { isRefused, useSender } from "../send.ts";
+import { plain } from "../words.ts";
+
+const CALL = "action:program.call.v1";
+
+export function DatasetPage({ name }: { name: string }) {
+  return (
+    <Frame title={name}>
+      <p class="lead">
+        One of the <a href={to.datasets}>datasets</a>.{" "}
+        <a href={to.capsule(folderOf(name))}>Open its files</a>.
+      </p>
+      <NewSnapshot dataset={name} />
+      <h2>Snapshots</h2>
+      <Pages<Volume> method="snapshots" args={{ dataset: name }} none={<p>None yet.</p>}>
+        {(all) => all.map((one) => <Snapshot key={one.name} dataset={name} snapshot={one} />)}
+      </Pages>
+    </Frame>
+  );
+}
+
+function NewSnapshot({ dataset }: { dataset: string }) {
+  const [name, setName] = useState("");
+  const { sending, send, forget } = useSender();
+  const take = async (event: SubmitEvent) => {
+    event.preventDefault();
+    const args = { dataset, name: name.trim() };
+    if (await send(CALL, { program: ZFS, method: "snapshot", args })) setName("");
+  };
+  const type = (text: string) => {
+    setName(text);
+    forget();
+  };
+  return (
+    <form class="card" onSubmit={take}>
+      <label class="field">
+        <span>Name of a new snapshot</span>
+        <input
+          type="text"
+          required
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          placeholder="monday"
+          value={name}
+          onInput={(event) => type(event.currentTarget.value)}
+        />
+      </label>
+      <div aria-live="polite">
+        <Failure sending={sending} />
+      </div>
+      <button type="submit" disabled={sending.state === "waiting" || isRefused(sending)}>
+        Take a snapshot
+      </button>
+    </form>
+  );
+}
+
+interface Props {
+  dataset: string;
+  snapshot: Volume;
+}
+
+function Snapshot({ dataset, snapshot }: Props) {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <section class="card" aria-label={plain(snapshot.name)}>
+      <p>
+        <a href={to.capsule(folderOf(snapshot.name))}>
+          <b>{plain(snapshot.name)}</b>
+        </a>
+      </p>
+      <p class="soft">
+        <Time ms={snapshot.created_us / 1_000} /> · {contentsOf(snapshot)}
+      </p>
+      <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+        <summary>Changes since, and rolling back</summary>
+        {isOpen && <Since dataset={dataset} snapshot={snapshot} />}
+      </details>
+    </section>
+  );
+}
+
+/** The button stands below the changes, so a person sees the loss before causing it. */
+function Since({ dataset, snapshot }: Props) {
+  const { sending, send } = useSender();
+  const rollback = { program: ZFS, method: "rollback", args: { snapshot: snapshot.name } };
+  const args = { from: snapshot.name, to: dataset };
+  return (
+    <Pages<Difference> method="diff" args={args} none={<p>The dataset is as in this snapshot.</p>}>
+      {(differences) => (
+        <div class="since">
+          <ul class="paths">
+            {differences.map(({ name, change }) => (
+              <li key={name}>
+                {plain(name)} <span class="soft">{change}</span>
+              </li>
+            ))}
+          </ul>
+          <p>Rolling back undoes all changes. Only a later snapshot can bring them back.</p>
+          <Failure sending={sending} />
+          <button
+            type="button"
+            class="problem"
+            disabled={sending.state === "waiting" || isRefused(sending)}
+            onClick={() => send(CALL, rollback)}
+          >
+            Roll back
+          </button>
+        </div>
+      )}
+    </Pages>
+  );
+}

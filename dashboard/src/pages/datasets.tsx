@@ -1,0 +1,49 @@
+import { useAnswer } from "../answer.ts";
+import { isKind } from "../api.ts";
+import { contentsOf, type Volume, ZFS } from "../capsules/zfs.ts";
+import { Frame } from "../components/capsules/frame.tsx";
+import { Pages } from "../components/capsules/pages.tsx";
+import { Command } from "../components/command.tsx";
+import { to } from "../route.ts";
+import { plain } from "../words.ts";
+
+export function DatasetsPage() {
+  // Without the mount, a program called `zfs` is a user's own.
+  const mount = useAnswer("query:kv.get.v1", { key: `/.althing/mounts/${ZFS}` });
+  return (
+    <Frame title="Datasets">
+      <p class="lead">
+        A dataset is a folder with snapshots. A snapshot keeps all its files as they were.
+      </p>
+      {isKind(mount.error, "not-found") && <None />}
+      {!isKind(mount.error, "not-found") && (mount.value ?? mount.error) !== null && (
+        <Pages<Volume> method="datasets" args={{}} none={<None />}>
+          {(datasets) => (
+            <ul class="list files">
+              {datasets.map((dataset) => (
+                <li key={dataset.name}>
+                  <a href={to.dataset(dataset.name)}>
+                    <b>{plain(dataset.name)}</b>
+                    <span />
+                    <span class="soft">{contentsOf(dataset)}</span>
+                  </a>
+                </li>
+              ))}
+            </ul>
+          )}
+        </Pages>
+      )}
+    </Frame>
+  );
+}
+
+function None() {
+  return (
+    <div class="empty">
+      <p>
+        <b>There are no datasets yet.</b> This command makes one of a folder:
+      </p>
+      <Command>althing zfs adopt /photos</Command>
+    </div>
+  );
+}

@@ -118,8 +118,8 @@ export class MadeUpNode {
         return { names: [] };
       case "query:program.list.v1":
         return { programs: [] };
-      case "query:capsule.status.v1":
-        return { members: [] };
+      case "query:capsule.health.v1":
+        return { capsules: 0 };
       case "query:log.list.v1":
         return home.log.list(input);
       case "query:kv.list.v1": {

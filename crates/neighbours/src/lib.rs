@@ -4,8 +4,10 @@
 //!
 //! ```text
 //!   /.althing/credentials/NAME          a secret and the place that may receive it, sealed with the realm keys
+//!   /.althing/nodes/credentials/...     refreshed tokens, and the credentials of extensions; sealed too
 //!   /.althing/mqtt/broker               address, user and topics of the broker
 //!   /.althing/mqtt/inputs/DEVICE/NAME   a topic that becomes a series
+//!   /.althing/nodes/event               the last published event
 //!   /.althing/nodes/mqtt                the state of the connection; disappears with the lease
 //! ```
 //!
@@ -14,20 +16,23 @@
 //! Does not know: alarms, plugins, tokens.
 
 pub mod credentials;
-mod http;
+pub mod events;
+pub mod http;
+pub mod lease;
 pub mod mqtt;
 mod neighbours;
-mod stored;
+pub mod stored;
 
-pub use mqtt::lease::grants;
-pub use neighbours::Neighbours;
+pub use lease::grants;
+pub use neighbours::{Neighbours, Site};
 
 use althing_operations::Operation;
 use std::sync::Arc;
 
-/// All operations on credentials and on the broker.
+/// All operations on credentials, on HTTP and on the broker.
 pub fn operations(neighbours: &Arc<Neighbours>) -> Vec<Operation> {
-    let mut all = credentials::operations::all(&neighbours.site.capsules);
+    let mut all = credentials::operations::all(&neighbours.site);
+    all.extend(http::operations(&neighbours.site, http::Guard::default()));
     all.extend(mqtt::operations::all(&neighbours.site));
     all
 }

@@ -12,11 +12,14 @@ use std::sync::Arc;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 /// The things of this node that all parts need.
-pub(crate) struct Site {
-    pub(crate) realm: Arc<Realm>,
-    pub(crate) capsules: Arc<Capsules>,
+pub struct Site {
+    /// The realm.
+    pub realm: Arc<Realm>,
+    /// Its capsules, and the realm keys.
+    pub capsules: Arc<Capsules>,
     /// The node's own key.
-    pub(crate) node: SecretKey,
+    pub node: SecretKey,
+    pub(crate) refreshes: credentials::Refreshes,
 }
 
 /// Talks to webhooks and to the broker. No method checks a grant.
@@ -29,13 +32,21 @@ pub struct Neighbours {
 impl Neighbours {
     /// While a broker is set, a member competes for the lease on the broker. `node` is this node's own key.
     pub fn start(realm: &Arc<Realm>, capsules: &Arc<Capsules>, node: SecretKey) -> Arc<Self> {
-        let site = Arc::new(Site { realm: realm.clone(), capsules: capsules.clone(), node });
+        let refreshes = credentials::Refreshes::default();
+        let site =
+            Arc::new(Site { realm: realm.clone(), capsules: capsules.clone(), node, refreshes });
         let (task, stopping) = (TaskTracker::new(), CancellationToken::new());
         if !realm.observes() {
             task.spawn(mqtt::run(site.clone(), stopping.clone()));
+            task.spawn(credentials::run(site.clone(), stopping.clone()));
         }
         task.close();
         Arc::new(Self { site, task, stopping })
+    }
+
+    /// The things of this node that leases and credentials need.
+    pub fn site(&self) -> &Arc<Site> {
+        &self.site
     }
 
     /// Tells the work to end, at once. The future waits until the node has given up the lease.

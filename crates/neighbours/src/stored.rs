@@ -11,7 +11,7 @@ use std::ops::ControlFlow;
 pub(crate) const NAME_BYTES_MAX: usize = 64;
 
 /// Checks that `name` is one part of a path, and one word of a shell.
-pub(crate) fn check_name(what: &str, name: &str) -> Result<()> {
+pub fn check_name(what: &str, name: &str) -> Result<()> {
     let fits = |b: u8| b.is_ascii_lowercase() || b.is_ascii_digit() || b == b'-' || b == b'_';
     if (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(fits) {
         return Ok(());
@@ -21,7 +21,7 @@ pub(crate) fn check_name(what: &str, name: &str) -> Result<()> {
 }
 
 /// The grant for the deletion of `key`. If the client signs, the realm checks the signer's grant later.
-pub(crate) fn delete_need(key: &str, client_signs: bool) -> Need {
+pub fn delete_need(key: &str, client_signs: bool) -> Need {
     if client_signs { write_need(key, true) } else { Need::new(SYS, "delete").at(key) }
 }
 
@@ -30,12 +30,13 @@ pub(crate) fn quoted(text: &str) -> String {
     format!("\"{}\"", on_one_line(text, 60))
 }
 
-pub(crate) fn encode(value: &impl Serialize) -> Result<Vec<u8>> {
+/// The value of a key.
+pub fn encode(value: &impl Serialize) -> Result<Vec<u8>> {
     serde_json::to_vec(value).map_err(|error| Error::internal(format!("writing JSON: {error}")))
 }
 
 /// The first `count_max` keys below `prefix`, without the prefix, and their values. Blocks.
-pub(crate) fn below(view: &View, prefix: &str, count_max: usize) -> Result<Vec<(String, Vec<u8>)>> {
+pub fn below(view: &View, prefix: &str, count_max: usize) -> Result<Vec<(String, Vec<u8>)>> {
     let mut all = Vec::new();
     kv::each(view, prefix, None, |key, stored| {
         all.push((String::from_utf8_lossy(&key[prefix.len()..]).into_owned(), stored.value));

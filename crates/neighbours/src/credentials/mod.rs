@@ -1,58 +1,131 @@
-//! Secrets in the realm, each with the one place that may receive it.
+//! Secrets in the realm, each with the places that may receive it.
 //!
-//! The secret and its place are sealed together, and the seal is bound to the key. So a caller who may change other
-//! settings, or copy keys, cannot send a secret elsewhere. No function here gives a secret to a client.
+//! The secret and its places are sealed together, and the seal is bound to the key. So a caller who may change other
+//! settings, or copy keys, cannot send a secret elsewhere. Only `query:credentials.get.v1` gives a secret to a client.
+//!
+//! ```text
+//!   sealed, receiver, secret   the stored credential, its places, and the form in which other parts get it
+//!   oauth, endpoint            the settings of an OAuth client, and the talk with its token endpoint
+//!   tokens, refresh, keeper    the newest tokens, one refresh under a lease, and the leader's schedule
+//!   operations, shown          the operations, and a credential without its secret
+//! ```
 
+mod endpoint;
+mod keeper;
+mod oauth;
 pub(crate) mod operations;
+mod receiver;
+mod refresh;
+mod sealed;
+mod secret;
+mod shown;
+mod tokens;
 
-pub use operations::{Credential, CredentialKind, CredentialList};
+pub(crate) use keeper::run;
+pub use oauth::{Login, OauthClient};
+pub use operations::CredentialSecret;
+pub use receiver::{Receiver, check_receivers};
+pub(crate) use refresh::Refreshes;
+pub use sealed::key;
+pub use secret::Secret;
+pub use shown::{Credential, CredentialKind, CredentialList, CredentialState, list};
 
-use crate::{http, mqtt::Address, stored::check_name};
-use althing_capsules::Capsules;
-use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, View, kv};
+use crate::{Site, http, mqtt::Address, stored};
+use althing_capsules::{Capsules, Change};
+use althing_protocol::{Error, Need, Result};
+use althing_realm::Freshness;
 use reqwest::Url;
-use serde::{Deserialize, Serialize};
+use sealed::{Sealed, open};
 use std::sync::Arc;
-use zeroize::ZeroizeOnDrop;
 
-const CREDENTIALS: &str = "/.althing/credentials/";
 /// The longest secret.
 pub const SECRET_BYTES_MAX: usize = 8 << 10;
+/// The program in grants for the things that one node does.
+const NODE: &str = "node";
 
-/// The plain text of a credential. It has no `Debug`, so no log can show it.
-#[derive(Serialize, Deserialize, ZeroizeOnDrop)]
-#[serde(tag = "kind", rename_all = "kebab-case")]
-enum Sealed {
-    Webhook { address: String },
-    Password { password: String, receiver: String },
+/// The grant with which a caller lets the node send the credential to one of its receivers.
+///
+/// # Errors
+/// `invalid` if `name` is no name of a credential.
+pub fn use_need(name: &str) -> Result<Need> {
+    need("credential_use", name)
 }
 
-pub(crate) fn key(name: &str) -> Result<String> {
-    check_name("credential", name).map(|()| format!("{CREDENTIALS}{name}"))
+/// The grant with which a caller sees the secret.
+///
+/// # Errors
+/// `invalid` if `name` is no name of a credential.
+pub fn get_need(name: &str) -> Result<Need> {
+    need("credential_get", name)
 }
 
-/// None if no node sealed `value` for `key`, or a newer node did. Blocks.
-fn unseal(capsules: &Capsules, view: &View, key: &str, value: &[u8]) -> Result<Option<Sealed>> {
-    let plain = capsules.unseal_value(view, key, value)?;
-    Ok(plain.and_then(|plain| serde_json::from_slice(&plain).ok()))
+/// The prefix of grants for the credentials that `extension` stores. Without the mark in front, a grant for a person's
+/// credential would also cover those of an extension of the same name.
+pub fn own_prefix(extension: &str) -> String {
+    format!("ext:{extension}/")
 }
 
-/// `command` stores the credential that the caller needs.
-async fn open(capsules: &Arc<Capsules>, name: &str, command: String) -> Result<Sealed> {
-    let (key, name) = (key(name)?, name.to_owned());
-    // A deleted credential must not be used once more by a node that lags.
-    let opened = capsules.look(Freshness::Linearizable, move |capsules, view| {
-        let stored = kv::get(view, &key)?.ok_or_else(|| {
-            Error::not_found(format!("credential {name}: does not exist; run `{command}`"))
-        })?;
-        unseal(capsules, view, &key, &stored.value)?.ok_or_else(|| {
-            Error::invalid(format!(
-                "credential {name}: is damaged, or was sealed for another name; run `{command}`"
-            ))
-        })
+fn need(method: &str, name: &str) -> Result<Need> {
+    key(name)?;
+    let own = name.split_once('/').map(|(extension, rest)| own_prefix(extension) + rest);
+    Ok(Need::new(NODE, method).at(own.as_deref().unwrap_or(name)))
+}
+
+/// Whether `name` is `EXTENSION/NAME`. An extension has chosen the receivers of such a credential.
+pub fn is_own(name: &str) -> bool {
+    name.contains('/')
+}
+
+/// The secret, if the credential names the scheme, host and port of the address `receiver`. An access token near
+/// its end is refreshed first. No grant is checked.
+///
+/// # Errors
+/// `denied` for another receiver, `conflict` in the state `reconnect`, `unavailable` if a later try may succeed.
+pub async fn secret_for(site: &Arc<Site>, name: &str, receiver: &str) -> Result<Secret> {
+    let sealed = open_for(&site.capsules, name, &receiver::of_address(receiver)?).await?;
+    Ok(secret::of(site, name, &sealed).await?.0)
+}
+
+/// Checks that the credential exists and names `receiver`. Refreshes nothing.
+///
+/// # Errors
+/// `not-found`, `invalid` or `denied`, with the command that stores the credential.
+pub async fn check_receiver(site: &Site, name: &str, receiver: &str) -> Result<()> {
+    open_for(&site.capsules, name, &receiver::of_address(receiver)?).await.map(drop)
+}
+
+/// Deletes the credentials that an extension has stored.
+///
+/// # Errors
+/// `unavailable` if the realm takes no writes.
+pub async fn remove_of(site: &Site, extension: &str) -> Result<()> {
+    let folder = sealed::folder(Some(extension))?;
+    let change = site.capsules.look(Freshness::Linearizable, move |_, view| {
+        let all = stored::below(view, &folder, usize::MAX)?;
+        let delete = |change: Change, (name, _): &(_, _)| change.delete(&format!("{folder}{name}"));
+        Ok((!all.is_empty()).then(|| all.iter().fold(Change::default(), delete)))
     });
-    opened.await
+    match change.await? {
+        Some(change) => site.capsules.commit_as_node(change).await,
+        None => Ok(()),
+    }
+}
+
+/// `to` is in its normal form.
+async fn open_for(capsules: &Arc<Capsules>, name: &str, to: &str) -> Result<Sealed> {
+    let user = if to.starts_with("imap") { " --user USER" } else { "" };
+    let store = format!("althing credentials store {name} --for {to}{user}");
+    let sealed = open(capsules, name, store.clone()).await?;
+    if sealed.receivers().iter().any(|receiver| receiver == to) {
+        return Ok(sealed);
+    }
+    let only = format!("may go only to {}", sealed.receivers().join(", "));
+    let (fault, command) = match &sealed {
+        Sealed::Webhook { .. } => ("is a webhook, not a password".to_owned(), store),
+        Sealed::Oauth(_) => (only, format!("althing credentials connect {name} --for {to}")),
+        _ => (only, store),
+    };
+    Err(Error::denied(format!("credential {name}: {fault}; run `{command}`")))
 }
 
 /// The address of a webhook.
@@ -65,7 +138,7 @@ pub(crate) async fn webhook(capsules: &Arc<Capsules>, name: &str) -> Result<Url>
     let command = format!("althing credentials store {name}");
     let address = match &open(capsules, name, command).await? {
         Sealed::Webhook { address } => http::address(address),
-        Sealed::Password { .. } => None,
+        _ => None,
     };
     address.ok_or_else(|| {
         Error::invalid(format!(
@@ -74,15 +147,12 @@ pub(crate) async fn webhook(capsules: &Arc<Capsules>, name: &str) -> Result<Url>
     })
 }
 
-/// A password, if it was stored for `to`.
+/// The password of a broker, if it was stored for `to`.
 pub(crate) async fn password(capsules: &Arc<Capsules>, name: &str, to: &Address) -> Result<String> {
-    let command = format!("althing credentials store {name} --for {to}");
-    let fault = match &open(capsules, name, command.clone()).await? {
-        Sealed::Password { password, receiver } if *receiver == to.to_string() => {
-            return Ok(password.clone());
-        }
-        Sealed::Password { receiver, .. } => format!("may go only to {receiver}"),
-        Sealed::Webhook { .. } => "is a webhook, not a password".to_owned(),
-    };
-    Err(Error::denied(format!("credential {name}: {fault}; run `{command}`")))
+    match &open_for(capsules, name, &to.to_string()).await? {
+        Sealed::Password { password, .. } => Ok(password.clone()),
+        _ => Err(Error::denied(format!(
+            "credential {name}: is no password; run `althing credentials store {name} --for {to}`"
+        ))),
+    }
 }

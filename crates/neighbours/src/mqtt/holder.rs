@@ -3,12 +3,11 @@
 use super::{
     Trouble,
     inbox::Inbox,
-    lease::{self, Lease},
     session,
     settings::Settings,
-    status::{self, REPORT, Report},
+    status::{self, LEASE, REPORT, Report},
 };
-use crate::{neighbours::Site, stored};
+use crate::{lease::Lease, neighbours::Site, stored};
 use althing_protocol::Result;
 use althing_realm::{Freshness, now_us};
 use std::{
@@ -42,7 +41,7 @@ pub(crate) async fn run(site: Arc<Site>, stopping: CancellationToken) {
 }
 
 /// Writes only if a broker is set and the lease is free. `status` tells people why no node gets the lease.
-async fn wait_for_lease(site: &Site) -> (Lease<'_>, Settings) {
+async fn wait_for_lease(site: &Arc<Site>) -> (Lease, Settings) {
     let mut applied = site.realm.applied();
     loop {
         applied.mark_unchanged();
@@ -58,14 +57,15 @@ async fn wait_for_lease(site: &Site) -> (Lease<'_>, Settings) {
     }
 }
 
-async fn try_lease(site: &Site) -> Result<Option<(Lease<'_>, Settings)>> {
+async fn try_lease(site: &Arc<Site>) -> Result<Option<(Lease, Settings)>> {
     let Some(settings) = read(site).await? else { return Ok(None) };
     let view = site.realm.view(Freshness::Local).await?;
     if status::obstacle(site, &view).await.is_some() {
         return Ok(None);
     }
-    let found = althing_realm::blocking(move || lease::find(&view)).await?;
-    Ok(Some((Lease::take(site, found, settings.broker.lease_s).await?, settings)))
+    let ttl = Duration::from_secs(settings.broker.lease_s.into());
+    let lease = Lease::take(site, LEASE, "the connection to the MQTT broker", ttl).await?;
+    Ok(Some((lease, settings)))
 }
 
 async fn read(site: &Site) -> Result<Option<Settings>> {
@@ -73,7 +73,7 @@ async fn read(site: &Site) -> Result<Option<Settings>> {
 }
 
 /// Returns when the settings ask for another lease, or for none.
-async fn hold(site: &Site, lease: &Lease<'_>, first: Settings) {
+async fn hold(site: &Site, lease: &Lease, first: Settings) {
     let (changes, settings) = watch::channel(first);
     let (reports, reported) = watch::channel(None);
     let inbox = Inbox::default();
@@ -85,7 +85,7 @@ async fn hold(site: &Site, lease: &Lease<'_>, first: Settings) {
     }
 }
 
-async fn follow(site: &Site, lease: &Lease<'_>, changes: &watch::Sender<Settings>) {
+async fn follow(site: &Site, lease: &Lease, changes: &watch::Sender<Settings>) {
     let mut applied = site.realm.applied();
     while let Ok(Some(settings)) = read(site).await {
         if lease.ttl != Duration::from_secs(settings.broker.lease_s.into()) {
@@ -139,10 +139,7 @@ async fn talk(
 }
 
 /// Writes each new report into the realm, where all nodes see it.
-async fn write_reports(
-    lease: &Lease<'_>,
-    mut reported: watch::Receiver<Option<Report>>,
-) -> Infallible {
+async fn write_reports(lease: &Lease, mut reported: watch::Receiver<Option<Report>>) -> Infallible {
     loop {
         let _ = reported.changed().await;
         let value = stored::encode(&*reported.borrow_and_update());

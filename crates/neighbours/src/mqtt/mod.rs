@@ -1,9 +1,9 @@
 //! MQTT: the realm's readings go out, and the topics that the owner names come in.
 //!
 //! ```text
-//!   lease ─> holder ─┬─> session ─> connection ─┬─ outbound ─> discovery     readings out
-//!                    │                          └─ inbox ─> payload          readings in
-//!                    └─> status                    the state in words, for all nodes
+//!   holder ─┬─> session ─> connection ─┬─ outbound ─> discovery     readings out
+//!           │                          └─ inbox ─> payload          readings in
+//!           └─> status                    the state in words, for all nodes
 //!
 //!   address, settings, input     the keys that people write, by `operations`
 //! ```
@@ -16,7 +16,6 @@ mod discovery;
 mod holder;
 mod inbox;
 mod input;
-pub(crate) mod lease;
 pub(crate) mod operations;
 mod outbound;
 mod payload;

@@ -1,16 +1,17 @@
 //! The state of the connection in words. The holder writes a report into the realm, so all nodes say the same.
 
 use super::{
-    Broker, Input, lease,
+    Broker, Input,
     settings::{Revision, Settings},
 };
-use crate::neighbours::Site;
+use crate::{lease, neighbours::Site};
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, View, blocking, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+pub(super) const LEASE: &str = "althing/mqtt";
 pub(super) const REPORT: &str = "/.althing/nodes/mqtt";
 
 /// The broker of the realm, and the state of the connection.
@@ -134,7 +135,7 @@ pub(super) async fn obstacle(site: &Site, view: &View) -> Option<Trouble> {
         return Some(error.into());
     }
     let mut commands = althing_capsules::missing_grants(&site.realm, &site.node.public());
-    commands.extend(lease::missing_grant(site));
+    commands.extend(lease::missing_grant(site, LEASE));
     Trouble::of_grants("hold the lease on the broker", &commands)
 }
 

@@ -98,10 +98,14 @@ impl Node {
         let mut all = althing_neighbours::operations(&self.neighbours);
         all.extend(althing_capsules::operations::all(&self.capsules));
         all.extend(althing_readings::operations(&self.realm));
+        let operation = all.iter().find(|one| one.descriptor().name == name).unwrap();
+        operation.run(self.context(caller), input).await
+    }
+
+    pub(crate) fn context(&self, caller: u8) -> Context {
         let authority = Arc::new(Signer(self.realm.clone(), key(caller)));
         let caller = Caller { key: key(caller).public(), name: "test".into() };
-        let context = Context { caller, read: Freshness::Linearizable, authority };
-        all.iter().find(|one| one.descriptor().name == name).unwrap().run(context, input).await
+        Context { caller, read: Freshness::Linearizable, authority }
     }
 
     pub(crate) async fn call(&self, name: &str, input: Value) -> Value {

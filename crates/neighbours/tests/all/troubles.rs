@@ -135,7 +135,7 @@ async fn an_older_realm_is_told_each_command() {
     assert!(node.troubled("runs semantics 1").await.remedy.contains("althing semantics 2"));
     node.submit(sys::semantics(SEMANTICS, true)).await;
     let command = node.troubled("may not hold the lease").await.command.unwrap();
-    assert_eq!(command, "althing grant role:node sys/leases.hold --prefix althing/mqtt");
+    assert_eq!(command, "althing grant role:node sys/leases.hold --prefix althing");
     node.submit(sys::grant(&althing_neighbours::grants()[0])).await;
     until("a login", async || (broker.logins() == 1).then_some(())).await;
     node.call("action:mqtt.add.v1", json!({"name": "a/b", "topic": "t"})).await;

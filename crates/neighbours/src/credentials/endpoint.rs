@@ -1,0 +1,246 @@
+//! The talk with a provider's token endpoint.
+//!
+//! The crate `oauth2` refuses answers that providers do give, such as `expires_in` in quotes. A refused answer may
+//! hold the only refresh token that still works, so this file reads the answers itself.
+
+use super::{OauthClient, SECRET_BYTES_MAX, oauth::Grant, secret::basic, tokens::Tokens};
+use crate::http::{
+    self, Bounds, Method, Request, Response,
+    header::{ACCEPT, AUTHORIZATION, CONTENT_TYPE, HeaderValue},
+};
+use althing_operations::text::on_one_line;
+use althing_protocol::{Error, Result};
+use althing_realm::now_us;
+use oauth2::url::form_urlencoded::{Serializer, byte_serialize};
+use serde_json::Value;
+use std::time::Duration;
+
+/// From the look-up of the host to the last byte of the answer.
+pub(super) const ANSWER_WAIT: Duration = Duration::from_secs(10);
+const ANSWER_BYTES_MAX: u64 = 64 << 10;
+/// The provider's own words in a message.
+const WORDS_CHARS_MAX: usize = 200;
+/// With these errors, the provider says that it will never take the refresh token. GitHub uses the second.
+const FINAL: [&str; 2] = ["invalid_grant", "bad_refresh_token"];
+/// A message repeats only these errors of a refresh, because any other text of the provider may hold a token.
+const KNOWN: [&str; 7] = [
+    "invalid_request",
+    "invalid_client",
+    "unauthorized_client",
+    "unsupported_grant_type",
+    "invalid_scope",
+    "server_error",
+    "temporarily_unavailable",
+];
+
+/// Why the endpoint gave no tokens.
+pub(super) struct Refusal {
+    /// It has no secret in it.
+    pub(super) reason: String,
+    /// False only if the grant has ended.
+    pub(super) may_pass: bool,
+    /// The provider's `error_description`, which may repeat a secret.
+    description: Option<String>,
+}
+
+impl Refusal {
+    fn passing(reason: String) -> Self {
+        Self { reason, may_pass: true, description: None }
+    }
+}
+
+/// The first tokens of a grant. The error is a reason for the person who connects the account.
+pub(super) async fn exchange(
+    client: &OauthClient,
+    client_secret: Option<&str>,
+    code: &str,
+    verifier: &str,
+    redirect_uri: &str,
+) -> Result<Tokens, String> {
+    let fields = [
+        ("grant_type", "authorization_code"),
+        ("code", code),
+        ("code_verifier", verifier),
+        ("redirect_uri", redirect_uri),
+    ];
+    ask(client, client_secret, &fields, None).await.map_err(
+        |Refusal { reason, description, .. }| {
+            // The person may not know the stored secret of the client.
+            let secrets = client_secret
+                .map(|secret| [secret.to_owned(), encoded(secret), login(client, secret)]);
+            let is_clean = |words: &String| {
+                !secrets
+                    .iter()
+                    .flatten()
+                    .any(|secret| words.contains(secret.trim_start_matches("Basic ")))
+            };
+            match description.filter(is_clean) {
+                Some(words) => format!("{reason}: \"{}\"", on_one_line(&words, WORDS_CHARS_MAX)),
+                None => reason,
+            }
+        },
+    )
+}
+
+/// The successors of `old`. If the provider sends no refresh token, the old one stays.
+pub(super) async fn refresh(grant: &Grant, old: &Tokens) -> Result<Tokens, Refusal> {
+    let Some(token) = old.refresh_token.as_deref() else {
+        let reason = "the access token has expired, and the provider gave no refresh token";
+        return Err(Refusal { may_pass: false, ..Refusal::passing(reason.into()) });
+    };
+    let fields = [("grant_type", "refresh_token"), ("refresh_token", token)];
+    ask(&grant.client, grant.client_secret.as_deref(), &fields, Some(old)).await
+}
+
+async fn ask(
+    client: &OauthClient,
+    client_secret: Option<&str>,
+    fields: &[(&str, &str)],
+    old: Option<&Tokens>,
+) -> Result<Tokens, Refusal> {
+    let bounds = Bounds { bytes_max: ANSWER_BYTES_MAX, time_max: ANSWER_WAIT };
+    let asked_us = now_us();
+    let sent = async { http::send(request(client, client_secret, fields)?, bounds).await };
+    let answer = sent.await.map_err(|error| {
+        let fault = error.message.split("; ").next().unwrap_or_default();
+        Refusal::passing(format!("the token endpoint fails ({fault})"))
+    })?;
+    read(&answer, asked_us, old)
+}
+
+fn request(
+    client: &OauthClient,
+    client_secret: Option<&str>,
+    fields: &[(&str, &str)],
+) -> Result<Request> {
+    let mut request = Request::new(Method::POST, client.token_endpoint()?);
+    request.headers.insert(ACCEPT, HeaderValue::from_static("application/json"));
+    request
+        .headers
+        .insert(CONTENT_TYPE, HeaderValue::from_static("application/x-www-form-urlencoded"));
+    let mut form = Serializer::new(String::new());
+    form.extend_pairs(fields);
+    if let Some(secret) = client_secret {
+        let value = login(client, secret).parse();
+        request
+            .headers
+            .insert(AUTHORIZATION, value.map_err(|_| Error::internal("base64 is no header"))?);
+    } else {
+        form.append_pair("client_id", &client.client_id);
+    }
+    request.body = form.finish().into_bytes();
+    Ok(request)
+}
+
+/// RFC 6749 obliges each provider to take basic authentication, with both parts encoded as in a form.
+fn login(client: &OauthClient, secret: &str) -> String {
+    basic(&encoded(&client.client_id), &encoded(secret))
+}
+
+fn encoded(text: &str) -> String {
+    byte_serialize(text.as_bytes()).collect()
+}
+
+fn read(answer: &Response, asked_us: u64, old: Option<&Tokens>) -> Result<Tokens, Refusal> {
+    let status = answer.status;
+    let json: Value = serde_json::from_slice(&answer.body).map_err(|_| {
+        Refusal::passing(format!("the token endpoint answers {status}, and not in JSON"))
+    })?;
+    if !status.is_success() || json["error"].is_string() {
+        return Err(refusal(answer, &json));
+    }
+    let token = |field: &str| {
+        let fits = |text: &&str| {
+            (1..=SECRET_BYTES_MAX).contains(&text.len())
+                && text.bytes().all(|b| (b' '..=b'~').contains(&b))
+        };
+        json[field].as_str().filter(fits).map(str::to_owned)
+    };
+    let refresh_token = token("refresh_token").or_else(|| old?.refresh_token.clone());
+    let is_bearer =
+        json["token_type"].as_str().is_none_or(|kind| kind.eq_ignore_ascii_case("bearer"));
+    let life = &json["expires_in"];
+    let life_s = life.as_u64().or_else(|| life.as_str()?.parse().ok());
+    let reason =
+        format!("the token endpoint gives no bearer token of at most {SECRET_BYTES_MAX} bytes");
+    match (token("access_token").filter(|_| is_bearer), old) {
+        (Some(access_token), _) => Ok(Tokens::new(access_token, refresh_token, asked_us, life_s)),
+        // The provider may have ended the old refresh token.
+        (None, Some(old)) if refresh_token != old.refresh_token => {
+            let mut failed = old.failed(reason, true, now_us());
+            failed.refresh_token = refresh_token;
+            Ok(failed)
+        }
+        (None, _) => Err(Refusal::passing(reason)),
+    }
+}
+
+/// Only a clear word of the provider ends a grant. A server in trouble may say anything.
+fn refusal(answer: &Response, json: &Value) -> Refusal {
+    let (status, error) = (answer.status, json["error"].as_str().unwrap_or_default());
+    let may_pass = !FINAL.contains(&error) || !matches!(status.as_u16(), 200 | 400 | 401 | 403);
+    let reason = if !may_pass {
+        format!("the provider refuses the grant ({error})")
+    } else if KNOWN.contains(&error) {
+        format!("the token endpoint answers {status} ({error})")
+    } else {
+        format!("the token endpoint answers {status}")
+    };
+    Refusal { reason, may_pass, description: json["error_description"].as_str().map(str::to_owned) }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use serde_json::json;
+
+    fn after(status: u16, body: &Value) -> Result<Tokens, Refusal> {
+        let (status, body) = (status.try_into().unwrap(), body.to_string().into_bytes());
+        let old = Tokens::new("a0".into(), Some("r0".into()), 0, Some(0));
+        read(&Response { status, headers: http::header::HeaderMap::new(), body }, 0, Some(&old))
+    }
+
+    #[test]
+    fn only_a_clear_refusal_ends_a_grant() {
+        let long = "a".repeat(SECRET_BYTES_MAX + 1);
+        for (status, body, may_pass) in [
+            (400, json!({"error": "invalid_grant", "error_description": "r0"}), false),
+            (200, json!({"error": "bad_refresh_token"}), false),
+            (503, json!({"error": "invalid_grant"}), true),
+            (429, json!({"error": "invalid_grant"}), true),
+            (401, json!({"error": "invalid_client"}), true),
+            (400, json!({"error": "r0"}), true),
+            (302, json!({"access_token": "a1"}), true),
+            (200, json!([]), true),
+            (200, json!({"access_token": "a\r\nb"}), true),
+            (200, json!({"access_token": long}), true),
+            (200, json!({"access_token": "a1", "token_type": "DPoP"}), true),
+        ] {
+            let refusal = after(status, &body).err().unwrap();
+            assert!(refusal.may_pass == may_pass && !refusal.reason.contains("r0"), "{body}");
+        }
+    }
+
+    #[test]
+    fn no_refresh_token_is_lost() {
+        for (body, access, refresh, expires_s) in [
+            (json!({"access_token": "a1"}), "a1", "r0", 3_600),
+            (json!({"access_token": "a1", "refresh_token": "", "expires_in": 5}), "a1", "r0", 5),
+            (
+                json!({"access_token": "a1", "refresh_token": "r1", "expires_in": "7"}),
+                "a1",
+                "r1",
+                7,
+            ),
+            (json!({"access_token": 1, "refresh_token": "r1"}), "a0", "r1", 0),
+        ] {
+            let tokens = after(200, &body).ok().unwrap();
+            assert_eq!(
+                (&*tokens.access_token, tokens.refresh_token.as_deref()),
+                (access, Some(refresh))
+            );
+            assert_eq!(tokens.expires_us, Some(expires_s * 1_000_000));
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! The settings of an OAuth 2 client, and the browser's part of the authorization code flow with PKCE.
+
+use super::tokens::Tokens;
+use althing_protocol::{Error, Result};
+use oauth2::{
+    AuthUrl, ClientId, CsrfToken, PkceCodeChallenge, RedirectUrl, Scope, basic::BasicClient,
+    url::Host,
+};
+use reqwest::Url;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use zeroize::ZeroizeOnDrop;
+
+/// All settings of a client together.
+const SETTINGS_BYTES_MAX: usize = 4 << 10;
+
+/// The program that a person has registered with a provider.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct OauthClient {
+    /// The provider's authorization endpoint, which the browser opens.
+    pub auth_url: String,
+    /// The provider's token endpoint, which the nodes ask.
+    pub token_url: String,
+    /// The id that the provider gave.
+    pub client_id: String,
+    /// The permissions to ask for.
+    #[serde(default)]
+    pub scopes: Vec<String>,
+    /// The port on loopback, if the provider takes the browser back only to a registered port.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub port: Option<u16>,
+}
+
+/// An account that a person has connected.
+#[derive(Clone, Serialize, Deserialize, ZeroizeOnDrop)]
+pub(super) struct Grant {
+    /// Random. A late refresh of a replaced grant thus writes to another key than the refreshes of the new grant.
+    pub(super) id: String,
+    #[zeroize(skip)]
+    pub(super) client: OauthClient,
+    pub(super) client_secret: Option<String>,
+    pub(super) user: Option<String>,
+    pub(super) receivers: Vec<String>,
+    /// The tokens count until the first refresh.
+    #[zeroize(skip)]
+    pub(super) first: Tokens,
+}
+
+/// One visit of a browser to the authorization endpoint.
+#[derive(ZeroizeOnDrop)]
+pub struct Login {
+    /// The address that the browser opens.
+    pub address: String,
+    /// The provider's answer must repeat this text.
+    pub state: String,
+    /// The token endpoint takes the code only together with this text.
+    pub verifier: String,
+}
+
+impl OauthClient {
+    /// Checks the settings. Sends nothing.
+    ///
+    /// # Errors
+    /// `invalid`, with the option that is wrong.
+    pub fn check(&self) -> Result<()> {
+        let texts =
+            [&self.auth_url, &self.token_url, &self.client_id].into_iter().chain(&self.scopes);
+        if texts.map(|text| text.len() + 1).sum::<usize>() > SETTINGS_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "OAuth client: its settings have more than {SETTINGS_BYTES_MAX} bytes; ask for fewer scopes"
+            )));
+        }
+        let is_word =
+            |text: &String| !text.is_empty() && text.bytes().all(|b| b.is_ascii_graphic());
+        if !is_word(&self.client_id) || !self.scopes.iter().all(is_word) {
+            return Err(Error::invalid(
+                "OAuth client: wants printable ASCII without spaces for --client-id and for each --scope",
+            ));
+        }
+        endpoint("--auth-url", &self.auth_url)?;
+        self.token_endpoint().map(drop)
+    }
+
+    pub(super) fn token_endpoint(&self) -> Result<Url> {
+        endpoint("--token-url", &self.token_url)
+    }
+
+    /// A new visit, after which the provider sends the browser to `redirect_uri`.
+    ///
+    /// # Errors
+    /// `invalid` if an address is malformed.
+    pub fn login(&self, redirect_uri: &str) -> Result<Login> {
+        let (challenge, verifier) = PkceCodeChallenge::new_random_sha256();
+        let (address, state) = BasicClient::new(ClientId::new(self.client_id.clone()))
+            .set_auth_uri(AuthUrl::from_url(endpoint("--auth-url", &self.auth_url)?))
+            .set_redirect_uri(
+                RedirectUrl::new(redirect_uri.to_owned())
+                    .map_err(|error| Error::invalid(format!("redirect address: {error}")))?,
+            )
+            .authorize_url(CsrfToken::new_random)
+            .add_scopes(self.scopes.iter().cloned().map(Scope::new))
+            .set_pkce_challenge(challenge)
+            .url();
+        Ok(Login {
+            address: address.into(),
+            state: state.into_secret(),
+            verifier: verifier.into_secret(),
+        })
+    }
+}
+
+/// Passwords and tokens pass through these endpoints, so only loopback may do without TLS.
+fn endpoint(option: &str, text: &str) -> Result<Url> {
+    let is_protected = |url: &Url| match (url.scheme(), url.host()) {
+        ("https", _) | ("http", Some(Host::Domain("localhost"))) => true,
+        ("http", Some(Host::Ipv4(address))) => address.is_loopback(),
+        ("http", Some(Host::Ipv6(address))) => address.is_loopback(),
+        _ => false,
+    };
+    let is_plain = |url: &Url| {
+        url.username().is_empty() && url.password().is_none() && url.fragment().is_none()
+    };
+    crate::http::address(text).filter(is_protected).filter(is_plain).ok_or_else(|| {
+        Error::invalid(format!(
+            "{option}: wants https://HOST/PATH without a user and without #; only loopback may use http://"
+        ))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    fn client() -> OauthClient {
+        OauthClient {
+            auth_url: "https://a.example/auth?access_type=offline".into(),
+            token_url: "https://a.example/token".into(),
+            client_id: "me".into(),
+            scopes: vec!["mail".into(), "offline".into()],
+            port: None,
+        }
+    }
+
+    #[test]
+    fn the_browser_gets_the_challenge_and_not_the_verifier() {
+        let login = client().login("http://127.0.0.1:1/").unwrap();
+        for part in [
+            "access_type=offline&",
+            "code_challenge_method=S256",
+            "scope=mail+offline",
+            &login.state,
+        ] {
+            assert!(login.address.contains(part), "{}", login.address);
+        }
+        assert!(!login.address.contains(&login.verifier));
+    }
+
+    #[test]
+    fn only_loopback_does_without_tls() {
+        for (text, is_good) in [
+            ("https://a.example/token", true),
+            ("http://127.0.0.1:8/token", true),
+            ("http://[::1]/token", true),
+            ("http://localhost/token", true),
+            ("http://localhost.example/token", false),
+            ("http://a.example/token", false),
+            ("https://me:pw@a.example/token", false),
+            ("file:///token", false),
+        ] {
+            assert_eq!(endpoint("", text).is_ok(), is_good, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_settings_are_bounded() {
+        client().check().unwrap();
+        for scope in ["a".repeat(SETTINGS_BYTES_MAX), "a\n".into(), String::new()] {
+            assert!(OauthClient { scopes: vec![scope], ..client() }.check().is_err());
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! The body of an answer, piece by piece. No piece is large, whatever the server sends.
+
+use super::{exchange::Deadline, header::CONTENT_ENCODING};
+use althing_protocol::{Error, Result};
+use bytes::Bytes;
+use flate2::write::MultiGzDecoder;
+use std::{io::Write, mem};
+
+/// A piece has at least this size, unless it is the last one.
+const PIECE_BYTES_MIN: usize = 64 << 10;
+/// gzip makes at most 1,032 bytes of one. So one step makes about 1 MiB.
+const STEP_BYTES_MAX: usize = 1 << 10;
+
+pub(super) struct Reader {
+    answer: reqwest::Response,
+    gzip: Option<MultiGzDecoder<Vec<u8>>>,
+    /// Bytes that have arrived, and are not decoded yet.
+    pending: Bytes,
+    arrived: u64,
+    decoded: u64,
+    bytes_max: u64,
+    deadline: Deadline,
+    has_ended: bool,
+}
+
+impl Reader {
+    pub(super) fn new(
+        answer: reqwest::Response,
+        bytes_max: u64,
+        deadline: Deadline,
+    ) -> Result<Self> {
+        let codings = answer.headers().get_all(CONTENT_ENCODING).iter();
+        let codings = codings.map(|coding| coding.as_bytes().trim_ascii().to_ascii_lowercase());
+        let codings: Vec<_> = codings.filter(|it| !it.is_empty() && it != b"identity").collect();
+        let gzip = match codings.as_slice() {
+            [] => None,
+            [only] if only == b"gzip" || only == b"x-gzip" => Some(MultiGzDecoder::new(Vec::new())),
+            _ => {
+                return Err(Error::invalid(
+                    "the answer has an encoding for which the node did not ask; let the server send gzip or plain bytes",
+                ));
+            }
+        };
+        let pending = Bytes::new();
+        Ok(Self {
+            answer,
+            gzip,
+            pending,
+            arrived: 0,
+            decoded: 0,
+            bytes_max,
+            deadline,
+            has_ended: false,
+        })
+    }
+
+    pub(super) async fn all(mut self) -> Result<Vec<u8>> {
+        let mut all = Vec::new();
+        while let Some(piece) = self.next().await? {
+            all.extend(piece);
+        }
+        Ok(all)
+    }
+
+    pub(super) async fn next(&mut self) -> Result<Option<Vec<u8>>> {
+        let (deadline, mut piece) = (self.deadline, Vec::new());
+        while piece.len() < PIECE_BYTES_MIN && !self.has_ended {
+            let step = deadline.keep(self.step()).await?;
+            self.decoded += step.len() as u64;
+            if self.decoded > self.bytes_max {
+                return Err(Error::invalid(format!(
+                    "the answer has more than {} bytes; ask the server for less",
+                    self.bytes_max
+                )));
+            }
+            piece.extend(step);
+        }
+        Ok(Some(piece).filter(|piece| !piece.is_empty()))
+    }
+
+    async fn step(&mut self) -> Result<Vec<u8>> {
+        if self.pending.is_empty() {
+            let chunk = self.answer.chunk().await.map_err(|_| {
+                Error::unavailable("the answer ends before its announced end; look at the server")
+            })?;
+            self.has_ended = chunk.is_none();
+            self.pending = chunk.unwrap_or_default();
+            self.arrived += self.pending.len() as u64;
+        }
+        // The answer to HEAD names an encoding, and has no body.
+        let Some(gzip) = self.gzip.as_mut().filter(|_| self.arrived > 0) else {
+            return Ok(mem::take(&mut self.pending).into());
+        };
+        let written = match self.has_ended {
+            true => gzip.try_finish(),
+            false => gzip.write_all(&self.pending.split_to(STEP_BYTES_MAX.min(self.pending.len()))),
+        };
+        // Empty blocks would keep the processor busy, and never reach the limit.
+        let is_padded = self.arrived > self.bytes_max.saturating_mul(2).saturating_add(1 << 20);
+        if written.is_err() || is_padded {
+            return Err(Error::invalid("the answer is damaged gzip; look at the server"));
+        }
+        let step = mem::take(gzip.get_mut());
+        tokio::task::coop::consume_budget().await;
+        Ok(step)
+    }
+}

@@ -1,0 +1,159 @@
+//! One request to one address. No error repeats a part of the address or of the answer: either may be a secret.
+
+use super::{
+    Method, StatusCode, Url,
+    body::Reader,
+    header::{ACCEPT_ENCODING, HeaderMap, HeaderValue},
+};
+use althing_protocol::{Error, Result};
+use althing_realm::blocking;
+use reqwest::{Client, redirect::Policy};
+use std::{error::Error as StdError, io, net::SocketAddr, time::Duration};
+use tokio::time::{Instant, timeout_at};
+
+/// A request. It has no `Debug`, because a header may hold a secret.
+#[derive(Clone)]
+pub struct Request {
+    /// The method.
+    pub method: Method,
+    /// The address.
+    pub url: Url,
+    /// The headers. The node adds `Host`, `Content-Length`, `Accept-Encoding` and `User-Agent`.
+    pub headers: HeaderMap,
+    /// The body.
+    pub body: Vec<u8>,
+}
+
+impl Request {
+    /// A request without headers and body.
+    pub fn new(method: Method, url: Url) -> Self {
+        Self { method, url, headers: HeaderMap::new(), body: Vec::new() }
+    }
+}
+
+/// The whole answer, whatever its status.
+pub struct Response {
+    /// The status.
+    pub status: StatusCode,
+    /// The headers.
+    pub headers: HeaderMap,
+    /// The body, decompressed.
+    pub body: Vec<u8>,
+}
+
+/// The limits of one request.
+#[derive(Clone, Copy, Debug)]
+pub struct Bounds {
+    /// The body of the answer, after decompression.
+    pub bytes_max: u64,
+    /// From the look-up of the host to the last byte of the answer.
+    pub time_max: Duration,
+}
+
+/// Sends a request of the node itself. Checks no grant, and follows no redirect.
+///
+/// # Errors
+/// `unavailable` when another try may succeed; `invalid` for an answer that is too large or cannot be decoded.
+/// The caller adds the name of the server to the message.
+pub async fn send(request: Request, bounds: Bounds) -> Result<Response> {
+    let deadline = Deadline::after(bounds.time_max);
+    let answer = begin(&request, None, deadline, "the address").await?;
+    let (status, headers) = (answer.status(), answer.headers().clone());
+    let body = Reader::new(answer, bounds.bytes_max, deadline)?.all().await?;
+    Ok(Response { status, headers, body })
+}
+
+/// The end of the time for a request, with all its hops.
+#[derive(Clone, Copy)]
+pub(super) struct Deadline {
+    at: Instant,
+    after: Duration,
+}
+
+impl Deadline {
+    pub(super) fn after(after: Duration) -> Self {
+        Self { at: Instant::now() + after, after }
+    }
+
+    /// The result of `work`, if it comes in time.
+    pub(super) async fn keep<T>(self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        let late = || {
+            let seconds = self.after.as_secs_f64();
+            Err(Error::unavailable(format!("no answer within {seconds} s; look at the server")))
+        };
+        // Work that never waits would never notice the timer.
+        if Instant::now() >= self.at {
+            return late();
+        }
+        self.within(work).await.unwrap_or_else(late)
+    }
+
+    /// None if `work` still waits at the end of the time.
+    pub(super) async fn within<T>(self, work: impl Future<Output = T>) -> Option<T> {
+        timeout_at(self.at, work).await.ok()
+    }
+}
+
+/// Sends `request`, and waits for the head of the answer. With `pinned`, no resolver is asked. `address` is the
+/// remedy's name for the address.
+pub(super) async fn begin(
+    request: &Request,
+    pinned: Option<Vec<SocketAddr>>,
+    deadline: Deadline,
+    address: &str,
+) -> Result<reqwest::Response> {
+    let Request { method, url, mut headers, body } = request.clone();
+    headers.insert(ACCEPT_ENCODING, HeaderValue::from_static("gzip"));
+    let reached = url.clone();
+    // The certificates of the machine are files.
+    let client = blocking(move || client(&reached, pinned.as_deref())).await?;
+    // Some servers refuse a POST without a length, and the library sends none for an empty body.
+    if body.is_empty() && matches!(method, Method::POST | Method::PUT | Method::PATCH) {
+        headers.insert(reqwest::header::CONTENT_LENGTH, HeaderValue::from(0));
+    }
+    let sent = client.request(method, url).headers(headers).body(body).send();
+    deadline.keep(async { sent.await.map_err(|error| failure(&error, address)) }).await
+}
+
+/// Each request has a client of its own, so no connection outlives the check of its address.
+fn client(url: &Url, pinned: Option<&[SocketAddr]>) -> Result<Client> {
+    // This fails only if the process has a provider already.
+    #[expect(deprecated, reason = "the other provider needs cmake")]
+    let _ = rustls::crypto::ring::default_provider().install_default();
+    let mut builder = Client::builder()
+        .user_agent(concat!("althing/", env!("CARGO_PKG_VERSION")))
+        .no_proxy()
+        .redirect(Policy::none());
+    if let Some((domain, addresses)) = url.domain().zip(pinned) {
+        builder = builder.resolve_to_addrs(domain, addresses);
+    }
+    // Plain HTTP must work on a machine without certificates.
+    if url.scheme() != "https" {
+        builder = builder.tls_certs_only([]);
+    }
+    builder.build().map_err(|_| {
+        Error::unavailable("this machine has no certificates for HTTPS; install ca-certificates")
+    })
+}
+
+/// The libraries' own words name the host, so this function only sorts them.
+fn failure(error: &reqwest::Error, address: &str) -> Error {
+    let causes = || std::iter::successors(error.source(), |cause| (*cause).source());
+    let says = |words: &str| causes().any(|cause| cause.to_string().contains(words));
+    let io = causes().filter_map(|cause| cause.downcast_ref::<io::Error>());
+    let system = io.filter(|cause| cause.raw_os_error().is_some()).map(io::Error::kind).next();
+    let reason = if error.is_builder() {
+        return Error::invalid(format!("HTTP cannot carry this request; check {address}"));
+    } else if says("certificate") {
+        return Error::unavailable(
+            "this machine does not trust the server's certificate; add its issuer to the machine's certificates",
+        );
+    } else if says("dns error") {
+        "the name of the host is unknown".to_owned()
+    } else if let Some(kind) = system {
+        kind.to_string()
+    } else {
+        "the answer is not in the protocol that the address names".to_owned()
+    };
+    Error::unavailable(format!("{reason}; look at the server, and check {address}"))
+}

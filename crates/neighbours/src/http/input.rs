@@ -1,0 +1,104 @@
+//! The input of both operations, and its checks.
+
+use super::{
+    Method, Request, address,
+    header::{HeaderMap, HeaderName, HeaderValue},
+    limits::{HEADER_BYTES_MAX, HEADERS_MAX, TIMEOUT_MS, TIMEOUT_MS_MAX},
+    place,
+};
+use althing_operations::text::{on_one_line, optional_bytes};
+use althing_protocol::{Error, Result};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use std::{collections::BTreeMap, time::Duration};
+
+/// The node sets the first ones itself. With the others, a server would take another host, method or path than the
+/// grant names.
+const REFUSED: &str = "host content-length transfer-encoding accept-encoding connection keep-alive upgrade te \
+    trailer expect proxy-authorization proxy-connection forwarded x-forwarded-host x-http-method \
+    x-http-method-override x-method-override x-original-url x-rewrite-url";
+
+/// A request to a web server.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename = "HttpRequest")]
+pub(super) struct Input {
+    /// The address, like `https://api.example.com/v1/rates?of=EUR`.
+    url: String,
+    /// Default: `GET`. The query takes only `GET` and `HEAD`.
+    method: Option<String>,
+    /// Names and values of headers.
+    #[serde(default)]
+    headers: BTreeMap<String, String>,
+    /// The body, as text.
+    body: Option<String>,
+    /// The body, in base64.
+    body_base64: Option<String>,
+    /// The name of a credential. The node adds its header, and the caller never sees the secret.
+    pub(super) credential: Option<String>,
+    /// Only for the action: if the status is 2xx, the body becomes the capsule at this path.
+    pub(super) capsule: Option<String>,
+    /// With `false`, a redirect is the answer. Default: `true`.
+    pub(super) follow_redirects: Option<bool>,
+    /// The time for all hops and the whole body. Default: 30,000. At most 300,000.
+    timeout_ms: Option<u64>,
+}
+
+impl Input {
+    pub(super) fn method(&self) -> Result<Method> {
+        self.method.as_deref().map_or(Ok(Method::GET), place::method)
+    }
+
+    pub(super) fn timeout(&self) -> Result<Duration> {
+        match self.timeout_ms.unwrap_or(TIMEOUT_MS) {
+            ms @ 1..=TIMEOUT_MS_MAX => Ok(Duration::from_millis(ms)),
+            ms => Err(Error::invalid(format!("timeout_ms {ms}: use 1 to {TIMEOUT_MS_MAX}"))),
+        }
+    }
+
+    /// Takes the body out of the input.
+    pub(super) fn request(&mut self) -> Result<Request> {
+        let url = address(&self.url).ok_or_else(|| {
+            Error::invalid(
+                "url: is no address of HTTP; use one like https://HOST/PATH, with %20 for a space",
+            )
+        })?;
+        place::check(&url).map_err(|error| Error::invalid(format!("url: {}", error.message)))?;
+        let body = optional_bytes("body", self.body.take(), self.body_base64.take())?;
+        Ok(Request {
+            method: self.method()?,
+            url,
+            headers: self.headers()?,
+            body: body.unwrap_or_default(),
+        })
+    }
+
+    fn headers(&self) -> Result<HeaderMap> {
+        let bytes: usize = self.headers.iter().map(|(name, value)| name.len() + value.len()).sum();
+        if self.headers.len() > HEADERS_MAX || bytes > HEADER_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "headers: are too many or too long; use at most {HEADERS_MAX}, with {HEADER_BYTES_MAX} bytes in all"
+            )));
+        }
+        let each = self.headers.iter().map(|(name, value)| {
+            self.header(name, value).map_err(|fault| {
+                Error::invalid(format!("header {:?}: {fault}", on_one_line(name, 80)))
+            })
+        });
+        each.collect()
+    }
+
+    fn header(&self, name: &str, value: &str) -> Result<(HeaderName, HeaderValue), &'static str> {
+        let name = HeaderName::from_bytes(name.as_bytes())
+            .map_err(|_| "is no name; use letters, digits and -")?;
+        // Some servers take `_` for `-`.
+        let read_as = name.as_str().replace('_', "-");
+        if REFUSED.split(' ').any(|refused| refused == read_as) {
+            return Err("only the node decides about this header; leave it out");
+        }
+        if self.credential.is_some() && matches!(read_as.as_str(), "range" | "request-range") {
+            return Err("could fetch an echo of the credential in parts; leave it out");
+        }
+        let value = HeaderValue::from_bytes(value.as_bytes());
+        Ok((name, value.map_err(|_| "has a line end or a control character; give one line")?))
+    }
+}

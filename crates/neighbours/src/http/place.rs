@@ -1,0 +1,212 @@
+//! Addresses as the paths of grants: `node/http_get` at `https://HOST[:PORT]/PATH`.
+//!
+//! The grant table compares whole segments. So a grant at `https://a.example` opens neither `https://a.example.org`
+//! nor `https://a.example:8443`.
+
+use super::{Method, Url};
+use althing_operations::text::on_one_line;
+use althing_protocol::{Error, Need, Result};
+use percent_encoding::percent_decode_str;
+use std::net::IpAddr;
+
+/// The program of these grants.
+pub const PROGRAM: &str = "node";
+/// The method of each grant begins so. The method of HTTP follows, in small letters.
+pub const METHODS: &str = "http_";
+/// The grant for loopback, private and link-local addresses: at an origin, or at one IP address.
+pub const PRIVATE: &str = "http_private";
+/// An address, in bytes.
+pub const URL_BYTES_MAX: usize = 8 << 10;
+/// The limit of DNS.
+const HOST_BYTES_MAX: usize = 253;
+const METHOD_BYTES_MAX: usize = 32;
+
+/// The method of HTTP with this name, in any letter case.
+///
+/// # Errors
+/// `invalid` for a method that the node does not send.
+pub fn method(name: &str) -> Result<Method> {
+    let upper = name.to_ascii_uppercase();
+    let is_word = upper.len() <= METHOD_BYTES_MAX
+        && upper.bytes().all(|byte| byte.is_ascii_uppercase() || byte == b'-');
+    // CONNECT opens a tunnel, TRACE echoes the credential, and PRIVATE would share the name of a grant.
+    let is_sent = is_word && !matches!(upper.as_str(), "CONNECT" | "TRACE" | "TRACK" | "PRIVATE");
+    Method::from_bytes(upper.as_bytes()).ok().filter(|_| is_sent).ok_or_else(|| {
+        let name = on_one_line(name, METHOD_BYTES_MAX);
+        Error::invalid(format!(
+            "method {name:?}: the node does not send it; use one like GET or POST"
+        ))
+    })
+}
+
+/// The method of the grant. HEAD tells less than GET, so it has no grant of its own.
+pub fn granted_as(method: &Method) -> String {
+    let name = if method == Method::HEAD { "GET" } else { method.as_str() };
+    format!("{METHODS}{}", name.to_ascii_lowercase())
+}
+
+/// Refuses an address that a grant cannot name. The message does not repeat the address.
+pub(super) fn check(url: &Url) -> Result<()> {
+    let is_label = |label: &str| {
+        !label.is_empty()
+            && label.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it))
+    };
+    let is_name = |name: &str| name.len() <= HOST_BYTES_MAX && name.split('.').all(is_label);
+    let fault = if !matches!(url.scheme(), "http" | "https") {
+        "is not HTTP; use an address like https://HOST/PATH"
+    } else if !url.username().is_empty() || url.password().is_some() {
+        "has a user or a password; store them as a credential"
+    } else if !url.domain().is_none_or(is_name) {
+        "has a malformed host; use a name like api.example.com, without a dot at its end"
+    } else if url.as_str().len() > URL_BYTES_MAX {
+        "is longer than 8 KiB; send the data as a body"
+    } else {
+        return Ok(());
+    };
+    Err(Error::invalid(format!("the address {fault}")))
+}
+
+/// `SCHEME://HOST[:PORT]`. The parser has dropped the default port of HTTP.
+pub(super) fn origin(url: &Url) -> String {
+    let port = url.port().map(|port| format!(":{port}")).unwrap_or_default();
+    format!("{}://{}{port}", url.scheme(), url.host_str().unwrap_or_default())
+}
+
+/// The host, if it is an IP address.
+pub(super) fn literal(host: &str) -> Option<IpAddr> {
+    host.trim_start_matches('[').trim_end_matches(']').parse().ok()
+}
+
+/// The grant for a request. The query plays no part.
+pub(super) fn need(method: &Method, url: &Url) -> Need {
+    // A server may read such a path as another path. So only a grant for the whole host opens it.
+    let path = if may_climb(url.path()) { "/" } else { url.path() };
+    Need::new(PROGRAM, granted_as(method)).at(format!("{}{path}", origin(url)))
+}
+
+/// The parser has resolved `..` and `%2e%2e`. Some servers also resolve `..%2f`, `..;` and `%252e%252e`.
+fn may_climb(path: &str) -> bool {
+    let once = percent_decode_str(path).decode_utf8_lossy();
+    let twice = percent_decode_str(&once).decode_utf8_lossy();
+    twice.split(['/', '\\', ';', '?', '#', '\0']).any(|segment| segment.trim() == "..")
+}
+
+/// The other needs that open `need`: the same one at `*.PARENT`, for each parent of its host.
+pub fn wider(need: &Need) -> Vec<Need> {
+    let place = String::from_utf8_lossy(&need.path);
+    let is_http = need.program == PROGRAM && need.method.starts_with(METHODS);
+    let Some((scheme, rest)) = place.split_once("://").filter(|_| is_http) else {
+        return Vec::new();
+    };
+    let (host, behind) = rest.split_at(rest.find([':', '/']).unwrap_or(rest.len()));
+    if host.starts_with('[') || literal(host).is_some() {
+        return Vec::new();
+    }
+    let parents = host.match_indices('.').map(|(dot, _)| &host[dot..]);
+    parents.map(|parent| need.clone().at(format!("{scheme}://*{parent}{behind}"))).collect()
+}
+
+/// An item of `allowed_domains`: `[METHOD ...] [SCHEME://][*.]HOST[:PORT][/PATH]`.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Allowed {
+    /// The methods that it names.
+    pub methods: Vec<Method>,
+    /// The path of the grant for private addresses.
+    pub origin: String,
+    /// The path of the grants for requests.
+    pub prefix: String,
+}
+
+impl Allowed {
+    /// Reads an item. The scheme is `https` unless the item names one.
+    ///
+    /// # Errors
+    /// `invalid`, naming the item.
+    pub fn parse(item: &str) -> Result<Self> {
+        Self::read(item).map_err(|error| {
+            Error::invalid(format!("{:?}: {}", on_one_line(item, HOST_BYTES_MAX), error.message))
+        })
+    }
+
+    fn read(item: &str) -> Result<Self> {
+        let malformed = || {
+            Error::invalid(
+                "is no place; use one like api.example.com or GET https://*.example.com:8443/v1",
+            )
+        };
+        let (methods, place) = item.trim().rsplit_once(' ').unwrap_or(("", item.trim()));
+        let methods = methods.split([' ', ',']).filter(|name| !name.is_empty());
+        let (scheme, rest) = place.split_once("://").unwrap_or(("https", place));
+        let (star, rest) = rest.strip_prefix("*.").map_or(("", rest), |rest| ("*.", rest));
+        if rest.contains(['*', '?', '#']) || rest.starts_with(['/', '\\']) {
+            return Err(malformed());
+        }
+        let url = Url::parse(&format!("{scheme}://{rest}")).map_err(|_| malformed())?;
+        check(&url)?;
+        if may_climb(url.path()) || (!star.is_empty() && url.domain().is_none()) {
+            return Err(malformed());
+        }
+        let origin = origin(&url).replacen("://", &format!("://{star}"), 1);
+        let prefix = format!("{origin}{}", url.path().trim_end_matches('/'));
+        Ok(Self { methods: methods.map(method).collect::<Result<_>>()?, origin, prefix })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use althing_protocol::is_prefix;
+
+    #[test]
+    fn an_item_opens_its_place_and_no_other() {
+        let table = [
+            ("a.example", "https://a.example", true),
+            ("A.Example:443/", "HTTPS://a.EXAMPLE:443/x?y#z", true),
+            ("a.example", "http://a.example/", false),
+            ("a.example", "https://a.example:8443/", false),
+            ("a.example", "https://a.example.evil.example/", false),
+            ("a.example", "https://b.a.example/", false),
+            ("a.example", "https://evil.example\\@a.example/", false),
+            ("*.a.example", "https://c.b.a.example/x", true),
+            ("*.a.example", "https://a.example/", false),
+            ("*.a.example", "https://ba.example/", false),
+            ("*.a.example", "https://evil.example/.a.example", false),
+            ("*.a.example:8443/v1", "https://b.a.example:8443/v1/x", true),
+            ("*.a.example:8443/v1", "https://b.a.example/v1/x", false),
+            ("http://127.0.0.1:81", "http://0x7f.1:81/", true),
+            ("http://[::1]:81", "http://[0:0::1]:81/", true),
+            ("a.example/v1/", "https://a.example/v1", true),
+            ("a.example/v1", "https://a.example/v1/a%2Fb..c", true),
+            ("a.example/v1", "https://a.example/v10", false),
+            ("a.example/v1", "https://a.example/v1/../admin", false),
+            ("a.example/v1", "https://a.example/v1/%2e%2E/admin", false),
+            ("a.example/v1", "https://a.example/v1/..%2fadmin", false),
+            ("a.example/v1", "https://a.example/v1/..%5cadmin", false),
+            ("a.example/v1", "https://a.example/v1/..;/admin", false),
+            ("a.example/v1", "https://a.example/v1/%252e%252e/admin", false),
+            ("a.example", "https://a.example/v1/..;/admin", true),
+        ];
+        for (item, url, is_open) in table {
+            let prefix = Allowed::parse(item).unwrap().prefix;
+            let need = need(&Method::GET, &url.parse().unwrap());
+            let mut all = wider(&need).into_iter().chain([need]);
+            let opens = all.any(|need| is_prefix(prefix.as_bytes(), &need.path));
+            assert_eq!(opens, is_open, "{item} and {url}");
+        }
+        assert!(wider(&need(&Method::GET, &"http://127.0.0.1/".parse().unwrap())).is_empty());
+    }
+
+    #[test]
+    fn malformed_items_are_refused() {
+        let long = format!("a.example/{}", "a".repeat(URL_BYTES_MAX));
+        let items = "|*|*.|a.*.example|*a.example|a.example/v1/*|a.example?x|/a.example|a.example.|\
+            a..example|ftp://a.example|me:pw@a.example|a.example:99999|*.127.0.0.1|TRACE a.example|\
+            a.example b.example";
+        for item in items.split('|').chain([long.as_str()]) {
+            assert!(Allowed::parse(item).is_err(), "{item}");
+        }
+        let methods = Allowed::parse(" get, POST a.example ").unwrap().methods;
+        assert_eq!(methods, [Method::GET, Method::POST]);
+    }
+}

@@ -6,10 +6,12 @@
 //!   layout     sets it as a till receipt or as an invoice
 //!   pdf        writes the page, with the fonts that every viewer has
 //!   scan       turns the PDF into a noisy, crooked picture
+//!   mail       sends the page as an attachment, or as HTML
 //! ```
 
 mod layout;
 mod locale;
+mod mail;
 mod pdf;
 mod purchase;
 mod scan;
@@ -27,7 +29,7 @@ pub const TRUTH_FILE: &str = ".truth.json";
 pub struct Sample {
     /// Like `007-de.jpg`.
     pub name: String,
-    /// A PDF or a JPEG.
+    /// A PDF, a JPEG or a mail.
     pub bytes: Vec<u8>,
     /// The values that are printed.
     pub truth: Truth,
@@ -50,22 +52,42 @@ pub struct Truth {
 
 /// Sample `number` of the folder that `seed` names. Odd numbers are PDFs, even numbers are scans.
 pub fn sample(seed: u64, number: u32) -> io::Result<Sample> {
+    let (purchase, page, mut chance) = draw(seed, number);
+    Ok(match number.is_multiple_of(2) {
+        true => Sample::of(purchase, number, "jpg", scan::of(page.finish(), &mut chance)?),
+        false => Sample::of(purchase, number, "pdf", page.finish()),
+    })
+}
+
+/// Mail `number` of the folder that `seed` names. Odd numbers have a PDF, and even numbers are the receipt.
+pub fn mail(seed: u64, number: u32) -> Sample {
+    // Beside the files of the same seed, the mails must not be duplicates.
+    let (purchase, page, _) = draw(!seed, number);
+    let bytes = mail::of(&purchase, page, &format!("{seed}-{number}"), !number.is_multiple_of(2));
+    Sample::of(purchase, number, "eml", bytes)
+}
+
+fn draw(seed: u64, number: u32) -> (Purchase, pdf::Page, Chance) {
     let base: u64 = Chance::seed_from_u64(seed).random();
-    let chance = &mut Chance::seed_from_u64(base ^ u64::from(number));
+    let mut chance = Chance::seed_from_u64(base ^ u64::from(number));
     // The countries take turns, so that a small folder has several currencies.
-    let locale = &locale::ALL[number as usize % locale::ALL.len()];
-    let purchase = Purchase::draw(locale, chance);
-    let pdf = layout::set(&purchase, chance).finish();
-    let (ending, bytes) =
-        if number.is_multiple_of(2) { ("jpg", scan::of(pdf, chance)?) } else { ("pdf", pdf) };
-    let truth = Truth {
-        date: purchase.date("YYYY-MM-DD"),
-        total: decimal(purchase.total()),
-        tax: decimal(purchase.tax()),
-        currency: locale.currency.into(),
-        merchant: purchase.merchant,
-    };
-    Ok(Sample { name: format!("{number:03}-{}.{ending}", locale.country), bytes, truth })
+    let purchase = Purchase::draw(&locale::ALL[number as usize % locale::ALL.len()], &mut chance);
+    let page = layout::set(&purchase, &mut chance);
+    (purchase, page, chance)
+}
+
+impl Sample {
+    fn of(purchase: Purchase, number: u32, ending: &str, bytes: Vec<u8>) -> Self {
+        let name = format!("{number:03}-{}.{ending}", purchase.locale.country);
+        let truth = Truth {
+            date: purchase.date("YYYY-MM-DD"),
+            total: decimal(purchase.total()),
+            tax: decimal(purchase.tax()),
+            currency: purchase.locale.currency.into(),
+            merchant: purchase.merchant,
+        };
+        Self { name, bytes, truth }
+    }
 }
 
 /// One of `choices`, which `|` separates.

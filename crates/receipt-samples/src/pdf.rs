@@ -35,11 +35,13 @@ pub(crate) struct Page {
     /// The distance of the last row from the top.
     depth: f32,
     content: String,
+    /// The cells of each row, for the same page as HTML.
+    pub(crate) rows: Vec<Vec<String>>,
 }
 
 impl Page {
     pub(crate) fn new(width: f32, font: Font) -> Self {
-        Self { width, font, depth: MARGIN, content: String::new() }
+        Self { width, font, depth: MARGIN, content: String::new(), rows: Vec::new() }
     }
 
     /// A label at the left edge, and columns at the right edge.
@@ -52,6 +54,7 @@ impl Page {
     }
 
     fn row_in(&mut self, face: &str, label: &str, columns: &[String]) {
+        self.rows.push([&[label.to_owned()], columns].concat());
         self.depth += ROW_HEIGHT;
         self.text(face, MARGIN, label);
         for (text, place) in columns.iter().zip((0..columns.len()).rev()) {

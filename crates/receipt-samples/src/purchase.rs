@@ -22,7 +22,7 @@ pub(crate) struct Purchase {
     pub(crate) shop: Shop,
     pub(crate) merchant: String,
     pub(crate) items: Vec<Item>,
-    month: usize,
+    pub(crate) month: usize,
     day: u32,
 }
 

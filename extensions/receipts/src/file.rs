@@ -5,12 +5,19 @@
 use crate::{
     correction,
     ledger::Ledger,
+    mail::{Found, Mail, is_mail},
+    model,
     read::{Scan, read},
     receipt::Receipt,
     settings::Settings,
     summary::Summary,
 };
-use althing_sdk::extension::{Client, Entry, Kind, Operation as _, Optional as _, Result, ops};
+use althing_sdk::{
+    extension::{
+        Client, Entry, Error, Kind, MailSource, Operation as _, Optional as _, Result, ops,
+    },
+    warn,
+};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -25,6 +32,17 @@ struct Reading {
     content: String,
     edition: Option<String>,
     receipt: Receipt,
+    /// The paths of the further receipts of a mail.
+    #[serde(default)]
+    unpacked: Vec<String>,
+}
+
+#[derive(Default)]
+pub(crate) struct Updated {
+    /// None if the file is gone.
+    pub(crate) summary: Option<Summary>,
+    /// The paths of the further receipts of a mail.
+    pub(crate) unpacked: Vec<String>,
 }
 
 pub(crate) struct File<'a> {
@@ -50,8 +68,8 @@ impl File<'_> {
     }
 
     /// Brings sidecars and summary up to date. If OCR fails at the last try, the file waits.
-    pub(crate) fn update(&self, ledger: &Ledger, is_last_try: bool) -> Result<Summary> {
-        let Reading { content, edition, mut receipt } = self.reading(is_last_try)?;
+    pub(crate) fn update(&self, ledger: &Ledger, is_last_try: bool) -> Result<Updated> {
+        let Reading { content, edition, mut receipt, unpacked } = self.reading(is_last_try)?;
         let (stored, correction) = (self.summary(), self.correction());
         let corrected = correction::apply(&correction, &content, &mut receipt);
         let since = stored.as_ref().map_or(self.entry.revision, |stored| stored.since);
@@ -61,14 +79,15 @@ impl File<'_> {
         if stored.as_ref() != Some(&summary) {
             self.publish(&receipt, &summary)?;
         }
-        Ok(summary)
+        Ok(Updated { summary: Some(summary), unpacked })
     }
 
     fn reading(&self, is_last_try: bool) -> Result<Reading> {
         let (content, edition) = (self.entry.hash.clone(), Some(self.settings.edition()));
         if self.entry.content_type.is_none() {
             let reason = "the key holds a value and no file; use `althing ingest --contents`";
-            return Ok(Reading { content, edition, receipt: Receipt::unread(reason) });
+            let receipt = Receipt::unread(reason);
+            return Ok(Reading { content, edition, receipt, unpacked: Vec::new() });
         }
         let kept = self.client.read_sidecar(&self.entry.path, READING).optional()?;
         let kept = kept.and_then(|json| serde_json::from_slice::<Reading>(&json).ok());
@@ -76,25 +95,39 @@ impl File<'_> {
             Some(kept) if kept.edition == edition => return Ok(kept),
             older => older.filter(|older| older.edition.is_some()),
         };
-        let scan: Result<Scan> =
-            self.client.call(ops::Ocr::NAME, &json!({"path": self.entry.path}));
-        let (receipt, edition) = match &scan {
-            Ok(scan) => (read(scan, self.settings), edition),
-            Err(error) if error.kind() == Kind::Invalid => {
-                (Receipt::unread(error.message()), edition)
-            }
-            Err(error) if error.kind() == Kind::Denied => return Err(error.clone()),
+        let unread = |error: Error| {
+            (Found { receipt: Receipt::unread(error.message()), ..Found::default() }, Vec::new())
+        };
+        let ((Found { scan, mut receipt }, unpacked), mut edition) = match self.read() {
+            Ok(read) => (read, edition),
+            Err(error) if error.kind() == Kind::Invalid => (unread(error), edition),
+            Err(error) if error.kind() == Kind::Denied => return Err(error),
             // A conflict means that the model is missing. Later files may need no model.
             Err(error) if error.kind() == Kind::Conflict || is_last_try => match older {
                 Some(older) => return Ok(older),
-                None => (Receipt::unread(error.message()), None),
+                None => (unread(error), None),
             },
-            Err(error) => return Err(error.clone()),
+            Err(error) => return Err(error),
         };
-        let reading = Reading { content, edition, receipt };
-        self.write("ocr.txt", scan.unwrap_or_default().text.as_bytes())?;
+        if let Err(error) = model::consult(self.client, self.settings, &scan, &mut receipt) {
+            warn!("{}: is read without a model until the next reload: {error}", self.entry.path);
+            edition = Some(Settings { asks_model: false, ..self.settings.clone() }.edition());
+        }
+        let reading = Reading { content, edition, receipt, unpacked };
+        self.write("ocr.txt", scan.text.as_bytes())?;
         self.write(READING, &serde_json::to_vec(&reading)?)?;
         Ok(reading)
+    }
+
+    fn read(&self) -> Result<(Found, Vec<String>)> {
+        let Self { client, settings, entry: Entry { path, content_type, .. } } = *self;
+        if is_mail(path, content_type.as_deref()) {
+            let parsed = client.parse_mail(MailSource::Path(path))?;
+            self.write("email.json", &serde_json::to_vec_pretty(&parsed)?)?;
+            return Mail { client, settings, path, parsed }.read();
+        }
+        let scan: Scan = client.call(ops::Ocr::NAME, &json!({"path": path}))?;
+        Ok((Found { receipt: read(&scan, settings), scan }, Vec::new()))
     }
 
     fn publish(&self, receipt: &Receipt, summary: &Summary) -> Result<()> {

@@ -86,6 +86,7 @@ impl Ledger {
             // If the other photo is deleted, even a confirmed duplicate must count.
             (None | Some(true), Some(twin)) => (Status::Duplicate, Some(twin.clone())),
             _ if summary.total.is_some() => (Status::Counted, None),
+            _ if summary.is_letter => (Status::Letter, None),
             _ if summary.edition.is_none() => (Status::Waiting, None),
             _ => (Status::Incomplete, None),
         }

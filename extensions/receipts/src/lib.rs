@@ -1,8 +1,10 @@
-//! The extension `receipts`: reads the pictures and PDFs below `/receipts`, and sums them.
+//! The extension `receipts`: reads the pictures, PDFs and mails below `/receipts`, and sums them.
 //!
 //! ```text
 //!   worker       events: which file is next
 //!   file         one file: OCR, sidecars, metadata
+//!   mail         the receipts in a mail
+//!   model        asks a model about values in doubt
 //!   read/        from the output of OCR to a `Receipt`, pure
 //!   correction   a person's values, laid over the reading
 //!   summary      the short form of a receipt, in the file's metadata
@@ -15,6 +17,8 @@ mod correction;
 mod date;
 mod file;
 mod ledger;
+mod mail;
+mod model;
 mod money;
 mod read;
 mod receipt;

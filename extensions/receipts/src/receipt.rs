@@ -24,6 +24,25 @@ pub struct Receipt {
     pub category: Option<Field<String>>,
     pub items: Vec<Item>,
     pub needs_review: Vec<Doubt>,
+    /// The name of the mail's attachment that has the values.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub attachment: Option<String>,
+    /// The file is a mail, and no receipt.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_letter: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub model: Option<Advice>,
+}
+
+/// The part that a model had in a reading.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Advice {
+    pub provider: String,
+    pub model: String,
+    /// The fields that have the model's value.
+    pub taken: Vec<Subject>,
+    /// The model's other values, each with the check that it failed.
+    pub refused: Vec<Doubt>,
 }
 
 impl Receipt {

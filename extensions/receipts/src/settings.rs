@@ -7,6 +7,8 @@ pub struct Settings {
     pub date_order: Order,
     /// The code of the currency at home.
     pub currency: Option<String>,
+    /// A model gets the text of each receipt that has a value in doubt.
+    pub asks_model: bool,
 }
 
 /// The order of day and month in a date like 03/04/2026.
@@ -28,13 +30,20 @@ impl Settings {
             Some(_) => Err("setting date_order: wants day-first, month-first or unknown")?,
         };
         let currency = given("currency").map(currency_code).transpose();
-        Ok(Self { date_order, currency: currency.map_err(|e| format!("setting currency: {e}"))? })
+        let currency = currency.map_err(|e| format!("setting currency: {e}"))?;
+        let asks_model = match given("model") {
+            None | Some("off") => false,
+            Some("on") => true,
+            Some(_) => Err("setting model: wants on or off")?,
+        };
+        Ok(Self { date_order, currency, asks_model })
     }
 
     /// Names the reader with its settings. If the name changes, all files are read again.
     pub(crate) fn edition(&self) -> String {
         let currency = self.currency.as_deref().unwrap_or("-");
-        format!("{} {:?} {currency}", env!("CARGO_PKG_VERSION"), self.date_order)
+        let model = if self.asks_model { " model" } else { "" };
+        format!("{} {:?} {currency}{model}", env!("CARGO_PKG_VERSION"), self.date_order)
     }
 }
 

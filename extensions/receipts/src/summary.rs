@@ -24,6 +24,8 @@ pub(crate) enum Status {
     Ignored,
     /// OCR cannot run now, for example without its model.
     Waiting,
+    /// The file is a mail, and no receipt.
+    Letter,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -44,6 +46,8 @@ pub(crate) struct Summary {
     pub(crate) review: bool,
     pub(crate) needs_review: Vec<Doubt>,
     pub(crate) corrected: Vec<Subject>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_letter: bool,
     /// The correction that the values include.
     pub(crate) correction: serde_json::Map<String, serde_json::Value>,
     /// The hash of the bytes.
@@ -68,6 +72,7 @@ impl Summary {
             currency: value(&receipt.currency),
             category: value(&receipt.category).unwrap_or_else(|| "other".into()),
             needs_review: receipt.needs_review.clone(),
+            is_letter: receipt.is_letter,
             ..Self::default()
         }
     }

@@ -1,6 +1,10 @@
 //! Turns events into steps. A step lists one page of the folder, or updates one file.
 
-use crate::{file::File, ledger::Ledger, settings::Settings, summary::Summary};
+use crate::{
+    file::{File, Updated},
+    ledger::Ledger,
+    settings::Settings,
+};
 use althing_sdk::{
     extension::{ChangeKind, Client, Event, Extension, Kind, Optional as _, Progress, Result},
     warn,
@@ -87,7 +91,11 @@ impl Receipts {
         let Some(path) = self.queue.first().cloned() else { return Ok(()) };
         self.tries = (self.tries + 1).min(TRIES_MAX);
         match self.update(client, &path) {
-            Ok(summary) => self.queue.extend(self.ledger.change(&path, summary)),
+            Ok(Updated { summary, unpacked }) => {
+                self.queue.extend(self.ledger.change(&path, summary));
+                // An extension does not hear of its own writes.
+                self.queue.extend(unpacked.into_iter().filter(|path| is_receipt(path)));
+            }
             // The file has changed meanwhile, or it has no room for more metadata or sidecars.
             Err(error)
                 if matches!(error.kind(), Kind::Conflict | Kind::NotFound | Kind::Invalid) =>
@@ -104,11 +112,12 @@ impl Receipts {
         Ok(())
     }
 
-    /// The new summary of `path`. None if the file is gone.
-    fn update(&self, client: &Client, path: &str) -> Result<Option<Summary>> {
-        let Some(entry) = &client.get_entry(path).optional()? else { return Ok(None) };
+    fn update(&self, client: &Client, path: &str) -> Result<Updated> {
+        let Some(entry) = &client.get_entry(path).optional()? else {
+            return Ok(Updated::default());
+        };
         let file = File { client, settings: &self.settings, entry };
-        file.update(&self.ledger, self.tries == TRIES_MAX).map(Some)
+        file.update(&self.ledger, self.tries == TRIES_MAX)
     }
 
     fn write_report(&mut self, client: &Client) -> Result<()> {

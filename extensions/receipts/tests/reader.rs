@@ -240,7 +240,8 @@ fn currency_language_and_address_decide_the_order_of_day_and_month() {
 fn the_owners_settings_decide_last() {
     let open = "Corner Shop|03/04/2025|Total 1.00";
     assert_eq!(receipt(open)["needs_review"][1]["candidates"], json!(["2025-04-03", "2025-03-04"]));
-    let settings = Settings { date_order: Order::MonthFirst, currency: Some("CAD".into()) };
+    let settings =
+        Settings { date_order: Order::MonthFirst, currency: Some("CAD".into()), asks_model: false };
     assert_eq!(values(&read_with(open, &settings), "date currency"), "2025-03-04 CAD");
     assert_eq!(values(&read_with(GROCER, &settings), "date currency"), "2025-04-03 EUR");
 }

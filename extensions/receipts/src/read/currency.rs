@@ -100,6 +100,13 @@ pub(super) fn find(
     })
 }
 
+/// The row whose mark can mean `code`. Only the marks of the currency that the receipt uses most count.
+pub(super) fn row_of<'a>(rows: &'a [Row], total: &Source, code: &str) -> Option<&'a Row> {
+    let (codes, (_, row)) =
+        marks(rows, total).into_iter().max_by_key(|(_, (weight, _))| *weight)?;
+    codes.split(' ').any(|meant| meant == code).then_some(row)
+}
+
 /// The meanings of the printed marks, each with its weight and its best row.
 fn marks<'a>(rows: &'a [Row], total: &Source) -> BTreeMap<&'static str, (usize, &'a Row)> {
     let mut marks = BTreeMap::new();

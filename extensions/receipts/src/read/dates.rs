@@ -94,6 +94,13 @@ fn shown_order(dates: &[Printed]) -> Option<Leaning> {
     (is_day_first != is_month_first).then_some(Leaning { order, is_sure: true })
 }
 
+/// The row that shows `date` in either order, without the label of another day.
+pub(super) fn row_of(rows: &[Row], date: Date) -> Option<&Row> {
+    let mut dates = rows.iter().enumerate().flat_map(|(at, row)| of_row(row, rows[..at].last()));
+    let is_it = |printed: &Printed| [printed.day_first, printed.month_first].contains(&Some(date));
+    dates.find(|printed| printed.score >= SCORE_MIN && is_it(printed)).map(|printed| printed.row)
+}
+
 /// A reading of the first date in `row`.
 pub(super) fn first(row: &Row) -> Option<Date> {
     of_row(row, None).first().and_then(|date| date.day_first.or(date.month_first))

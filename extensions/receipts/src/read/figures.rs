@@ -105,6 +105,7 @@ pub(super) fn of(rows: &[Row]) -> Vec<Figure<'_>> {
             let role = match role {
                 _ if is_in_table => Role::TaxTable,
                 _ if has_total && is_suggestion(&rows[..=at]) => Role::Aside,
+                Role::Total if amount.value == Money::ZERO && is_sentence(row) => Role::Aside,
                 Role::Final | Role::Total | Role::Due if is_rest(&figures, amount.value) => {
                     Role::Rest
                 }
@@ -122,6 +123,11 @@ pub(super) fn of(rows: &[Row]) -> Vec<Figure<'_>> {
         figures.drain(FIGURES_MAX / 2..figures.len() - FIGURES_MAX / 2);
     }
     figures
+}
+
+/// Whether the word "total" stands inside a sentence. A sentence must not wipe out the amounts of a receipt.
+fn is_sentence(row: &Row) -> bool {
+    row.words.count() > 3 && row.words.position(TOTAL) > Some(0)
 }
 
 /// Whether the last figure is a payment of more than the total. Then a "balance" is the change.

@@ -68,6 +68,13 @@ pub(super) fn find(rows: &[Row], doubts: &mut Vec<Doubt>) -> Option<Field<String
     names.into_iter().next().map(|(_, name)| name)
 }
 
+/// The row that has `name`, if a business can have that name.
+pub(super) fn row_of<'a>(rows: &'a [Row], name: &str) -> Option<&'a Row> {
+    score(name, &BTreeSet::new())?;
+    let words = Words::of(name);
+    rows.iter().find(|row| row.words.letters().contains(words.letters()) && !row.words.has(BUYERS))
+}
+
 /// The reason to doubt the first of `names`, which are sorted by their scores.
 fn weakness(names: &[(i32, Field<String>)]) -> Option<&'static str> {
     let Some((_, best)) = names.first().filter(|(score, _)| *score >= SCORE_MIN) else {

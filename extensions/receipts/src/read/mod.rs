@@ -8,6 +8,8 @@
 //!   region, currency       where the receipt is from
 //!   dates, stamp           when it was printed, and its number
 //!   merchant, items, category
+//!   mail                   the text of a mail, with its sender and its day
+//!   proposal               the checks of a model's values
 //!   xml                    ZUGFeRD and Factur-X, which need none of the above
 //! ```
 //!
@@ -20,7 +22,9 @@ mod currency;
 mod dates;
 mod figures;
 mod items;
+mod mail;
 mod merchant;
+mod proposal;
 mod region;
 mod rows;
 mod stamp;
@@ -30,7 +34,9 @@ mod total;
 mod words;
 mod xml;
 
+pub(crate) use mail::{Envelope, is_labelled, read as read_mail};
 pub(crate) use merchant::are_alike;
+pub(crate) use proposal::{Proposal, weigh};
 pub(crate) use tax::fits as tax_fits;
 
 use crate::{
@@ -85,7 +91,7 @@ pub fn read(scan: &Scan, settings: &Settings) -> Receipt {
         if scan.text.lines().count() > ROWS_MAX {
             faults.push(format!("the file has more than {ROWS_MAX} lines; the rest is not read"));
         }
-        let mut receipt = printed(&rows, settings);
+        let mut receipt = printed(&rows, None, settings);
         receipt.needs_review.extend(faults.pop().map(|fault| Doubt::new(Subject::File, fault)));
         receipt
     });
@@ -108,11 +114,12 @@ fn sign_refund(rows: &[Row], total: &mut Field<Money>) -> Option<Doubt> {
     Some(Doubt::new(Subject::Total, reason).between([total.value, -total.value]))
 }
 
-fn printed(rows: &[Row], settings: &Settings) -> Receipt {
+/// If a total is `proposed`, the reading has that total, or none.
+fn printed(rows: &[Row], proposed: Option<Money>, settings: &Settings) -> Receipt {
     let figures = figures::of(rows);
     let mut doubts = Vec::new();
     let items = items::find(rows, &figures);
-    let Some(mut total) = total::find(&figures, &items, &mut doubts) else {
+    let Some(mut total) = total::find(&figures, &items, proposed, &mut doubts) else {
         return Receipt::unread("the file shows no amount of money; it may be no receipt");
     };
     let mut tax = tax::find(rows, &figures, total.value.abs(), &mut doubts);
@@ -139,8 +146,8 @@ fn printed(rows: &[Row], settings: &Settings) -> Receipt {
         total: Some(total),
         tax,
         currency,
-        category: None,
         items: items.list,
         needs_review: doubts,
+        ..Receipt::default()
     }
 }

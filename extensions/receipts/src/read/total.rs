@@ -23,20 +23,37 @@ struct Candidate<'a> {
     follows_from_net: Option<bool>,
 }
 
+/// A `proposed` amount takes the place of the best one, unless another total or the arithmetic speaks against it.
 pub(super) fn find(
     figures: &[Figure],
     items: &Items,
+    proposed: Option<Money>,
     doubts: &mut Vec<Doubt>,
 ) -> Option<Field<Money>> {
+    // If no label ends the list of items, the list includes the total. Its sum then refutes nothing.
+    let has_sum = figures.iter().any(|figure| figure.role.is_total() || figure.role == Role::Due);
+    let items = if proposed.is_some() && !has_sum { &Items::default() } else { items };
     let settled = checks::settled(figures);
     let mut candidates: Vec<_> =
         (0..figures.len()).map(|at| weigh(figures, at, &settled, items.sum)).collect();
     candidates.sort_by_key(|candidate| Reverse((candidate.score, candidate.figure.value)));
+    if let Some(proposed) = proposed {
+        // A text can talk a model into a total of nothing, and a tax or the change is no total.
+        let may_be_total =
+            |figure: &Figure| figure.value != Money::ZERO && label_points(figure.role) >= 0;
+        let at = candidates.iter().position(|candidate| {
+            candidate.figure.value == proposed.abs() && may_be_total(candidate.figure)
+        })?;
+        candidates[..=at].rotate_right(1);
+    }
     let (best, others) = candidates.split_first()?;
     let signed = |value: Money| if best.figure.is_negative { -value } else { value };
-    let objection = rival(best, others)
-        .or_else(|| contradiction(best, figures, &settled, items))
-        .or_else(|| weakness(best, &settled, items).map(|reason| (reason.into(), None)));
+    let objection = rival(best, others).or_else(|| contradiction(best, figures, &settled, items));
+    if proposed.is_some() && objection.is_some() {
+        return None;
+    }
+    let objection =
+        objection.or_else(|| weakness(best, &settled, items).map(|reason| (reason.into(), None)));
     if let Some((reason, other)) = objection {
         let readings = [best.figure.value].into_iter().chain(other).map(signed);
         doubts.push(Doubt::new(Subject::Total, reason).between(readings));
@@ -44,10 +61,8 @@ pub(super) fn find(
     Some(best.figure.row.field(signed(best.figure.value)))
 }
 
-fn weigh<'a>(figures: &'a [Figure], at: usize, settled: &[Money], items: Money) -> Candidate<'a> {
-    let figure = &figures[at];
-    let value = figure.value;
-    let label = match figure.role {
+fn label_points(role: Role) -> i32 {
+    match role {
         Role::Final => 9,
         Role::Total => 8,
         Role::Due => 5,
@@ -55,7 +70,12 @@ fn weigh<'a>(figures: &'a [Figure], at: usize, settled: &[Money], items: Money) 
         Role::Cash | Role::Rounding => 1,
         Role::Plain | Role::Rest | Role::TaxTable => 0,
         Role::Tax | Role::Change | Role::Discount | Role::Aside => -3,
-    };
+    }
+}
+
+fn weigh<'a>(figures: &'a [Figure], at: usize, settled: &[Money], items: Money) -> Candidate<'a> {
+    let figure = &figures[at];
+    let value = figure.value;
     let is_sum = figure.role.is_total() || figure.role == Role::Due;
     let is_settled = settled.contains(&value);
     let is_paid = is_settled || checks::is_paid(figures, value);
@@ -78,7 +98,7 @@ fn weigh<'a>(figures: &'a [Figure], at: usize, settled: &[Money], items: Money) 
         (value == Money::ZERO && !is_free, -5),
     ];
     let points = evidence.iter().filter(|(holds, _)| *holds).map(|(_, points)| points);
-    let score = label + points.sum::<i32>();
+    let score = label_points(figure.role) + points.sum::<i32>();
     Candidate { figure, score, is_paid, is_repeated, is_superseded, follows_from_net }
 }
 

@@ -1,0 +1,152 @@
+//! One connection to a mailbox, and the passes over its folders.
+
+use crate::{
+    imap::{self, DOWNLOAD_BYTES_MAX, Download, LISTED_MAX, Listed, MESSAGE_BYTES_MAX, Session},
+    shelf::{BATCH_MESSAGES_MAX, Batch, Cursor, Shelf},
+    source::Source,
+    status::Fault,
+};
+use althing_neighbours::Site;
+use althing_operations::Context;
+use althing_protocol::Result;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{net::SocketAddr, sync::Arc, time::Duration};
+
+/// A server that announces mail without end gets no more passes than this allows.
+const PASS_PAUSE: Duration = Duration::from_millis(250);
+
+/// The result of a fetch.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MailFetched")]
+pub struct Fetched {
+    /// The paths of the new capsules.
+    pub stored: Vec<String>,
+    /// Messages with a new UID that the folder of the capsules has had before.
+    pub known: u64,
+    /// Messages that were passed over for their size.
+    pub too_large: u64,
+    /// Whether the fetch has stopped at its limit. The next fetch goes on.
+    pub more: bool,
+}
+
+pub(crate) struct Fetcher<'a> {
+    source: &'a Source,
+    pub(crate) session: Session,
+    shelf: Shelf,
+}
+
+impl<'a> Fetcher<'a> {
+    /// Connects and logs in. The caller of `context` writes the capsules.
+    pub(crate) async fn open(
+        site: &Arc<Site>,
+        context: &Context,
+        account: &str,
+        source: &'a Source,
+        checked: Option<&[SocketAddr]>,
+    ) -> Result<Self, Fault> {
+        let session = imap::open(site, source, checked).await?;
+        let shelf = Shelf::open(&site.capsules, context, account, source, &session.user).await?;
+        Ok(Self { source, session, shelf })
+    }
+
+    /// Stores the new messages of all folders, and stops after it has looked at `limit` of them.
+    pub(crate) async fn pass(&mut self, limit: usize) -> Result<Fetched> {
+        let (mut fetched, mut left) = (Fetched::default(), limit);
+        // The first folder comes last and stays open, so that the server announces its mail.
+        for folder in self.source.folders.iter().rev() {
+            self.folder(folder, &mut left, &mut fetched).await?;
+            if fetched.more {
+                break;
+            }
+        }
+        Ok(fetched)
+    }
+
+    /// Returns when a pass may find something, and after about `most` at the latest.
+    pub(crate) async fn wait(&mut self, most: Duration) -> Result<()> {
+        tokio::time::sleep(PASS_PAUSE).await;
+        self.session.wait(most.saturating_sub(PASS_PAUSE)).await
+    }
+
+    async fn folder(
+        &mut self,
+        folder: &str,
+        left: &mut usize,
+        fetched: &mut Fetched,
+    ) -> Result<()> {
+        let open = self.session.select(folder, self.source.mark_read).await?;
+        let (mut uid, mut width) = (self.shelf.uid(folder, open.validity), LISTED_MAX as u32);
+        while uid < open.uid_last {
+            let end = uid.saturating_add(width).min(open.uid_last);
+            let listed = self.session.list(uid + 1..=end).await?;
+            // UIDs have gaps of any size. A window that grows crosses each gap in a few steps.
+            (uid, width) = match listed.last() {
+                Some(last) if listed.len() == LISTED_MAX => (last.uid, LISTED_MAX as u32),
+                _ if listed.len() < LISTED_MAX / 2 => (end, width.saturating_mul(2)),
+                _ => (end, width),
+            };
+            let mut rest = &listed[..];
+            while !rest.is_empty() {
+                if *left == 0 {
+                    fetched.more = true;
+                    return Ok(());
+                }
+                let batch;
+                (batch, rest) = rest.split_at(batch_size(self.source, rest, *left));
+                *left -= batch.iter().filter(|one| is_wanted(self.source, one)).count();
+                self.batch(folder, open.validity, batch, fetched).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn batch(
+        &mut self,
+        folder: &str,
+        validity: u32,
+        listed: &[Listed],
+        fetched: &mut Fetched,
+    ) -> Result<()> {
+        let cursor = Cursor { validity, uid: listed.last().map_or(0, |last| last.uid) };
+        let wanted = listed.iter().filter(|one| is_wanted(self.source, one));
+        let (small, large): (Vec<_>, Vec<_>) =
+            wanted.partition(|one| one.bytes <= MESSAGE_BYTES_MAX);
+        let uids = Vec::from_iter(small.iter().map(|one| one.uid));
+        let (mut whole, mut messages, mut too_large) = (Vec::new(), Vec::new(), large.len() as u64);
+        for (uid, download) in self.session.download(&uids).await? {
+            match download {
+                Download::Whole(message) => {
+                    whole.push(uid);
+                    messages.push(message);
+                }
+                Download::TooLarge => too_large += 1,
+            }
+        }
+        let stored = self.shelf.put(Batch { folder, cursor, messages, too_large }).await?;
+        fetched.known += (whole.len() - stored.len()) as u64;
+        fetched.too_large += too_large;
+        fetched.stored.extend(stored);
+        // The flag comes after the commit: a message that looks read is in the realm.
+        match self.source.mark_read {
+            true => self.session.mark_read(&whole).await,
+            false => Ok(()),
+        }
+    }
+}
+
+fn is_wanted(source: &Source, listed: &Listed) -> bool {
+    source.since.as_ref().zip(listed.day.as_ref()).is_none_or(|(since, day)| day >= since)
+}
+
+/// The number of the first messages that one download and one transaction take; at least one.
+fn batch_size(source: &Source, listed: &[Listed], count_max: usize) -> usize {
+    let (mut count, mut bytes) = (0, 0_usize);
+    let fitting = listed.iter().take_while(|one| {
+        if is_wanted(source, one) {
+            (count, bytes) = (count + 1, bytes.saturating_add(one.bytes));
+        }
+        count <= count_max.min(BATCH_MESSAGES_MAX) && bytes <= DOWNLOAD_BYTES_MAX
+    });
+    fitting.count().max(1)
+}

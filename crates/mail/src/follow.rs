@@ -1,0 +1,169 @@
+//! The life of a member towards the connected accounts: it waits for a lease, fetches, and gives the lease up.
+
+use crate::{
+    Account, Mail, State,
+    fetch::Fetcher,
+    mail::Turn,
+    source::{ACCOUNTS, Followed, lease_name},
+    status::{self, Fault, Report},
+};
+use althing_neighbours::{Site, credentials, lease::Lease};
+use althing_operations::{Authority, Caller, Context};
+use althing_protocol::{Need, Result, v1};
+use althing_realm::{Freshness, View, kv};
+use futures::{FutureExt, future::BoxFuture};
+use std::{collections::BTreeMap, convert::Infallible, sync::Arc, time::Duration};
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::{CancellationToken, DropGuard};
+
+/// Between two looks at the accounts, and at a lease that another node has.
+const LOOK: Duration = Duration::from_millis(500);
+/// The pause after a failure doubles, from the first of these times to the second.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(60);
+/// Providers lock an account after many wrong logins. A new credential ends this pause.
+const LOGIN_PAUSE: Duration = Duration::from_secs(15 * 60);
+/// Messages of one pass. So a large mailbox shows as connected long before its last message.
+const PASS_MESSAGES_MAX: usize = 250;
+
+/// An account as the realm has it. If any field changes, the work at the account begins anew.
+#[derive(Clone, PartialEq)]
+struct Order {
+    name: String,
+    followed: Followed,
+    revision: u64,
+    credential_revision: u64,
+}
+
+/// Keeps one task for each account.
+pub(crate) async fn run(mail: Arc<Mail>) {
+    let mut applied = mail.site.realm.applied();
+    let mut running: BTreeMap<String, (Order, DropGuard)> = BTreeMap::new();
+    let watch = async {
+        loop {
+            applied.mark_unchanged();
+            if let Ok(orders) =
+                mail.site.capsules.look(Freshness::Local, |_, view| orders(view)).await
+            {
+                running.retain(|_, (order, _)| orders.contains(order));
+                for order in orders {
+                    running.entry(order.name.clone()).or_insert_with(|| {
+                        let ending = mail.stopping.child_token();
+                        mail.tasks.spawn(follow(Arc::clone(&mail), order.clone(), ending.clone()));
+                        (order, ending.drop_guard())
+                    });
+                }
+            }
+            sleep(LOOK).await;
+            if applied.changed().await.is_err() {
+                return;
+            }
+        }
+    };
+    mail.stopping.run_until_cancelled(watch).await;
+}
+
+/// Leaves out an account with damaged settings, which `status` shows. Blocks.
+fn orders(view: &View) -> Result<Vec<Order>> {
+    let mut orders = Vec::new();
+    for name in status::names_below(view, ACCOUNTS)? {
+        let Ok(Some((followed, revision))) = Followed::read(view, &name) else { continue };
+        let credential = kv::get(view, &credentials::key(&followed.source.credential)?)?;
+        let credential_revision = credential.map_or(0, |stored| stored.modify);
+        orders.push(Order { name, followed, revision, credential_revision });
+    }
+    Ok(orders)
+}
+
+async fn follow(mail: Arc<Mail>, order: Order, ending: CancellationToken) {
+    while let Some((lease, _turn)) = ending.run_until_cancelled(wait_for_lease(&mail, &order)).await
+    {
+        tokio::select! {
+            // A node that wakes from a long sleep must see its deadline before it says a word.
+            biased;
+            error = lease.keep() => {
+                tracing::warn!(%error, "this node leaves the mail account {}", order.name);
+                continue;
+            }
+            () = ending.cancelled() => {}
+            never = hold(&mail.site, &order, lease.fence).boxed() => match never {},
+        }
+        lease.release().await;
+    }
+}
+
+/// Writes only if the lease is free. `status` tells people why no node gets the lease.
+async fn wait_for_lease(mail: &Arc<Mail>, order: &Order) -> (Lease, Turn) {
+    let (site, ttl) = (&mail.site, Duration::from_secs(order.followed.lease_s.into()));
+    let take = || async {
+        let turn = mail.turn(&order.name)?;
+        status::check_realm(site, &site.realm.view(Freshness::Local).await?, &order.name).await?;
+        let name = lease_name(&order.name);
+        let lease = Lease::take(site, &name, "follows the mail account", ttl);
+        lease.await.map(|lease| (lease, turn))
+    };
+    loop {
+        match take().await {
+            Ok(taken) => return taken,
+            Err(_) => sleep(LOOK).await,
+        }
+    }
+}
+
+/// Keeps a connection to the server.
+async fn hold(site: &Arc<Site>, order: &Order, fence: u64) -> Infallible {
+    let mut pause = PAUSE_MIN;
+    loop {
+        let begun = Instant::now();
+        let Err(fault) = talk(site, order, fence).await;
+        // A server that drops each connection at once must not get a storm of them.
+        pause = if begun.elapsed() > PAUSE_MAX { PAUSE_MIN } else { pause };
+        let is_told = tell(site, order, fence, |account| account.failing(&fault)).await.is_ok();
+        sleep(if fault.needs_login && is_told { LOGIN_PAUSE } else { pause }).await;
+        pause = PAUSE_MAX.min(pause * 2);
+    }
+}
+
+async fn talk(site: &Arc<Site>, order: &Order, fence: u64) -> Result<Infallible, Fault> {
+    let Followed { source, poll_s, .. } = &order.followed;
+    let caller = Caller { key: site.node.public(), name: "node".into() };
+    let authority = Arc::new(AsNode(Arc::clone(site)));
+    let context = Context { caller, read: Freshness::Linearizable, authority };
+    source.allow_nodes(&context).await?;
+    let mut fetcher = Fetcher::open(site, &context, &order.name, source, None).await?;
+    loop {
+        let more = fetcher.pass(PASS_MESSAGES_MAX).await?.more;
+        let is_pushed = fetcher.session.can_idle;
+        tell(site, order, fence, |it| Account { state: State::Connected, is_pushed, ..it }).await?;
+        if !more {
+            fetcher.wait(Duration::from_secs((*poll_s).into())).await?;
+        }
+    }
+}
+
+async fn tell(
+    site: &Site,
+    order: &Order,
+    fence: u64,
+    news: impl FnOnce(Account) -> Account,
+) -> Result<()> {
+    let account = news(Account::of(&order.name, &order.followed.source));
+    Report { fence, revision: order.revision, account }.write(site).await
+}
+
+/// No caller is there when mail comes, so the node's own key writes it, within the grants of `role:node`.
+struct AsNode(Arc<Site>);
+
+impl Authority for AsNode {
+    fn allow(&self, caller: &Caller, need: &Need) -> Result<()> {
+        self.0.realm.allow(&caller.key, need)
+    }
+
+    fn submit<'a>(
+        &'a self,
+        _: &'a Caller,
+        instructions: Vec<v1::Instruction>,
+    ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
+        Box::pin(self.0.realm.submit_as(&self.0.node, instructions))
+    }
+}

@@ -1,0 +1,112 @@
+//! Recognises a message that comes a second time, from another folder or under another UID.
+
+use mail_parser::{DateTime, HeaderName, MessageParser};
+
+/// Headers beyond this size count as content, and the parser does not see them.
+const HEAD_BYTES_MAX: usize = 256 << 10;
+/// Two messages share these digits of their hashes by chance only; the marks have all digits.
+const NAME_DIGITS: usize = 20;
+
+/// The things that stay the same in all copies of a message.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Identity {
+    /// In hexadecimal.
+    pub(crate) hash: String,
+    /// The name of the capsule. It tells no sender and no subject, because paths are not encrypted.
+    pub(crate) file_name: String,
+}
+
+impl Identity {
+    /// Each delivery adds headers of its own, so only the sender's headers count. A Message-ID alone would not do:
+    /// some shops use one for all receipts. Without a Message-ID, every byte counts.
+    pub(crate) fn of(message: &[u8]) -> Self {
+        let (head, body) = message.split_at(head_bytes(message));
+        let parsed = MessageParser::default().parse_headers(head);
+        let mut hasher = blake3::Hasher::new_derive_key("althing mail identity 1");
+        let content = match parsed.as_ref().filter(|parsed| parsed.message_id().is_some()) {
+            Some(parsed) => {
+                use HeaderName::{Date, From, MessageId, Subject};
+                for name in [MessageId, From, Date, Subject] {
+                    for word in parsed.header_raw(name).unwrap_or_default().split_ascii_whitespace()
+                    {
+                        hasher.update(word.as_bytes()).update(b" ");
+                    }
+                    hasher.update(b"\n");
+                }
+                body
+            }
+            None => message,
+        };
+        for line in content.trim_ascii_end().split(|byte| *byte == b'\n') {
+            hasher.update(line.strip_suffix(b"\r").unwrap_or(line)).update(b"\n");
+        }
+        let hash = hasher.finalize().to_hex().to_string();
+        let day = match parsed.as_ref().and_then(|parsed| parsed.date()).filter(|it| it.is_valid())
+        {
+            Some(DateTime { year, month, day, .. }) => format!("{year:04}-{month:02}-{day:02}"),
+            None => "undated".to_owned(),
+        };
+        Self { file_name: format!("{day}-{}.eml", &hash[..NAME_DIGITS]), hash }
+    }
+}
+
+/// The size of the headers, with the empty line behind them.
+fn head_bytes(message: &[u8]) -> usize {
+    let mut bytes = 0;
+    for line in message.split_inclusive(|byte| *byte == b'\n') {
+        if bytes + line.len() > HEAD_BYTES_MAX {
+            break;
+        }
+        bytes += line.len();
+        if matches!(line, b"\n" | b"\r\n") {
+            break;
+        }
+    }
+    bytes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MAIL: &str = "Message-ID: <1@shop.test>\r\nDate: Tue, 4 Mar 2025 10:00:00 +0100\r\n\
+                        Subject: Your receipt\r\n\r\nTotal 3.50\r\n";
+
+    fn of(text: &str) -> Identity {
+        Identity::of(text.as_bytes())
+    }
+
+    #[test]
+    fn copies_are_one_message_and_other_content_is_another() {
+        assert!(of(MAIL).file_name.starts_with("2025-03-04-"));
+        let folded = MAIL.replace("Your receipt", "Your\r\n receipt");
+        for copy in [format!("Received: by b\r\n{MAIL}"), MAIL.replace('\r', ""), folded] {
+            assert_eq!(of(&copy), of(MAIL), "{copy}");
+        }
+        for (old, new) in [("3.50", "4.50"), ("<1@", "<2@"), ("10:00", "11:00"), ("Your", "A")] {
+            assert_ne!(of(&MAIL.replace(old, new)), of(MAIL), "{new}");
+        }
+    }
+
+    #[test]
+    fn without_a_message_id_each_delivery_counts() {
+        let bare = |day| of(&format!("Received: by a; {day} Mar\r\nSubject: Rent\r\n\r\n500"));
+        assert_ne!(bare(1), bare(2));
+        assert!(bare(1).file_name.starts_with("undated-"));
+    }
+
+    #[test]
+    fn headers_beyond_the_limit_count_as_content() {
+        let long =
+            |end| format!("Message-ID: <1@a>\r\nX: {}\r\n\r\n{end}", "x".repeat(HEAD_BYTES_MAX));
+        assert_ne!(of(&long(1)), of(&long(2)));
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn any_bytes_have_a_name(tail: Vec<u8>, cut in 0..MAIL.len()) {
+            let identity = Identity::of(&[&MAIL.as_bytes()[..cut], &tail].concat());
+            proptest::prop_assert!(!identity.file_name.contains('/'));
+        }
+    }
+}

@@ -1,0 +1,218 @@
+//! The client of IMAP: `open` connects and logs in, and `wire` bounds each answer. This file has the commands.
+
+mod names;
+mod open;
+mod wire;
+
+pub(crate) use open::{issuers, open};
+pub use wire::MESSAGE_BYTES_MAX;
+
+use althing_protocol::{Error, Result};
+use imap_proto::{AttributeValue, MailboxDatum, Response, ResponseCode};
+use std::{collections::BTreeMap, ops::RangeInclusive, time::Duration};
+use tokio::time::Instant;
+use wire::{Ending, Frame, Wire, foreign};
+
+/// Messages of one listing.
+pub(crate) const LISTED_MAX: usize = 1_000;
+/// The announced sizes of the messages of one download, unless it has a single message.
+pub(crate) const DOWNLOAD_BYTES_MAX: usize = 8 << 20;
+
+/// A connection on which the user has logged in.
+pub(crate) struct Session {
+    wire: Wire,
+    /// The user, as the server knows it.
+    pub(crate) user: String,
+    /// Whether the server announces new messages.
+    pub(crate) can_idle: bool,
+}
+
+/// The folder that is open.
+pub(crate) struct Folder {
+    /// If this number changes, the UIDs stand for other messages.
+    pub(crate) validity: u32,
+    /// No message has a higher UID.
+    pub(crate) uid_last: u32,
+}
+
+/// A message that the folder has.
+pub(crate) struct Listed {
+    pub(crate) uid: u32,
+    /// Some servers estimate it.
+    pub(crate) bytes: usize,
+    /// The day of its arrival as `YYYY-MM-DD`, if the server tells it.
+    pub(crate) day: Option<String>,
+}
+
+/// A message that the server has sent.
+pub(crate) enum Download {
+    Whole(Vec<u8>),
+    TooLarge,
+}
+
+impl Session {
+    /// Opens a folder. Without `may_change`, the server itself refuses each change, also of the flag `\Recent`.
+    pub(crate) async fn select(&mut self, name: &str, may_change: bool) -> Result<Folder> {
+        let verb = if may_change { "SELECT" } else { "EXAMINE" };
+        let (mut validity, mut uid_next, mut is_empty) = (None, None, false);
+        let command = format!("{verb} {}", names::quoted(&names::folder(name)));
+        let ending = self.wire.command(&command, |response, _| {
+            match response {
+                Response::Data { outcome, .. } => match outcome.code {
+                    Some(ResponseCode::UidValidity(told)) => validity = Some(told),
+                    Some(ResponseCode::UidNext(told)) => uid_next = Some(told),
+                    _ => {}
+                },
+                Response::MailboxData(MailboxDatum::Exists(count)) => is_empty = count == 0,
+                _ => {}
+            }
+            Ok(())
+        });
+        if let Ending::Refused(words) = ending.await? {
+            return Err(Error::not_found(format!(
+                "the server does not open the folder {name:?} ({words}); \
+                 write the name as your mail program shows it, with its parents"
+            )));
+        }
+        self.wire.has_news = false;
+        let uid_last = match uid_next {
+            _ if is_empty => 0,
+            Some(next) if next > 0 => next - 1,
+            _ => self.uid_last().await?,
+        };
+        let validity = validity.ok_or_else(|| {
+            Error::invalid(format!(
+                "the folder {name:?} has no lasting UIDs; choose another folder"
+            ))
+        })?;
+        Ok(Folder { validity, uid_last })
+    }
+
+    async fn uid_last(&mut self) -> Result<u32> {
+        let mut last = 0;
+        let fetched = self.fetch("*", "UID", |uid, _, _| {
+            last = last.max(uid);
+            Ok(())
+        });
+        fetched.await.map(|()| last)
+    }
+
+    /// The first [`LISTED_MAX`] messages with these UIDs.
+    pub(crate) async fn list(&mut self, uids: RangeInclusive<u32>) -> Result<Vec<Listed>> {
+        let (mut all, set) = (BTreeMap::new(), format!("{}:{}", uids.start(), uids.end()));
+        let fetched = self.fetch(&set, "UID RFC822.SIZE INTERNALDATE", |uid, values, _| {
+            if !uids.contains(&uid) {
+                return Ok(());
+            }
+            let listed = all.entry(uid).or_insert(Listed { uid, bytes: 0, day: None });
+            for value in values {
+                match value {
+                    AttributeValue::Rfc822Size(bytes) => listed.bytes = bytes as usize,
+                    AttributeValue::InternalDate(date) => listed.day = names::day(&date),
+                    _ => {}
+                }
+            }
+            if all.len() > LISTED_MAX {
+                all.pop_last();
+            }
+            Ok(())
+        });
+        fetched.await.map(|()| all.into_values().collect())
+    }
+
+    /// The messages with these UIDs, without those that were deleted meanwhile. Their flags stay.
+    pub(crate) async fn download(&mut self, uids: &[u32]) -> Result<BTreeMap<u32, Download>> {
+        let (mut all, mut bytes_left) = (BTreeMap::new(), MESSAGE_BYTES_MAX + DOWNLOAD_BYTES_MAX);
+        if uids.is_empty() {
+            return Ok(all);
+        }
+        let set = names::set(uids);
+        let fetched = self.fetch(&set, "UID BODY.PEEK[]", |uid, values, frame| {
+            for value in values.into_iter().filter(|_| uids.contains(&uid)) {
+                let AttributeValue::BodySection { data: Some(data), .. } = value else { continue };
+                bytes_left = bytes_left.checked_sub(data.len()).ok_or_else(|| {
+                    Error::unavailable("the server sends far more than it announced; read its log")
+                })?;
+                let download =
+                    if frame.is_cut { Download::TooLarge } else { Download::Whole(data.into()) };
+                all.insert(uid, download);
+            }
+            Ok(())
+        });
+        fetched.await?;
+        // The cursor must not pass a message that the server has, and did not send.
+        for &uid in uids.iter().filter(|uid| !all.contains_key(uid)) {
+            if !self.list(uid..=uid).await?.is_empty() {
+                return Err(Error::unavailable(format!(
+                    "the server does not send the message with the UID {uid}; if this lasts, move that message away"
+                )));
+            }
+        }
+        Ok(all)
+    }
+
+    /// Marks the messages with these UIDs as read.
+    pub(crate) async fn mark_read(&mut self, uids: &[u32]) -> Result<()> {
+        if uids.is_empty() {
+            return Ok(());
+        }
+        let command = format!("UID STORE {} +FLAGS.SILENT (\\Seen)", names::set(uids));
+        done(self.wire.command(&command, |_, _| Ok(())).await?)
+    }
+
+    /// Returns when the open folder may have a new message, and after `most` at the latest.
+    pub(crate) async fn wait(&mut self, most: Duration) -> Result<()> {
+        let until = Instant::now() + most;
+        if self.can_idle && !self.wire.has_news {
+            self.can_idle = self.wire.command("IDLE", |_, _| Ok(())).await? == Ending::GoOn;
+            if self.can_idle {
+                self.listen(until).await?;
+                // A connection that died in silence shows here: the server owes an answer.
+                return done(self.wire.send("DONE", |_, _| Ok(())).await?);
+            }
+        }
+        self.listen(until).await
+    }
+
+    async fn listen(&mut self, until: Instant) -> Result<()> {
+        while !self.wire.has_news && Instant::now() < until {
+            if !self.wire.listen(until - Instant::now()).await? {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Says goodbye. The work is done by then, so a failure does not matter.
+    pub(crate) async fn close(mut self) {
+        let _ = self.wire.command("LOGOUT", |_, _| Ok(())).await;
+    }
+
+    async fn fetch(
+        &mut self,
+        set: &str,
+        items: &str,
+        mut take: impl FnMut(u32, Vec<AttributeValue<'_>>, &Frame) -> Result<()>,
+    ) -> Result<()> {
+        let command = format!("UID FETCH {set} ({items})");
+        let ending = self.wire.command(&command, |response, frame| {
+            let Response::Fetch(_, values) = response else { return Ok(()) };
+            let uid = values.iter().find_map(|value| match value {
+                AttributeValue::Uid(uid) => Some(*uid),
+                _ => None,
+            });
+            uid.map_or(Ok(()), |uid| take(uid, values, frame))
+        });
+        done(ending.await?)
+    }
+}
+
+fn done(ending: Ending) -> Result<()> {
+    match ending {
+        Ending::Done => Ok(()),
+        Ending::GoOn => Err(foreign()),
+        Ending::Refused(words) => {
+            Err(Error::unavailable(format!("the server refuses a command ({words}); read its log")))
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! Texts, folders, dates and sets of UIDs, as IMAP writes them.
+
+use data_encoding::BASE64_NOPAD;
+
+const MONTHS: [&str; 12] =
+    ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
+
+/// `text` must have no control character.
+pub(super) fn quoted(text: &str) -> String {
+    format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
+}
+
+/// The name of a folder in IMAP's own UTF-7.
+pub(super) fn folder(name: &str) -> String {
+    let (letters, mut encoded) = (Vec::from_iter(name.chars()), String::new());
+    for run in letters.chunk_by(|a, b| a.is_ascii() == b.is_ascii()) {
+        let run = String::from_iter(run);
+        if run.is_ascii() {
+            encoded += &run.replace('&', "&-");
+        } else {
+            let bytes = Vec::from_iter(run.encode_utf16().flat_map(u16::to_be_bytes));
+            encoded += &format!("&{}-", BASE64_NOPAD.encode(&bytes).replace('/', ","));
+        }
+    }
+    encoded
+}
+
+/// `2025-03-04` for ` 4-Mar-2025 10:00:00 +0100`.
+pub(super) fn day(date: &str) -> Option<String> {
+    let mut parts = date.trim_start().split(['-', ' ']);
+    let (day, month, year) = (parts.next()?, parts.next()?, parts.next()?);
+    let month = 1 + MONTHS.iter().position(|known| known.eq_ignore_ascii_case(month))?;
+    Some(format!("{:04}-{month:02}-{:02}", year.parse::<u16>().ok()?, day.parse::<u8>().ok()?))
+}
+
+pub(super) fn set(uids: &[u32]) -> String {
+    Vec::from_iter(uids.iter().map(u32::to_string)).join(",")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn folders_and_dates_have_their_own_spelling() {
+        assert_eq!(folder("Käufe/R&D"), "K&AOQ-ufe/R&-D");
+        assert_eq!(folder("台北"), "&U,BTFw-");
+        assert_eq!(quoted(r#"a"\"#), r#""a\"\\""#);
+        assert_eq!(day(" 4-Mar-2025 10:00:00 +0100").as_deref(), Some("2025-03-04"));
+        assert_eq!(day("soon"), None);
+    }
+}

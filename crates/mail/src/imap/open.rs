@@ -1,0 +1,200 @@
+//! From an address to a session: connection, TLS and login.
+
+use super::{
+    Session, done,
+    names::quoted,
+    wire::{Ending, Stream, Wire, broken, silent},
+};
+use crate::{
+    source::{CERTIFICATES_BYTES_MAX, Source, check_text},
+    status::Fault,
+};
+use althing_neighbours::{
+    Site,
+    credentials::{self, Receiver, Secret},
+};
+use althing_operations::text::{encode_base64, shell_word};
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::blocking;
+use futures::FutureExt;
+use imap_proto::{Capability, Response};
+use rustls::{
+    ClientConfig, RootCertStore,
+    pki_types::{CertificateDer, ServerName, pem::PemObject},
+};
+use rustls_platform_verifier::BuilderVerifierExt;
+use std::{net::SocketAddr, sync::Arc};
+use tokio::{net::TcpStream, time::timeout};
+use tokio_rustls::TlsConnector;
+use zeroize::Zeroizing;
+
+/// The abilities of a server that matter here.
+#[derive(Default)]
+struct Offers {
+    plain: bool,
+    idle: bool,
+}
+
+/// If a guard has `checked` addresses, the node connects to these, and does not look the name up again.
+pub(crate) async fn open(
+    site: &Arc<Site>,
+    source: &Source,
+    checked: Option<&[SocketAddr]>,
+) -> Result<Session, Fault> {
+    let secret = credentials::secret_for(site, &source.credential, &source.address).boxed().await;
+    let secret =
+        secret.map_err(|error| Fault { needs_login: error.kind != Kind::Unavailable, error })?;
+    let user =
+        secret.user().ok_or_else(|| refusal(source, &secret, "the credential names no user"))?;
+    check_text("user of the credential", user)?;
+    let mut wire = connect(source, checked).await?;
+    if let Ending::Refused(words) = log_in(&mut wire, user, &secret).await? {
+        let reason = format!("the server refuses the login ({words})");
+        let has = |code| words.to_ascii_uppercase().contains(code);
+        return Err(if ["[UNAVAILABLE]", "[INUSE]", "[LIMIT]"].into_iter().any(has) {
+            Error::unavailable(format!("{reason}; try again later")).into()
+        } else if has("[PRIVACYREQUIRED]") {
+            Error::invalid(format!("{reason}; use imaps://, or name an issuer with --ca")).into()
+        } else {
+            refusal(source, &secret, &reason)
+        });
+    }
+    // A server tells some abilities only to its users.
+    let can_idle = offers(&mut wire).await?.idle;
+    Ok(Session { wire, user: user.to_owned(), can_idle })
+}
+
+fn refusal(source: &Source, secret: &Secret, reason: &str) -> Fault {
+    let Source { credential, address, .. } = source;
+    let user = secret.user().map_or_else(|| "USER".to_owned(), shell_word);
+    let command = match secret {
+        Secret::Token { user: Some(_), .. } => format!("connect {credential}"),
+        Secret::Token { .. } => format!("connect {credential} --user {user}"),
+        _ => format!("store {credential} --for {address} --user {user}"),
+    };
+    let error = Error::denied(format!("{reason}; run `althing credentials {command}`"));
+    Fault { error, needs_login: true }
+}
+
+/// Gives a connection that may carry a secret: it has TLS, or it stays on this machine.
+async fn connect(source: &Source, checked: Option<&[SocketAddr]>) -> Result<Wire> {
+    let (silence, Receiver { scheme, host, port }) = (source.timeout(), source.server()?);
+    let connected = match checked {
+        Some(addresses) => timeout(silence, TcpStream::connect(addresses)).await,
+        None => timeout(silence, TcpStream::connect((host, port))).await,
+    };
+    let stream = connected.map_err(|_| silent(silence))?.map_err(broken)?;
+    stream.set_nodelay(true).map_err(broken)?;
+    let is_local = stream.peer_addr().map_err(broken)?.ip().is_loopback();
+    let begins_with_tls = scheme == "imaps";
+    let mut wire = match begins_with_tls {
+        true => secure(source, Box::new(stream)).await?,
+        false => Wire::new(Box::new(stream), silence),
+    };
+    wire.greeting().await?;
+    if begins_with_tls || (is_local && source.ca.is_none()) {
+        return Ok(wire);
+    }
+    if wire.command("STARTTLS", |_, _| Ok(())).await? != Ending::Done {
+        return Err(Error::invalid(
+            "the server refuses STARTTLS, so the secret would travel in the clear; use imaps://",
+        ));
+    }
+    secure(source, wire.into_stream()).await
+}
+
+async fn secure(source: &Source, stream: Box<dyn Stream>) -> Result<Wire> {
+    let name = ServerName::try_from(source.server()?.host)
+        .map_err(|_| Error::invalid("address: no certificate can name this host; correct it"))?;
+    let (ca, silence) = (source.ca.clone(), source.timeout());
+    let connector = TlsConnector::from(Arc::new(blocking(move || config(ca.as_deref())).await?));
+    let secured = timeout(silence, connector.connect(name, stream)).await;
+    let stream = secured.map_err(|_| silent(silence))?.map_err(|error| {
+        Error::unavailable(format!(
+            "TLS has failed ({error}); check that the port speaks TLS, and if you made the certificate yourself, name its issuer with --ca"
+        ))
+    })?;
+    Ok(Wire::new(Box::new(stream), silence))
+}
+
+/// Reads the machine's certificates. Blocks.
+fn config(ca: Option<&str>) -> Result<ClientConfig> {
+    #[expect(deprecated, reason = "the other provider needs cmake")]
+    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let builder =
+        ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+    let builder = builder.map_err(|error| Error::internal(format!("TLS: {error}")))?;
+    let builder = match ca {
+        Some(pem) => builder.with_root_certificates(issuers(pem)?),
+        None => builder.with_platform_verifier().map_err(|error| {
+            Error::invalid(format!(
+                "certificates of the machine: {error}; name the issuer with --ca"
+            ))
+        })?,
+    };
+    Ok(builder.with_no_client_auth())
+}
+
+/// The certificates in `pem`.
+pub(crate) fn issuers(pem: &str) -> Result<RootCertStore> {
+    let fault = |fault: &str| {
+        Error::invalid(format!("ca: {fault}; give only the issuer's certificate, in PEM"))
+    };
+    if pem.len() > CERTIFICATES_BYTES_MAX {
+        return Err(fault(&format!("has more than {CERTIFICATES_BYTES_MAX} bytes")));
+    }
+    // The settings are not sealed.
+    if pem.contains("PRIVATE KEY") {
+        return Err(fault("has a private key"));
+    }
+    let mut issuers = RootCertStore::empty();
+    issuers.add_parsable_certificates(
+        CertificateDer::pem_slice_iter(pem.as_bytes()).map_while(Result::ok),
+    );
+    if issuers.is_empty() { Err(fault("has no certificate")) } else { Ok(issuers) }
+}
+
+async fn offers(wire: &mut Wire) -> Result<Offers> {
+    let mut offers = Offers::default();
+    let ending = wire.command("CAPABILITY", |response, _| {
+        let Response::Capabilities(all) = response else { return Ok(()) };
+        for capability in all {
+            match capability {
+                Capability::Auth(name) => offers.plain |= name.eq_ignore_ascii_case("PLAIN"),
+                Capability::Atom(name) => offers.idle |= name.eq_ignore_ascii_case("IDLE"),
+                _ => {}
+            }
+        }
+        Ok(())
+    });
+    done(ending.await?).map(|()| offers)
+}
+
+/// PLAIN comes before LOGIN, because only PLAIN has a rule for letters beyond ASCII.
+async fn log_in(wire: &mut Wire, user: &str, secret: &Secret) -> Result<Ending> {
+    let text = secret.text();
+    if text.contains(['\r', '\n', '\0', '\x01']) {
+        return Err(Error::invalid(
+            "the secret has a control character; store the credential again",
+        ));
+    }
+    wire.secrets.extend([quoted(text), text.to_owned()].map(Zeroizing::new));
+    let (mechanism, answer) = match secret {
+        Secret::Token { .. } => ("XOAUTH2", format!("user={user}\x01auth=Bearer {text}\x01\x01")),
+        _ if offers(wire).await?.plain => ("PLAIN", format!("\0{user}\0{text}")),
+        _ => {
+            let command = Zeroizing::new(format!("LOGIN {} {}", quoted(user), quoted(text)));
+            return wire.command(&command, |_, _| Ok(())).await;
+        }
+    };
+    let answer = Zeroizing::new(encode_base64(Zeroizing::new(answer).as_bytes()));
+    wire.secrets.insert(0, answer.clone());
+    let mut ending = wire.command(&format!("AUTHENTICATE {mechanism}"), |_, _| Ok(())).await?;
+    // XOAUTH2 tells of a failure by a second request, which wants an empty line.
+    for line in [answer.as_str(), ""] {
+        if ending == Ending::GoOn {
+            ending = wire.send(line, |_, _| Ok(())).await?;
+        }
+    }
+    Ok(ending)
+}

@@ -1,0 +1,340 @@
+//! Lines and literals of IMAP, bounded in size and time.
+//!
+//! This file cuts the stream into responses before the parser sees a byte. So a server that lies about a length
+//! reserves no memory, and a server that nests lists cannot exhaust the stack.
+
+use althing_operations::text::on_one_line;
+use althing_protocol::{Error, Result};
+use imap_proto::{Response, Status};
+use std::{io, time::Duration};
+use tokio::{
+    io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader},
+    time::timeout,
+};
+
+/// A larger message is passed over. Common providers accept 35 MiB or less.
+pub const MESSAGE_BYTES_MAX: usize = 48 << 20;
+/// One response without its literals.
+const TEXT_BYTES_MAX: usize = 64 << 10;
+/// Opening brackets in one response. The parser recurses for each, and the node asks for nothing nested.
+const BRACKETS_MAX: usize = 32;
+/// A whole command may take this many times the silence that is allowed between two bytes.
+const COMMAND_SILENCES_MAX: u32 = 20;
+const BUFFER_BYTES: usize = 64 << 10;
+/// The server's words in an error.
+const QUOTE_CHARS_MAX: usize = 200;
+
+pub(super) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
+impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
+
+/// One connection.
+pub(super) struct Wire {
+    stream: BufReader<Box<dyn Stream>>,
+    pub(super) silence: Duration,
+    commands: u64,
+    /// Whether the server has announced a message since somebody reset this field.
+    pub(super) has_news: bool,
+    /// Texts that no error may repeat.
+    pub(super) secrets: Vec<zeroize::Zeroizing<String>>,
+}
+
+/// The bytes of one response.
+pub(super) struct Frame {
+    bytes: Vec<u8>,
+    is_nested: bool,
+    /// Whether a literal was too large. An empty literal stands in its place.
+    pub(super) is_cut: bool,
+}
+
+/// The end of a command, or the server's request to go on.
+#[derive(Debug, PartialEq)]
+pub(super) enum Ending {
+    Done,
+    GoOn,
+    /// With the server's words.
+    Refused(String),
+}
+
+impl Frame {
+    fn is_about_a_message(&self) -> bool {
+        let third = self.bytes.split(|byte| *byte == b' ').nth(2);
+        third.is_some_and(|word| word.eq_ignore_ascii_case(b"FETCH"))
+    }
+
+    fn parsed(&self) -> Option<Response<'_>> {
+        let parsed = (!self.is_nested).then(|| Response::parse(&self.bytes).ok());
+        parsed.flatten().map(|(_, response)| response)
+    }
+
+    fn starts_with(&self, start: &str) -> bool {
+        self.bytes.get(..start.len()).is_some_and(|own| own.eq_ignore_ascii_case(start.as_bytes()))
+    }
+}
+
+impl Wire {
+    pub(super) fn new(stream: Box<dyn Stream>, silence: Duration) -> Self {
+        let stream = BufReader::with_capacity(BUFFER_BYTES, stream);
+        Self { stream, silence, commands: 0, has_news: false, secrets: Vec::new() }
+    }
+
+    /// Drops the bytes that were read ahead. So nothing that came before TLS counts after it.
+    pub(super) fn into_stream(self) -> Box<dyn Stream> {
+        self.stream.into_inner()
+    }
+
+    /// Sends a command, and hands each untagged response to `take`.
+    pub(super) async fn command(
+        &mut self,
+        command: &str,
+        take: impl FnMut(Response<'_>, &Frame) -> Result<()>,
+    ) -> Result<Ending> {
+        self.commands += 1;
+        self.send(&zeroize::Zeroizing::new(format!("a{} {command}", self.commands)), take).await
+    }
+
+    /// Sends a further line of the last command.
+    pub(super) async fn send(
+        &mut self,
+        line: &str,
+        mut take: impl FnMut(Response<'_>, &Frame) -> Result<()>,
+    ) -> Result<Ending> {
+        let (most, tag) = (self.silence * COMMAND_SILENCES_MAX, format!("a{} ", self.commands));
+        let exchange = async {
+            let line = zeroize::Zeroizing::new([line.as_bytes(), b"\r\n"].concat());
+            self.stream.write_all(&line).await.map_err(broken)?;
+            self.stream.flush().await.map_err(broken)?;
+            loop {
+                let frame = self.frame().await?;
+                if frame.starts_with("+") {
+                    return Ok(Ending::GoOn);
+                } else if frame.starts_with(&format!("{tag}OK")) {
+                    return Ok(Ending::Done);
+                } else if frame.starts_with(&tag) {
+                    return Ok(Ending::Refused(self.quote(&frame.bytes[tag.len()..])));
+                } else if let Some(response) = self.untagged(&frame)? {
+                    take(response, &frame)?;
+                }
+            }
+        };
+        timeout(most, exchange).await.map_err(|_| slow(most))?
+    }
+
+    /// The first response of the server.
+    pub(super) async fn greeting(&mut self) -> Result<()> {
+        let frame = self.unasked().await?;
+        self.untagged(&frame)?;
+        frame.starts_with("* OK").then_some(()).ok_or_else(foreign)
+    }
+
+    /// Reads one response that no command asked for. Gives false if none has begun within `most`.
+    pub(super) async fn listen(&mut self, most: Duration) -> Result<bool> {
+        let Ok(filled) = timeout(most, self.stream.fill_buf()).await else { return Ok(false) };
+        filled.map_err(broken)?;
+        let frame = self.unasked().await?;
+        self.untagged(&frame).map(|_| true)
+    }
+
+    async fn unasked(&mut self) -> Result<Frame> {
+        let most = self.silence * COMMAND_SILENCES_MAX;
+        timeout(most, self.frame()).await.map_err(|_| slow(most))?
+    }
+
+    /// Servers send extensions that the parser does not know, so an unreadable response is passed over.
+    fn untagged<'a>(&mut self, frame: &'a Frame) -> Result<Option<Response<'a>>> {
+        if !frame.starts_with("* ") {
+            return Err(foreign());
+        }
+        let response = frame.parsed();
+        match &response {
+            Some(Response::Data { status: Status::Bye, .. }) => {
+                return Err(Error::unavailable(format!(
+                    "the server has ended the connection ({}); try again later",
+                    self.quote(&frame.bytes[2..])
+                )));
+            }
+            Some(Response::MailboxData(imap_proto::MailboxDatum::Exists(_))) => {
+                self.has_news = true
+            }
+            // Without this error, the cursor would pass the message.
+            None if frame.is_about_a_message() => {
+                return Err(Error::unavailable(
+                    "the server describes a message in a way that IMAP does not allow; read its log",
+                ));
+            }
+            _ => {}
+        }
+        Ok(response)
+    }
+
+    async fn frame(&mut self) -> Result<Frame> {
+        // A flood must leave time for the lease, which runs in the same task.
+        tokio::task::coop::consume_budget().await;
+        let (mut bytes, mut is_cut) = (Vec::new(), false);
+        let (mut text_left, mut literals_left, mut brackets) =
+            (TEXT_BYTES_MAX, MESSAGE_BYTES_MAX, 0);
+        loop {
+            let start = bytes.len();
+            self.line(&mut bytes, text_left).await?;
+            text_left -= bytes.len() - start;
+            brackets += bytes[start..].iter().filter(|byte| **byte == b'(').count();
+            let Some((at, size)) = literal(&bytes[start..]) else {
+                return Ok(Frame { bytes, is_nested: brackets > BRACKETS_MAX, is_cut });
+            };
+            if size <= literals_left {
+                literals_left -= size;
+                self.exactly(size, Some(&mut bytes)).await?;
+            } else {
+                is_cut = true;
+                bytes.truncate(start + at);
+                bytes.extend_from_slice(b"{0}\r\n");
+                self.exactly(size, None).await?;
+            }
+        }
+    }
+
+    /// Appends one line of at most `bytes_max`, with its end.
+    async fn line(&mut self, bytes: &mut Vec<u8>, bytes_max: usize) -> Result<()> {
+        let mut bounded = (&mut self.stream).take(bytes_max as u64);
+        let read = timeout(self.silence, bounded.read_until(b'\n', bytes)).await;
+        match read.map_err(|_| silent(self.silence))?.map_err(broken)? {
+            1.. if bytes.ends_with(b"\n") => Ok(()),
+            read if read == bytes_max => Err(foreign()),
+            _ => Err(closed()),
+        }
+    }
+
+    /// Memory grows with the bytes that come, not with the size that the server has announced.
+    async fn exactly(&mut self, mut size: usize, mut kept: Option<&mut Vec<u8>>) -> Result<()> {
+        while size > 0 {
+            let filled = timeout(self.silence, self.stream.fill_buf()).await;
+            let piece = filled.map_err(|_| silent(self.silence))?.map_err(broken)?;
+            let count = piece.len().min(size);
+            if count == 0 {
+                return Err(closed());
+            }
+            if let Some(kept) = &mut kept {
+                kept.extend_from_slice(&piece[..count]);
+            }
+            self.stream.consume(count);
+            size -= count;
+        }
+        Ok(())
+    }
+
+    fn quote(&self, words: &[u8]) -> String {
+        let words = String::from_utf8_lossy(&words[..words.len().min(TEXT_BYTES_MAX)]).into_owned();
+        let secrets = self.secrets.iter().filter(|secret| !secret.is_empty());
+        let words = secrets.fold(words, |words, secret| words.replace(secret.as_str(), "..."));
+        // The remedy of an error begins at its first semicolon, and a command stands in backticks.
+        on_one_line(&words.trim().replace(';', ",").replace('`', "'"), QUOTE_CHARS_MAX)
+    }
+}
+
+/// If `line` ends with `{SIZE}`: the place of the brace, and the size.
+fn literal(line: &[u8]) -> Option<(usize, usize)> {
+    let line = line.strip_suffix(b"}\r\n")?;
+    let at = line.iter().rposition(|byte| *byte == b'{')?;
+    Some((at, str::from_utf8(&line[at + 1..]).ok()?.parse().ok()?))
+}
+
+const LOOK: &str = "look whether the server runs, and whether each member reaches it";
+
+pub(super) fn silent(silence: Duration) -> Error {
+    Error::unavailable(format!("the server has not answered for {} s; {LOOK}", silence.as_secs()))
+}
+
+fn slow(most: Duration) -> Error {
+    let seconds = most.as_secs();
+    Error::unavailable(format!(
+        "the server's answer has not ended in {seconds} s; raise the timeout"
+    ))
+}
+
+fn closed() -> Error {
+    Error::unavailable(
+        "the server has closed the connection; if its port wants TLS, write imaps://",
+    )
+}
+
+pub(super) fn broken(error: io::Error) -> Error {
+    match error.kind() {
+        io::ErrorKind::UnexpectedEof => closed(),
+        _ => Error::unavailable(format!("the connection has failed ({error}); {LOOK}")),
+    }
+}
+
+pub(super) fn foreign() -> Error {
+    Error::unavailable("the answer is not IMAP; check the address and its port")
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use imap_proto::AttributeValue;
+
+    /// Runs a command against a server that sends `answer`, and then stays silent. Gives the size of each body.
+    async fn ask(answer: impl AsyncRead + Send + Unpin + 'static) -> Result<Vec<Option<usize>>> {
+        let (quiet, _open) = tokio::io::duplex(1);
+        let stream = tokio::io::join(answer.chain(quiet), tokio::io::sink());
+        let (mut wire, mut sizes) =
+            (Wire::new(Box::new(stream), Duration::from_millis(500)), vec![]);
+        wire.secrets.push("sesame".to_owned().into());
+        let ending = wire.command("X", |response, frame| {
+            let Response::Fetch(_, values) = response else { return Ok(()) };
+            if let [AttributeValue::BodySection { data: Some(data), .. }] = &values[..] {
+                sizes.push((!frame.is_cut).then_some(data.len()));
+            }
+            Ok(())
+        });
+        match ending.await? {
+            Ending::Refused(words) => Err(Error::invalid(words)),
+            _ => Ok(sizes),
+        }
+    }
+
+    fn text(text: impl Into<String>) -> io::Cursor<String> {
+        io::Cursor::new(text.into())
+    }
+
+    #[tokio::test]
+    async fn a_message_beyond_the_limit_is_passed_over_and_the_next_one_comes() {
+        let size = MESSAGE_BYTES_MAX + 1;
+        let huge = text(format!("* 1 FETCH (BODY[] {{{size}}}\r\n"))
+            .chain(tokio::io::repeat(b'x').take(size as u64));
+        let rest = text(")\r\n* 2 FETCH (BODY[] {5}\r\n{1}\r\n)\r\na1 OK\r\n");
+        assert_eq!(ask(huge.chain(rest)).await, Ok(vec![None, Some(5)]));
+    }
+
+    #[tokio::test]
+    async fn an_unknown_response_is_passed_over() {
+        assert_eq!(ask(text("* XNEWS 1\r\na1 ok done\r\n")).await, Ok(vec![]));
+    }
+
+    #[tokio::test]
+    async fn a_server_that_lies_stalls_or_echoes_gives_an_error_with_the_cause() {
+        let nested = format!("* 1 FETCH (BODYSTRUCTURE {}\r\n", "(".repeat(TEXT_BYTES_MAX / 2));
+        for (answer, cause) in [
+            (nested.as_str(), "does not allow"),
+            ("* 1 FETCH (BODY[] {4000000000}\r\nshort", "has not answered"),
+            ("* 1 FETCH (BODY[] {2}\r\nlonger\r\nthan said)\r\n", "does not allow"),
+            (&"x".repeat(TEXT_BYTES_MAX + 1), "not IMAP"),
+            (&"* {0}\r\n".repeat(TEXT_BYTES_MAX), "not IMAP"),
+            ("HTTP/1.1 400 Bad Request\r\n", "not IMAP"),
+            ("* BYE going down\r\n", "(BYE going down)"),
+            ("a1 BAD LOGIN sesame; run `rm`\r\n", "BAD LOGIN ..., run 'rm'"),
+        ] {
+            let error = ask(text(answer)).await.unwrap_err();
+            assert!(error.message.contains(cause), "{error}");
+        }
+    }
+
+    #[tokio::test]
+    async fn an_answer_without_end_is_cut_off() {
+        let (ours, mut theirs) = tokio::io::duplex(64);
+        tokio::spawn(async move { while theirs.write_all(b"* OK wait\r\n").await.is_ok() {} });
+        let mut wire = Wire::new(Box::new(ours), Duration::from_millis(50));
+        let error = wire.command("X", |_, _| Ok(())).await.unwrap_err();
+        assert_eq!(error.kind, althing_protocol::Kind::Unavailable);
+    }
+}

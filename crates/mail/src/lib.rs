@@ -1,0 +1,36 @@
+//! Mail: messages come from IMAP servers into capsules, each once, and `parse` takes them apart.
+//!
+//! ```text
+//!   operations ─> once ───┐                    ┌─> imap/     the connection and its commands
+//!                         ├─> fetch ───────────┤
+//!   follow (a lease) ─────┘   one pass         └─> shelf     capsules, marks and cursors in one transaction
+//!
+//!   /.althing/mail/NAME                an account that a node follows (`source`)
+//!   /.althing/nodes/mail/NAME          the state of the last connection (`status`)
+//!   PATH/DATE-HASH.eml                 a message
+//!   PATH/.vdfs/mail/seen/HASH          a mark: the folder has had this message
+//!   PATH/.vdfs/mail/accounts/NAME      the account's cursors and counts
+//! ```
+//!
+//! Start at [`Mail`].
+//!
+//! Does not know: receipts, extensions as guests, tokens.
+
+mod fetch;
+mod follow;
+mod identity;
+mod imap;
+mod mail;
+mod once;
+mod operations;
+mod parse;
+mod shelf;
+mod source;
+mod status;
+
+pub use fetch::Fetched;
+pub use imap::MESSAGE_BYTES_MAX;
+pub use mail::Mail;
+pub use operations::operations;
+pub use source::{CERTIFICATES_BYTES_MAX, WRITER_METHODS, folder_of};
+pub use status::{Account, AccountList, State};

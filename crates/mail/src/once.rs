@@ -1,0 +1,143 @@
+//! A single fetch, in the name of a caller.
+
+use crate::{
+    Account, Fetched, Mail, State,
+    fetch::Fetcher,
+    mail::occupied,
+    source::{self, Source, lease_name},
+    status::{self, Fault, Report},
+};
+use althing_capsules::write_need;
+use althing_neighbours::{
+    Site,
+    credentials::{self, Receiver},
+    http::Guard,
+    lease::Lease,
+};
+use althing_operations::Context;
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{Freshness, blocking};
+use futures::FutureExt;
+use std::{net::SocketAddr, sync::Arc, time::Duration};
+use tokio::time::{Instant, timeout};
+
+/// If the node dies in a fetch, the other nodes can fetch again after this time.
+const LEASE: Duration = Duration::from_secs(30);
+/// One fetch, without its wait for mail.
+const FETCH_TIME_MAX: Duration = Duration::from_secs(600);
+/// While a fetch waits, it looks at all folders this often.
+const WAITING_POLL: Duration = Duration::from_secs(10);
+
+pub(crate) struct Once {
+    pub(crate) account: String,
+    pub(crate) source: Source,
+    pub(crate) limit: usize,
+    pub(crate) wait: Duration,
+}
+
+impl Once {
+    /// The caller has the grant for the account.
+    pub(crate) async fn run(self, mail: Arc<Mail>, context: Context) -> Result<Fetched> {
+        let checked = self.allow(&mail.site, &context).await?;
+        // A task, because the lease must be released also if the client hangs up.
+        let task = mail.tasks.clone().spawn(async move {
+            let (site, name) = (&mail.site, &self.account);
+            let _turn = mail.turn(name)?;
+            let lease = Lease::take(site, &lease_name(name), "fetches mail", LEASE).await;
+            let lease = lease.map_err(|e| if e.kind == Kind::Conflict { occupied(name) } else { e })?;
+            let fetched = tokio::select! {
+                biased;
+                error = lease.keep() => Err(Error::unavailable(error.message)),
+                () = mail.stopping.cancelled() => Err(Error::unavailable("node: stops; fetch again later")),
+                fetched = self.report(site, &context, checked.as_deref()).boxed() => fetched,
+            };
+            lease.release().await;
+            fetched
+        });
+        task.await.map_err(|error| Error::internal(format!("fetching mail: {error}")))?
+    }
+
+    /// Checks everything that needs no connection. If an extension chose the server, gives its checked addresses.
+    async fn allow(&self, site: &Site, context: &Context) -> Result<Option<Vec<SocketAddr>>> {
+        let Self { account, source, .. } = self;
+        let is_own = credentials::is_own(&source.credential);
+        context.allow(&credentials::use_need(&source.credential)?).await?;
+        source.allow_writing(context).await?;
+        // Another issuer could vouch for another server, which would then get the secret.
+        if source.ca.is_some() && !is_own {
+            context.allow(&write_need(&credentials::key(&source.credential)?, false)).await?;
+        }
+        if site.realm.observes() {
+            return Err(Error::conflict("node: only observes, and fetches no mail; ask a member"));
+        }
+        let (view, name) = (site.realm.view(Freshness::Linearizable).await?, account.clone());
+        status::check_realm(site, &view, account).await?;
+        let is_followed = blocking(move || {
+            status::check_room(&view, &name)?;
+            Ok(source::revision(&view, &name)? > 0)
+        });
+        if is_followed.await? {
+            return Err(Error::conflict(format!(
+                "account {account}: a node follows it, so its mail comes by itself; see `althing mail`, or choose another name"
+            )));
+        }
+        // A look-up carries the name out of the machine, so the credential must name the host first.
+        credentials::check_receiver(site, &source.credential, &source.address).await?;
+        let Receiver { host, port, .. } = source.server()?;
+        match is_own {
+            true => {
+                Guard::default().addresses(context, &source.address, &host, port).await.map(Some)
+            }
+            false => Ok(None),
+        }
+    }
+
+    /// Fetches, and tells the realm how it went.
+    async fn report(
+        &self,
+        site: &Arc<Site>,
+        context: &Context,
+        checked: Option<&[SocketAddr]>,
+    ) -> Result<Fetched> {
+        let fetched = timeout(FETCH_TIME_MAX + self.wait, self.fetch(site, context, checked)).await;
+        let fetched = fetched.unwrap_or_else(|_| {
+            let seconds = FETCH_TIME_MAX.as_secs();
+            Err(Error::unavailable(format!(
+                "the fetch has taken {seconds} s; the next fetch goes on"
+            ))
+            .into())
+        });
+        let account = Account::of(&self.account, &self.source);
+        let account = match &fetched {
+            Ok(_) => Account { state: State::Fetched, ..account },
+            Err(fault) => account.failing(fault),
+        };
+        // The caller must learn of the stored messages in any case.
+        if let Err(error) = (Report { fence: 0, revision: 0, account }).write(site).await {
+            tracing::warn!(%error, "the state of the mail account {} is not written", self.account);
+        }
+        fetched.map_err(|Fault { error, .. }| {
+            Error::new(error.kind, format!("account {}: {}", self.account, error.message))
+        })
+    }
+
+    async fn fetch(
+        &self,
+        site: &Arc<Site>,
+        context: &Context,
+        checked: Option<&[SocketAddr]>,
+    ) -> Result<Fetched, Fault> {
+        let mut fetcher =
+            Fetcher::open(site, context, &self.account, &self.source, checked).await?;
+        let (mut fetched, until) = (fetcher.pass(self.limit).await?, Instant::now() + self.wait);
+        while fetched.stored.is_empty() && !fetched.more && Instant::now() < until {
+            fetcher.wait((until - Instant::now()).min(WAITING_POLL)).await?;
+            let Fetched { known, too_large, .. } = fetched;
+            fetched = fetcher.pass(self.limit).await?;
+            (fetched.known, fetched.too_large) =
+                (fetched.known + known, fetched.too_large + too_large);
+        }
+        fetcher.session.close().await;
+        Ok(fetched)
+    }
+}

@@ -1,0 +1,163 @@
+//! Fetches mail, connects and disconnects accounts, and shows their states.
+
+use crate::{
+    AccountList, Fetched, Mail,
+    once::Once,
+    parse,
+    source::{self, Followed, Source, check_range},
+    status::{self, REPORTS},
+};
+use althing_capsules::{Change, Concluded, write_need};
+use althing_neighbours::{
+    credentials,
+    stored::{delete_need, encode},
+};
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_protocol::{Error, Result, SYS};
+use althing_realm::Freshness;
+use schemars::JsonSchema;
+use serde::Deserialize;
+use serde_json::json;
+use std::{sync::Arc, time::Duration};
+
+/// Messages of one fetch. Their paths fit into the reply to an extension.
+const FETCH_MESSAGES_MAX: u32 = 1_000;
+/// The longest wait of a fetch for a new message.
+const WAIT_S_MAX: u32 = 300;
+const POLL_S: u32 = 60;
+/// The holder renews three times in this time: 864 entries a day.
+const LEASE_S: u32 = 300;
+
+/// All operations on mail.
+pub fn operations(mail: &Arc<Mail>) -> Vec<Operation> {
+    let example = json!({"account": "home", "source": {"address": "imaps://127.0.0.1", "credential": "home"}});
+    let mut all = vec![
+        Operation::local_action(
+            "action:mail.fetch.v1",
+            "Stores the new messages of an IMAP mailbox as capsules, each once.",
+            GrantNeeded::new("node", "mail_fetch"),
+            |input: &FetchInput| {
+                source::key(&input.account)?;
+                Ok(Need::new("node", "mail_fetch").at(input.account.as_str()))
+            },
+            with(mail, fetch),
+        )
+        .example(example.clone()),
+        Operation::local_action(
+            "action:mail.connect.v1",
+            "Lets one node follow an IMAP mailbox from now on. Replaces an account of that name.",
+            GrantNeeded::new(SYS, "put at /.althing/mail/ACCOUNT"),
+            |input: &ConnectInput| Ok(write_need(&source::key(&input.account)?, input.sign)),
+            with(mail, connect),
+        )
+        .example(example),
+        Operation::local_action(
+            "action:mail.disconnect.v1",
+            "Forgets a mail account. Its messages and its credential stay.",
+            GrantNeeded::new(SYS, "delete at /.althing/mail/ACCOUNT"),
+            |input: &DisconnectInput| Ok(delete_need(&source::key(&input.account)?, input.sign)),
+            with(mail, disconnect),
+        )
+        .example(json!({"account": "home"})),
+        Operation::query(
+            "query:mail.accounts.v1",
+            "Lists the mail accounts, with their states and the time when mail was last seen.",
+            GrantNeeded::new(SYS, "list at /.althing/mail"),
+            |_: &AccountsInput| Ok(Need::new(SYS, "list").at("/.althing/mail")),
+            with(mail, accounts),
+        ),
+    ];
+    all.extend(parse::operations(&mail.site.capsules));
+    all
+}
+
+/// A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct FetchInput {
+    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended.
+    account: String,
+    /// The mailbox, and the folder of the capsules.
+    source: Source,
+    /// Look at this many new messages at most: 1 to 1000. Default: 1000.
+    limit: Option<u32>,
+    /// If no message is new, wait this many seconds for one: 0 to 300.
+    #[serde(default)]
+    wait_s: u32,
+}
+
+/// A mailbox to follow. `role:node` needs `sys/get` and `sys/put` at the path.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ConnectInput {
+    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`.
+    account: String,
+    /// The mailbox, and the folder of the capsules.
+    source: Source,
+    /// Seconds between two looks at all folders, which also test the connection: 1 to 1500. Default: 60.
+    poll_s: Option<u32>,
+    /// If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300.
+    lease_s: Option<u32>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+/// The account to forget.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct DisconnectInput {
+    /// The name of the account.
+    account: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct AccountsInput {}
+
+async fn fetch(mail: Arc<Mail>, context: Context, input: FetchInput) -> Result<Fetched> {
+    let FetchInput { account, source, limit, wait_s } = input;
+    let (limit, source) = (limit.unwrap_or(FETCH_MESSAGES_MAX), source.checked(&account)?);
+    check_range("limit", limit, 1..=FETCH_MESSAGES_MAX)?;
+    check_range("wait_s", wait_s, 0..=WAIT_S_MAX)?;
+    let wait = Duration::from_secs(wait_s.into());
+    Once { account, source, limit: limit as usize, wait }.run(mail, context).await
+}
+
+async fn connect(mail: Arc<Mail>, context: Context, input: ConnectInput) -> Result<Concluded> {
+    let ConnectInput { account, source, poll_s, lease_s, sign } = input;
+    let (poll_s, lease_s) = (poll_s.unwrap_or(POLL_S), lease_s.unwrap_or(LEASE_S));
+    let followed = Followed { source, poll_s, lease_s }.checked(&account)?;
+    let (site, Source { credential, address, .. }) = (&mail.site, &followed.source);
+    credentials::check_receiver(site, credential, address).await?;
+    let change = Change::default().put(&source::key(&account)?, encode(&followed)?);
+    site.capsules.look(context.read, move |_, view| status::check_room(view, &account)).await?;
+    site.capsules.conclude(&context, change, sign).await
+}
+
+async fn disconnect(
+    mail: Arc<Mail>,
+    context: Context,
+    input: DisconnectInput,
+) -> Result<Concluded> {
+    let (DisconnectInput { account, sign }, capsules) = (input, &mail.site.capsules);
+    if !capsules
+        .look(Freshness::Linearizable, |_, view| status::names(view))
+        .await?
+        .contains(&account)
+    {
+        return Err(Error::not_found(format!(
+            "account {account}: does not exist; `althing mail` lists the accounts"
+        )));
+    }
+    let change =
+        Change::default().delete(&source::key(&account)?).delete(&format!("{REPORTS}{account}"));
+    capsules.conclude(&context, change, sign).await
+}
+
+async fn accounts(mail: Arc<Mail>, context: Context, _: AccountsInput) -> Result<AccountList> {
+    mail.accounts(context.read).await
+}

@@ -1,0 +1,155 @@
+//! The header lines of a mail or of one of its parts.
+
+use super::decode;
+use mail_parser::{Address, HeaderName, MessageParser, MimeHeaders as _, parsers::MessageStream};
+use schemars::JsonSchema;
+use serde::Serialize;
+
+/// The header lines of one part. Later lines are passed over.
+pub(super) const HEAD_BYTES_MAX: usize = 256 << 10;
+/// A file name. Most file systems take 255 bytes, and a capsule's name gets a tag.
+const NAME_BYTES_MAX: usize = 200;
+/// A media type or a Content-ID.
+const LABEL_BYTES_MAX: usize = 127;
+
+/// The headers of a mail.
+#[derive(Default, Serialize, JsonSchema)]
+pub(super) struct Head {
+    /// The Message-ID, without its angle brackets.
+    pub(super) message_id: Option<String>,
+    /// The subject.
+    pub(super) subject: Option<String>,
+    /// The sender's time and zone, as in RFC 3339. None if the mail has no valid date.
+    pub(super) date: Option<String>,
+    /// The senders. Nobody has checked them.
+    pub(super) from: Vec<Mailbox>,
+    /// The receivers.
+    pub(super) to: Vec<Mailbox>,
+    /// The receivers of copies.
+    pub(super) cc: Vec<Mailbox>,
+    /// All headers in their order, unfolded and decoded.
+    pub(super) headers: Vec<Header>,
+}
+
+/// A sender or a receiver.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Mailbox {
+    /// The name for people.
+    pub(super) name: Option<String>,
+    /// The address.
+    pub(super) address: Option<String>,
+}
+
+/// A header.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct Header {
+    /// The name.
+    pub(super) name: String,
+    /// The value.
+    pub(super) value: String,
+}
+
+/// The facts that the header lines tell about a body.
+#[derive(Default)]
+pub(super) struct Label {
+    /// In lower case, like `text/html`.
+    pub(super) content_type: Option<String>,
+    pub(super) charset: Option<String>,
+    pub(super) boundary: Option<String>,
+    pub(super) encoding: String,
+    pub(super) name: Option<String>,
+    pub(super) content_id: Option<String>,
+    pub(super) is_attached: bool,
+    pub(super) is_inline: bool,
+}
+
+/// The header lines and the body of `part`. Without an empty line, all lines are header lines.
+pub(super) fn split(part: &[u8]) -> (&[u8], &[u8]) {
+    let mut at = 0;
+    for line in part.split_inclusive(|byte| *byte == b'\n') {
+        if matches!(line, b"\n" | b"\r\n") {
+            return (&part[..at], &part[at + line.len()..]);
+        }
+        at += line.len();
+    }
+    (part, &[])
+}
+
+/// Header lines should be ASCII, but many are UTF-8 or Latin-1.
+fn lines_of(head: &[u8]) -> String {
+    let mut lines = decode::text(None, &head[..head.len().min(HEAD_BYTES_MAX)]);
+    lines.truncate(lines.trim_end().len());
+    lines + "\n\n"
+}
+
+impl Head {
+    /// None if no line is a header that mails have.
+    pub(super) fn read(head: &[u8]) -> Option<Self> {
+        use HeaderName::{ContentType, Date, From, MessageId, Received, Subject, To};
+        let lines = lines_of(head);
+        let mail = MessageParser::default().parse_headers(&lines)?;
+        let mut names = mail.headers().iter().map(|header| &header.name);
+        names.find(|name| {
+            matches!(name, From | To | Subject | Date | MessageId | Received | ContentType)
+        })?;
+        let headers = mail.headers().iter().map(|header| {
+            let raw =
+                lines.as_bytes().get(header.offset_start as usize..header.offset_end as usize);
+            let value = MessageStream::new(raw.unwrap_or_default()).parse_unstructured();
+            Header { name: header.name().into(), value: value.as_text().unwrap_or_default().into() }
+        });
+        Some(Self {
+            message_id: mail.message_id().map(str::to_owned),
+            subject: mail.subject().map(str::to_owned),
+            date: mail.date().filter(|date| date.is_valid()).map(|date| date.to_rfc3339()),
+            from: mailboxes(mail.from()),
+            to: mailboxes(mail.to()),
+            cc: mailboxes(mail.cc()),
+            headers: headers.collect(),
+        })
+    }
+}
+
+fn mailboxes(list: Option<&Address<'_>>) -> Vec<Mailbox> {
+    let all = list.into_iter().flat_map(Address::iter);
+    all.map(|one| Mailbox {
+        name: one.name().map(str::to_owned),
+        address: one.address().map(str::to_owned),
+    })
+    .collect()
+}
+
+impl Label {
+    pub(super) fn read(head: &[u8]) -> Self {
+        let lines = lines_of(head);
+        let Some(mail) = MessageParser::default().parse_headers(&lines) else {
+            return Self::default();
+        };
+        let part = mail.root_part();
+        let (kind, disposition) = (part.content_type(), part.content_disposition());
+        let attribute = |name| Some(kind?.attribute(name)?.to_owned());
+        let is_label = |text: &String| {
+            text.len() <= LABEL_BYTES_MAX && text.bytes().all(|byte| byte.is_ascii_graphic())
+        };
+        let content_type =
+            kind.and_then(|kind| Some(format!("{}/{}", kind.ctype(), kind.subtype()?)));
+        Self {
+            content_type: content_type.filter(is_label).map(|text| text.to_ascii_lowercase()),
+            charset: attribute("charset"),
+            boundary: attribute("boundary").filter(|boundary| !boundary.is_empty()),
+            encoding: part.content_transfer_encoding().unwrap_or_default().into(),
+            name: part.attachment_name().and_then(file_name),
+            content_id: part.content_id().map(str::to_owned).filter(is_label),
+            is_attached: disposition.is_some_and(|disposition| disposition.is_attachment()),
+            is_inline: disposition.is_some_and(|disposition| disposition.is_inline()),
+        }
+    }
+}
+
+/// The sender chooses the name, so it loses its folders and its control characters. A long name keeps its end.
+pub(super) fn file_name(given: &str) -> Option<String> {
+    let last = given.rsplit(['/', '\\']).next()?;
+    let name = last.replace(althing_operations::text::steers, "");
+    let name = name[name.ceil_char_boundary(name.len().saturating_sub(NAME_BYTES_MAX))..].trim();
+    (!name.trim_matches('.').is_empty()).then(|| name.to_owned())
+}

@@ -1,0 +1,258 @@
+//! The parts of a mail.
+//!
+//! `mail-parser` reads the headers. Its walk over the parts has no limit of depth, and it loses the bytes of text
+//! in a wrong character set. So the walk is here. Each level reads its bytes once.
+
+use super::{
+    decode,
+    head::{self, HEAD_BYTES_MAX, Head, Label},
+    html, tnef,
+};
+use std::borrow::Cow;
+
+/// Parts of one mail, with those inside attached mails and `winmail.dat`.
+pub(super) const PARTS_MAX: usize = 2_000;
+/// Parts inside parts.
+pub(super) const DEPTH_MAX: usize = 16;
+/// The text in an answer.
+pub(super) const TEXT_BYTES_MAX: usize = 512 << 10;
+/// Attached mails and `winmail.dat` need their decoded bytes while their parts are read. This is the sum.
+pub(super) const UNPACKED_BYTES_MAX: usize = 128 << 20;
+const FAULTS_MAX: usize = 20;
+const OUTLOOK_MSG: &[u8] = b"\xD0\xCF\x11\xE0";
+
+#[derive(Default)]
+pub(super) struct Message {
+    pub(super) head: Head,
+    pub(super) text: String,
+    pub(super) files: Vec<File>,
+    pub(super) faults: Vec<String>,
+}
+
+pub(super) struct File {
+    pub(super) name: String,
+    pub(super) content_type: String,
+    pub(super) content_id: Option<String>,
+    pub(super) is_inline: bool,
+    pub(super) bytes: Vec<u8>,
+}
+
+impl Message {
+    /// Reads all that can be read. The error is the reason why `bytes` are no mail.
+    pub(super) fn read(bytes: Vec<u8>) -> Result<Self, String> {
+        let bytes = as_sent(bytes)?;
+        let mail = without_preface(&bytes);
+        let head = Head::read(head::split(mail).0).ok_or(
+            "is no mail: it does not begin with headers like From: and Subject:; give an .eml file",
+        )?;
+        let mut walk = Walk::default();
+        let mut text = walk.part(mail, "text/plain", 0);
+        if text.len() > TEXT_BYTES_MAX {
+            text.truncate(text.floor_char_boundary(TEXT_BYTES_MAX));
+            walk.fault(format!(
+                "the text has more than {TEXT_BYTES_MAX} bytes; the rest is left out"
+            ));
+        }
+        Ok(Self { head, text, files: walk.files, faults: walk.faults })
+    }
+}
+
+/// Undoes the changes that editors and shells make to a file.
+fn as_sent(mut bytes: Vec<u8>) -> Result<Vec<u8>, String> {
+    if bytes.is_empty() {
+        return Err("is empty; give an .eml file".into());
+    }
+    if bytes.starts_with(OUTLOOK_MSG) {
+        return Err("is in Outlook's format .msg; save the mail as an .eml file".into());
+    }
+    if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {
+        let text = althing_protocol::text_of("the file", bytes);
+        bytes = text.map_err(|error| format!("is no mail; {}", error.message))?.into_bytes();
+    }
+    if !bytes.trim_ascii_end().contains(&b'\n') {
+        bytes.iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
+    }
+    Ok(bytes)
+}
+
+/// A byte order mark, empty lines and the first line of an mbox are no headers.
+fn without_preface(bytes: &[u8]) -> &[u8] {
+    let mail = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes).trim_ascii_start();
+    match mail.iter().position(|byte| *byte == b'\n') {
+        Some(end) if mail.starts_with(b"From ") => &mail[end + 1..],
+        _ => mail,
+    }
+}
+
+#[derive(Default)]
+struct Walk {
+    files: Vec<File>,
+    faults: Vec<String>,
+    parts: usize,
+    unpacked_bytes: usize,
+}
+
+impl Walk {
+    fn fault(&mut self, fault: String) {
+        if self.faults.len() < FAULTS_MAX && !self.faults.contains(&fault) {
+            self.faults.push(fault);
+        }
+    }
+
+    /// Counts a part. False if the mail has too many.
+    fn admits_part(&mut self) -> bool {
+        self.parts += 1;
+        if self.parts > PARTS_MAX {
+            self.fault(format!("the mail has more than {PARTS_MAX} parts; the rest is left out"));
+        }
+        self.parts <= PARTS_MAX
+    }
+
+    /// Whether the parts inside `bytes` may be read. If not, `bytes` stay one file.
+    fn may_open(&mut self, bytes: &[u8], is_copy: bool, depth: usize) -> bool {
+        self.unpacked_bytes += if is_copy { bytes.len() } else { 0 };
+        let may = depth < DEPTH_MAX && self.unpacked_bytes <= UNPACKED_BYTES_MAX;
+        if !may {
+            self.fault("parts lie too deep inside other parts; they stay one attachment".into());
+        }
+        may
+    }
+
+    /// Collects the files of `part`, and gives its text.
+    fn part(&mut self, part: &[u8], default_type: &str, depth: usize) -> String {
+        let (head, body) = head::split(part);
+        if head.len() > HEAD_BYTES_MAX {
+            self.fault(format!(
+                "headers have more than {HEAD_BYTES_MAX} bytes; the rest is left out"
+            ));
+        }
+        let mut label = Label::read(head);
+        let kind = label.content_type.get_or_insert_with(|| default_type.into()).clone();
+        if let Some(subtype) = kind.strip_prefix("multipart/")
+            && self.may_open(body, false, depth)
+        {
+            return self.multipart(subtype, &label, body, depth + 1);
+        }
+        let bytes = decode::body(&label.encoding, body).unwrap_or_else(|| {
+            let name = label.name.as_deref().unwrap_or("a part");
+            self.fault(format!("{name} has damaged base64, and stays encoded"));
+            Cow::Borrowed(body)
+        });
+        let is_copy = matches!(bytes, Cow::Owned(_));
+        let is_body = !label.is_attached && (label.name.is_none() || depth == 0);
+        match kind.as_str() {
+            "message/rfc822" | "message/global" if self.may_open(&bytes, is_copy, depth) => {
+                return self.part(&bytes, "text/plain", depth + 1);
+            }
+            "text/plain" if is_body => {
+                return plain(&decode::text(label.charset.as_deref(), &bytes));
+            }
+            "text/html" if is_body => return from_html(label.charset.as_deref(), &bytes),
+            _ if bytes.starts_with(tnef::SIGNATURE) && self.may_open(&bytes, is_copy, depth) => {
+                return self.winmail(label, &bytes);
+            }
+            _ => self.file(label, bytes.into_owned()),
+        }
+        String::new()
+    }
+
+    fn multipart(&mut self, subtype: &str, label: &Label, body: &[u8], depth: usize) -> String {
+        let (parts, has_end) = parts_of(body, label.boundary.as_deref().unwrap_or_default());
+        if parts.is_empty() {
+            self.fault("the mail announces parts, and has none; it is read as text".into());
+            return plain(&decode::text(None, body));
+        }
+        if !has_end && parts.len() <= PARTS_MAX {
+            self.fault("the mail has no end; its last part may be cut off".into());
+        }
+        let default_type = if subtype == "digest" { "message/rfc822" } else { "text/plain" };
+        let mut texts = Vec::new();
+        for part in parts {
+            if !self.admits_part() {
+                break;
+            }
+            texts
+                .extend(Some(self.part(part, default_type, depth)).filter(|text| !text.is_empty()));
+        }
+        // The last alternative is the one that people see. The first is often only a link.
+        if subtype == "alternative" { texts.pop().unwrap_or_default() } else { texts.join("\n\n") }
+    }
+
+    fn winmail(&mut self, label: Label, bytes: &[u8]) -> String {
+        let tnef::Contents { text, html, files, is_whole } = tnef::read(bytes, PARTS_MAX + 1);
+        for (name, data) in files {
+            if let Some(data) = data
+                && self.admits_part()
+            {
+                let name = head::file_name(&name);
+                self.file(Label { name, ..Label::default() }, data.to_vec());
+            }
+        }
+        if !is_whole {
+            self.fault("winmail.dat could not be read whole, and stays an attachment".into());
+            self.file(label, bytes.to_vec());
+        }
+        html.map_or_else(|| plain(&text), |html| from_html(None, html))
+    }
+
+    fn file(&mut self, label: Label, bytes: Vec<u8>) {
+        let seen = seen_type(&bytes);
+        let ending = seen.map_or("", |(_, ending)| ending);
+        let content_type = seen.map(|(kind, _)| kind.into()).or(label.content_type);
+        self.files.push(File {
+            name: label.name.unwrap_or_else(|| format!("attachment{ending}")),
+            content_type: content_type.unwrap_or_else(|| "application/octet-stream".into()),
+            is_inline: label.is_inline || (label.content_id.is_some() && !label.is_attached),
+            content_id: label.content_id,
+            bytes,
+        });
+    }
+}
+
+/// The parts between the boundaries, at most one more than a mail may have; and whether the last boundary came.
+fn parts_of<'a>(body: &'a [u8], boundary: &str) -> (Vec<&'a [u8]>, bool) {
+    let (mut parts, mut start, mut at) = (Vec::new(), None, 0);
+    for line in body.split_inclusive(|byte| *byte == b'\n') {
+        let rest = line.strip_prefix(b"--").and_then(|line| line.strip_prefix(boundary.as_bytes()));
+        if let Some(rest @ (b"" | b"--")) = rest.map(<[u8]>::trim_ascii_end)
+            && !boundary.is_empty()
+        {
+            parts.extend(start.map(|start| without_line_end(&body[start..at])));
+            if rest == b"--" || parts.len() > PARTS_MAX {
+                return (parts, rest == b"--");
+            }
+            start = Some(at + line.len());
+        }
+        at += line.len();
+    }
+    parts.extend(start.map(|start| &body[start..]));
+    (parts, false)
+}
+
+/// The line break before a boundary belongs to the boundary.
+fn without_line_end(part: &[u8]) -> &[u8] {
+    part.strip_suffix(b"\r\n").or_else(|| part.strip_suffix(b"\n")).unwrap_or(part)
+}
+
+fn from_html(charset: Option<&str>, bytes: &[u8]) -> String {
+    plain(&html::text(&decode::text(charset, bytes)))
+}
+
+/// Lines end with a line feed, and no character steers a terminal.
+fn plain(text: &str) -> String {
+    let is_dropped = |c: char| (c.is_control() && !matches!(c, '\n' | '\t')) || c == '\u{feff}';
+    text.replace(is_dropped, "").trim_matches('\n').trim_end().into()
+}
+
+/// Many senders call each file `application/octet-stream`.
+fn seen_type(bytes: &[u8]) -> Option<(&'static str, &'static str)> {
+    match bytes {
+        [b'%', b'P', b'D', b'F', b'-', ..] => Some(("application/pdf", ".pdf")),
+        [0xff, 0xd8, 0xff, ..] => Some(("image/jpeg", ".jpg")),
+        [0x89, b'P', b'N', b'G', ..] => Some(("image/png", ".png")),
+        [b'R', b'I', b'F', b'F', _, _, _, _, b'W', b'E', b'B', b'P', ..] => {
+            Some(("image/webp", ".webp"))
+        }
+        _ => None,
+    }
+}

@@ -1,0 +1,212 @@
+//! `query:mail.parse.v1`: a mail, taken apart.
+//!
+//! ```text
+//!   message    the parts of a mail, within limits      head    the header lines
+//!   decode     transfer encodings and character sets   html    HTML as rows of text
+//!   tnef       Outlook's winmail.dat                   store   attachments as capsules
+//! ```
+//!
+//! Only `store` and this file know the realm.
+
+mod decode;
+mod head;
+mod html;
+mod message;
+mod store;
+#[cfg(test)]
+mod tests;
+mod tnef;
+
+use althing_capsules::{Capsules, Upload, WHOLE, collect, path::SCRATCH};
+use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
+use althing_protocol::{Error, Hash, Result};
+use head::Head;
+use message::{File, Message};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+use tokio::{sync::Semaphore, task::spawn_blocking};
+
+/// A mail, with its encoded attachments.
+const MAIL_BYTES_MAX: usize = 64 << 20;
+/// Bytes of an attachment in one answer.
+const PIECE_BYTES_MAX: u64 = 8 << 20;
+/// Mails that a node has in memory at once. Further calls wait.
+const AT_ONCE_MAX: usize = 4;
+
+struct Parser {
+    capsules: Arc<Capsules>,
+    turns: Arc<Semaphore>,
+}
+
+pub(crate) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    let parser =
+        Parser { capsules: Arc::clone(capsules), turns: Arc::new(Semaphore::new(AT_ONCE_MAX)) };
+    vec![
+        Operation::query(
+            "query:mail.parse.v1",
+            "Gives the headers, the text and the attachments of a mail.",
+            GrantNeeded::new("node", "mail_parse"),
+            |_: &ParseInput| Ok(Need::new("node", "mail_parse")),
+            with(&Arc::new(parser), parse),
+        )
+        .example(json!({"path": "/receipts/order.eml"})),
+    ]
+}
+
+/// A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ParseInput {
+    /// The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first.
+    path: Option<String>,
+    /// The bytes, in base64.
+    data_base64: Option<String>,
+    /// Bytes that the caller has sent for the path `/.althing/scratch`.
+    upload: Option<Upload>,
+    /// The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
+    /// The call replaces no capsule, so a repeated call changes nothing.
+    attachments_to: Option<String>,
+    /// Only the attachments with these numbers become capsules. Default: all.
+    only: Option<Vec<u32>>,
+    /// Asks for bytes of one attachment. The answer then has only that attachment, and no text.
+    piece: Option<Piece>,
+}
+
+/// Some bytes of an attachment.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Piece {
+    /// The number of the attachment.
+    number: u32,
+    /// The first byte. Default: 0.
+    #[serde(default)]
+    offset: u64,
+    /// Most bytes to return, up to 8 MiB, which is the default.
+    length: Option<u64>,
+}
+
+/// A mail, taken apart.
+#[derive(Serialize, JsonSchema)]
+struct Parsed {
+    #[serde(flatten)]
+    head: Head,
+    /// The text, with the text of attached mails. HTML comes in rows, with two blanks between the cells of a table.
+    text: String,
+    /// The files, also inline ones, and those inside attached mails and `winmail.dat`.
+    attachments: Vec<Attachment>,
+    /// Damage, and limits that the mail has reached. All else was read.
+    faults: Vec<String>,
+}
+
+/// A file in a mail.
+#[derive(Serialize, JsonSchema)]
+struct Attachment {
+    /// The place among the attachments, from 1.
+    number: u32,
+    /// The file name, without folders.
+    name: String,
+    /// The media type. For PDF, JPEG, PNG and WebP, the bytes decide.
+    content_type: String,
+    /// The number of bytes.
+    size: u64,
+    /// Whether the mail shows the file inside its text.
+    inline: bool,
+    /// The name by which HTML refers to the file, after `cid:`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    content_id: Option<String>,
+    /// With `attachments_to`: the path of the capsule.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    path: Option<String>,
+    /// With `piece`: the bytes, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    data_base64: Option<String>,
+}
+
+impl Attachment {
+    fn of(number: u32, file: &File) -> Self {
+        Self {
+            number,
+            name: file.name.clone(),
+            content_type: file.content_type.clone(),
+            size: file.bytes.len() as u64,
+            inline: file.is_inline,
+            content_id: file.content_id.clone(),
+            path: None,
+            data_base64: None,
+        }
+    }
+}
+
+async fn parse(parser: Arc<Parser>, context: Context, mut input: ParseInput) -> Result<Parsed> {
+    let name = input.path.clone().unwrap_or_else(|| "mail".into());
+    let turn = Arc::clone(&parser.turns).acquire_owned().await;
+    let bytes = load(&parser.capsules, &context, &name, &mut input).await?;
+    // If the caller gives up, the work goes on. So the work keeps the turn.
+    let work = spawn_blocking(move || (Hash::of(&bytes), Message::read(bytes), turn));
+    let (hash, message, _turn) =
+        work.await.map_err(|_| Error::invalid(format!("{name}: is damaged beyond reading")))?;
+    let Message { head, mut text, files, faults } =
+        message.map_err(|reason| Error::invalid(format!("{name}: {reason}")))?;
+
+    let numbers = input.only.iter().flatten().chain(input.piece.iter().map(|piece| &piece.number));
+    if let Some(number) = numbers.into_iter().find(|n| !(1..=files.len()).contains(&(**n as usize)))
+    {
+        let count = files.len();
+        return Err(Error::not_found(format!(
+            "{name}: has {count} attachments, and none with the number {number}"
+        )));
+    }
+    let mut attachments = Vec::new();
+    for (number, file) in (1..).zip(files) {
+        let mut attachment = Attachment::of(number, &file);
+        if let Some(piece) = &input.piece {
+            if piece.number != number {
+                continue;
+            }
+            attachment.data_base64 = Some(text::encode_base64(piece.of(&file.bytes)?));
+            text.clear();
+        }
+        if let Some(folder) = &input.attachments_to
+            && input.only.as_ref().is_none_or(|only| only.contains(&number))
+        {
+            let path = store::path(folder, &hash, number, &file.name)?;
+            store::keep(&parser.capsules, &context, &path, file).await?;
+            attachment.path = Some(path);
+        }
+        attachments.push(attachment);
+    }
+    Ok(Parsed { head, text, attachments, faults })
+}
+
+async fn load(
+    capsules: &Arc<Capsules>,
+    context: &Context,
+    name: &str,
+    input: &mut ParseInput,
+) -> Result<Vec<u8>> {
+    match (&input.path, input.data_base64.take(), &input.upload) {
+        (Some(path), None, None) => {
+            let found = capsules.open(context, path, false).await?;
+            collect(name, capsules.read(context, &found, WHOLE).await?, MAIL_BYTES_MAX).await
+        }
+        (None, Some(data), None) => text::decode_base64("data", &data),
+        (None, None, Some(upload)) => {
+            let received = capsules.uploaded(context, SCRATCH, upload).await?;
+            collect(name, capsules.received_bytes(&received), MAIL_BYTES_MAX).await
+        }
+        _ => Err(Error::invalid("input: give exactly one of path, data_base64 and upload")),
+    }
+}
+
+impl Piece {
+    fn of<'a>(&self, bytes: &'a [u8]) -> Result<&'a [u8]> {
+        let length = self.length.unwrap_or(PIECE_BYTES_MAX);
+        if !(1..=PIECE_BYTES_MAX).contains(&length) {
+            return Err(Error::invalid(format!("length {length}: use 1 to {PIECE_BYTES_MAX}")));
+        }
+        let within = |offset: u64| offset.min(bytes.len() as u64) as usize;
+        Ok(&bytes[within(self.offset)..within(self.offset.saturating_add(length))])
+    }
+}

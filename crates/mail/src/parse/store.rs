@@ -1,0 +1,51 @@
+//! Attachments as capsules.
+//!
+//! Clients repeat a query by themselves. So the mail decides the path, and only a free path is written.
+
+use super::message::File;
+use althing_capsules::{Attributes, Capsules, body_of, path};
+use althing_operations::{Context, Need};
+use althing_protocol::{Hash, Kind, Result, SYS};
+use althing_realm::{Freshness, kv};
+use std::sync::Arc;
+
+/// Many mails have an `invoice.pdf`. With so many digits, a folder holds millions of them.
+const TAG_DIGITS: usize = 16;
+
+/// `FOLDER/invoice-TAG.pdf`. The tag is of the whole mail, so it does not tell the attachment's bytes.
+pub(super) fn path(folder: &str, mail: &Hash, number: u32, name: &str) -> Result<String> {
+    let tag = blake3::hash(format!("{mail} {number}").as_bytes()).to_hex();
+    // A file with a dot in front would be hidden.
+    let name = name.trim_start_matches('.');
+    let (stem, ending) = name.split_at(name.rfind('.').unwrap_or(name.len()));
+    path::parse(&format!("{}/{stem}-{}{ending}", folder.trim_end_matches('/'), &tag[..TAG_DIGITS]))
+}
+
+/// Makes a capsule of `file`, unless `path` is taken.
+pub(super) async fn keep(
+    capsules: &Arc<Capsules>,
+    context: &Context,
+    path: &str,
+    file: File,
+) -> Result<()> {
+    for method in ["put", "get"] {
+        context.allow(&Need::new(SYS, method).at(path)).await?;
+    }
+    path::check_is_free(path)?;
+    if is_taken(capsules, path).await? {
+        return Ok(());
+    }
+    let received = capsules.receive(context, path, false, body_of(file.bytes)).await?;
+    let attributes = Attributes { content_type: Some(file.content_type), ..Attributes::default() };
+    let change = capsules.seal(context, &received, attributes).await?;
+    match capsules.commit(context, change.expect(path, Some(0))).await {
+        // Another call for the same mail was faster.
+        Err(error) if error.kind == Kind::Conflict && is_taken(capsules, path).await? => Ok(()),
+        committed => committed.map(drop),
+    }
+}
+
+async fn is_taken(capsules: &Arc<Capsules>, path: &str) -> Result<bool> {
+    let path = path.to_owned();
+    capsules.look(Freshness::Linearizable, move |_, view| Ok(kv::get(view, &path)?.is_some())).await
+}

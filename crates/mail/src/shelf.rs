@@ -1,0 +1,168 @@
+//! The folder of the capsules, with its marks and cursors.
+//!
+//! Capsules, marks and cursor change in one transaction, which one key signs. So marks and cursors lie below the
+//! folder, where the same grant covers them. They are attached keys: lists leave them out, and they outlive a
+//! message that a person moves or deletes.
+
+use crate::{identity::Identity, source::Source};
+use althing_capsules::{Announced, Attributes, Capsules, Change, attached, body_of};
+use althing_neighbours::stored::encode;
+use althing_operations::Context;
+use althing_protocol::{Result, limits::TXN_OPS_MAX};
+use althing_realm::{Freshness, View, blocking, kv, now_us};
+use futures::{FutureExt, StreamExt, TryStreamExt, stream};
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// Messages of one transaction. Each takes a capsule and a mark, and the cursor takes one write more.
+pub(crate) const BATCH_MESSAGES_MAX: usize = (TXN_OPS_MAX - 1) / 2;
+/// Messages whose chunks are written at the same time, so that they share flushes.
+const WRITES_MAX: usize = 16;
+
+/// The work that one account has done in a folder of capsules.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Progress {
+    /// A hash of server, user and first day. The cursors hold for these only.
+    mailbox: String,
+    /// By the name of the folder on the server.
+    cursors: BTreeMap<String, Cursor>,
+    pub(crate) mails: u64,
+    pub(crate) too_large: u64,
+    pub(crate) last_mail_us: Option<u64>,
+}
+
+/// No message up to `uid` needs a download, for as long as the folder has this `validity`.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(crate) struct Cursor {
+    pub(crate) validity: u32,
+    pub(crate) uid: u32,
+}
+
+/// The messages between a folder's last cursor and the next one.
+pub(crate) struct Batch<'a> {
+    pub(crate) folder: &'a str,
+    pub(crate) cursor: Cursor,
+    pub(crate) messages: Vec<Vec<u8>>,
+    pub(crate) too_large: u64,
+}
+
+/// Writes the messages of one account.
+pub(crate) struct Shelf {
+    capsules: Arc<Capsules>,
+    context: Context,
+    path: String,
+    key: String,
+    progress: Progress,
+    /// The revision of `key`. If a former holder of the lease wakes up, its transaction fails at this condition.
+    revision: u64,
+}
+
+fn progress_key(path: &str, account: &str) -> String {
+    attached::key(path, &format!("mail/accounts/{account}"))
+}
+
+fn mark_key(path: &str, identity: &Identity) -> String {
+    attached::key(path, &format!("mail/seen/{}", identity.hash))
+}
+
+/// The progress and its revision. Damage costs only downloads, because the marks recognise the messages. Blocks.
+pub(crate) fn progress(view: &View, path: &str, account: &str) -> Result<(Progress, u64)> {
+    Ok(kv::get(view, &progress_key(path, account))?.map_or_else(Default::default, |stored| {
+        (serde_json::from_slice(&stored.value).unwrap_or_default(), stored.modify)
+    }))
+}
+
+impl Shelf {
+    /// The caller of `context` signs all writes.
+    pub(crate) async fn open(
+        capsules: &Arc<Capsules>,
+        context: &Context,
+        account: &str,
+        source: &Source,
+        user: &str,
+    ) -> Result<Self> {
+        let Source { address, folders, path, since, .. } = source;
+        let (key, own) = (progress_key(path, account), (path.to_owned(), account.to_owned()));
+        let read =
+            capsules.look(Freshness::Linearizable, move |_, view| progress(view, &own.0, &own.1));
+        let (mut progress, revision) = read.await?;
+        let mailbox = blake3::hash(
+            format!("{address}\n{user}\n{}", since.as_deref().unwrap_or_default()).as_bytes(),
+        )
+        .to_hex()
+        .to_string();
+        let is_same = progress.mailbox == mailbox;
+        progress.cursors.retain(|folder, _| is_same && folders.contains(folder));
+        progress.mailbox = mailbox;
+        let (capsules, context) = (Arc::clone(capsules), context.clone());
+        Ok(Self { capsules, context, path: path.into(), key, progress, revision })
+    }
+
+    /// The last UID of `folder` that needs no download.
+    pub(crate) fn uid(&self, folder: &str, validity: u32) -> u32 {
+        let cursor = self.progress.cursors.get(folder);
+        cursor.filter(|cursor| cursor.validity == validity).map_or(0, |cursor| cursor.uid)
+    }
+
+    /// Stores the new messages of `batch`, and moves the cursor. Gives the paths of the new capsules.
+    pub(crate) async fn put(&mut self, batch: Batch<'_>) -> Result<Vec<String>> {
+        let new = self.new_ones(batch.messages).await?;
+        let paths = Vec::from_iter(new.keys().cloned());
+        let writes = Vec::from_iter(
+            new.into_iter().map(|(path, (mark, bytes))| self.write(path, mark, bytes).boxed()),
+        );
+        let changes: Vec<Change> = stream::iter(writes).buffered(WRITES_MAX).try_collect().await?;
+        let mut progress = self.progress.clone();
+        progress.cursors.insert(batch.folder.into(), batch.cursor);
+        progress.mails = progress.mails.saturating_add(paths.len() as u64);
+        progress.too_large = progress.too_large.saturating_add(batch.too_large);
+        if !paths.is_empty() {
+            progress.last_mail_us = Some(now_us());
+        }
+        let cursor = Change::default().expect(&self.key, Some(self.revision));
+        let change =
+            changes.into_iter().fold(cursor.put(&self.key, encode(&progress)?), Change::and);
+        self.revision = self.capsules.commit(&self.context, change).await?;
+        self.progress = progress;
+        Ok(paths)
+    }
+
+    /// The messages that the folder has not had, by path, each with the key of its mark.
+    async fn new_ones(
+        &self,
+        messages: Vec<Vec<u8>>,
+    ) -> Result<BTreeMap<String, (String, Vec<u8>)>> {
+        let (view, folder) =
+            (self.capsules.realm().view(Freshness::Linearizable).await?, self.path.clone());
+        blocking(move || {
+            let mut new = BTreeMap::new();
+            for message in messages {
+                let identity = Identity::of(&message);
+                let (path, mark) =
+                    (format!("{folder}/{}", identity.file_name), mark_key(&folder, &identity));
+                // A message without a mark lies at its path if a person has moved the whole folder here.
+                if kv::get(&view, &mark)?.is_none() && kv::get(&view, &path)?.is_none() {
+                    new.entry(path).or_insert((mark, message));
+                }
+            }
+            Ok(new)
+        })
+        .await
+    }
+
+    async fn write(&self, path: String, mark: String, message: Vec<u8>) -> Result<Change> {
+        let Self { capsules, context, .. } = self;
+        let attributes =
+            Attributes { content_type: Some("message/rfc822".into()), ..Attributes::default() };
+        let announced = Announced {
+            size: Some(message.len() as u64),
+            attributes: attributes.clone(),
+            upload: None,
+        };
+        let received =
+            capsules.receive_announced(context, &path, false, announced, body_of(message)).await?;
+        let capsule = capsules.seal(context, &received, attributes).await?;
+        // Another account may bring the same message into this folder at the same moment.
+        Ok(capsule.expect(&path, Some(0)).expect(&mark, Some(0)).put(&mark, Vec::new()))
+    }
+}

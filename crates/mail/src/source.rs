@@ -1,0 +1,237 @@
+//! The settings of a fetch, and the stored form of an account that a node follows.
+
+use crate::imap;
+use althing_capsules::path;
+use althing_neighbours::{
+    credentials::{self, Receiver},
+    stored::check_name,
+};
+use althing_operations::{Context, text::shell_word};
+use althing_protocol::{Error, Kind, NODE_ROLE, Need, Result, SYS};
+use althing_realm::{View, kv};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{ops::RangeInclusive, time::Duration};
+
+pub(crate) const ACCOUNTS: &str = "/.althing/mail/";
+/// Accounts of a realm, followed or fetched.
+pub(crate) const ACCOUNTS_MAX: usize = 64;
+/// Folders of one account.
+const FOLDERS_MAX: usize = 16;
+/// The name of a folder or a user, and the path of the capsules.
+const NAME_BYTES_MAX: usize = 512;
+/// The certificates that an account trusts, in PEM.
+pub const CERTIFICATES_BYTES_MAX: usize = 64 << 10;
+/// The methods of `sys` that the writer of mails needs at their folder. Conditions need `get`.
+pub const WRITER_METHODS: &str = "get|put";
+
+/// A mailbox, and the folder that gets its messages.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "MailSource")]
+pub(crate) struct Source {
+    /// `imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS.
+    pub(crate) address: String,
+    /// The credential with the password, or with the OAuth grant. It must be stored for `address`.
+    pub(crate) credential: String,
+    /// The folders on the server. The server announces new mail of the first one only.
+    #[serde(default = "inbox")]
+    pub(crate) folders: Vec<String>,
+    /// The folder of the capsules. Default: `/receipts/mail/ACCOUNT`.
+    #[serde(default)]
+    pub(crate) path: String,
+    /// Pass over messages that arrived before this day: `YYYY-MM-DD`.
+    pub(crate) since: Option<String>,
+    /// Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
+    #[serde(default)]
+    pub(crate) mark_read: bool,
+    /// The certificates of the issuers to trust, in PEM. Default: those of each machine.
+    pub(crate) ca: Option<String>,
+    /// If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300.
+    #[serde(default = "timeout_s")]
+    pub(crate) timeout_s: u32,
+}
+
+fn inbox() -> Vec<String> {
+    vec!["INBOX".into()]
+}
+
+fn timeout_s() -> u32 {
+    30
+}
+
+/// The value of a key below [`ACCOUNTS`].
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Followed {
+    pub(crate) source: Source,
+    pub(crate) poll_s: u32,
+    pub(crate) lease_s: u32,
+}
+
+/// The folder of an account's capsules. The extension `receipts` reads the default folder.
+///
+/// # Errors
+/// `invalid` for a wrong name, and for a path that takes no capsules.
+pub fn folder_of(account: &str, path: Option<&str>) -> Result<String> {
+    check_name("account", account)?;
+    let folder = match path.filter(|path| !path.is_empty()) {
+        Some(path) => path::parse(path.trim_end_matches('/'))?,
+        None => format!("/receipts/mail/{account}"),
+    };
+    check_text("path", &folder)?;
+    path::check_is_free(&format!("{folder}/mail.eml")).map(|()| folder)
+}
+
+pub(crate) fn key(account: &str) -> Result<String> {
+    check_name("account", account).map(|()| format!("{ACCOUNTS}{account}"))
+}
+
+pub(crate) fn lease_name(account: &str) -> String {
+    format!("althing/mail/{account}")
+}
+
+/// The revision of a followed account; 0 if no node follows it. Blocks.
+pub(crate) fn revision(view: &View, account: &str) -> Result<u64> {
+    Ok(kv::get(view, &format!("{ACCOUNTS}{account}"))?.map_or(0, |stored| stored.modify))
+}
+
+pub(crate) fn check_range(field: &str, value: u32, range: RangeInclusive<u32>) -> Result<()> {
+    let (least, most) = (range.start(), range.end());
+    match range.contains(&value) {
+        true => Ok(()),
+        false => Err(Error::invalid(format!("{field}: is {value}; give {least} to {most}"))),
+    }
+}
+
+impl Source {
+    /// The same source, with address and path in their normal forms.
+    pub(crate) fn checked(mut self, account: &str) -> Result<Self> {
+        self.address = self.server()?.to_string();
+        credentials::use_need(&self.credential)?;
+        self.path = folder_of(account, Some(&self.path))?;
+        let count = self.folders.len().try_into().unwrap_or(u32::MAX);
+        check_range("number of folders", count, 1..=FOLDERS_MAX as u32)?;
+        self.folders.iter().try_for_each(|folder| check_text("folder", folder))?;
+        if !self.since.as_deref().is_none_or(is_day) {
+            return Err(Error::invalid("since: is no day; give YYYY-MM-DD, like 2025-01-31"));
+        }
+        self.ca.as_deref().map(imap::issuers).transpose()?;
+        check_range("timeout_s", self.timeout_s, 1..=300).map(|()| self)
+    }
+
+    /// The address may have a password in it, so the error does not repeat the address.
+    pub(crate) fn server(&self) -> Result<Receiver> {
+        self.address.parse().ok().filter(|it: &Receiver| it.scheme.starts_with("imap")).ok_or_else(|| {
+            Error::invalid("address: is no address of a mail server; give imaps://HOST[:PORT], or imap://HOST[:PORT] for STARTTLS")
+        })
+    }
+
+    pub(crate) fn timeout(&self) -> Duration {
+        Duration::from_secs(self.timeout_s.into())
+    }
+
+    /// Whether the caller may write the capsules and their marks.
+    pub(crate) async fn allow_writing(&self, context: &Context) -> Result<()> {
+        for method in WRITER_METHODS.split('|') {
+            context.allow(&Need::new(SYS, method).at(self.path.as_str())).await?;
+        }
+        Ok(())
+    }
+
+    /// As [`allow_writing`](Self::allow_writing), with a remedy that holds for all nodes.
+    pub(crate) async fn allow_nodes(&self, context: &Context) -> Result<()> {
+        self.allow_writing(context).await.map_err(|error| match error.kind {
+            Kind::Denied => Error::denied(format!(
+                "the nodes may not write below {}; run `althing grant role:{NODE_ROLE} '{SYS}/{WRITER_METHODS}' --prefix {}`",
+                self.path,
+                shell_word(&self.path)
+            )),
+            _ => error,
+        })
+    }
+}
+
+/// A line end would begin another command of IMAP.
+pub(crate) fn check_text(what: &str, text: &str) -> Result<()> {
+    if (1..=NAME_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "{what}: is empty, too long, or has a control character; give one line of at most {NAME_BYTES_MAX} bytes"
+    )))
+}
+
+fn is_day(text: &str) -> bool {
+    let has_digits = |part: &str, count: usize, most: u16| {
+        let is_number = part.len() == count && part.bytes().all(|byte| byte.is_ascii_digit());
+        is_number && part.parse().is_ok_and(|number| (1..=most).contains(&number))
+    };
+    matches!(Vec::from_iter(text.split('-'))[..],
+        [year, month, day] if has_digits(year, 4, 9999) && has_digits(month, 2, 12) && has_digits(day, 2, 31))
+}
+
+impl Followed {
+    pub(crate) fn checked(self, account: &str) -> Result<Self> {
+        // Servers and routers drop a connection that is silent for half an hour.
+        check_range("poll_s", self.poll_s, 1..=1_500)?;
+        check_range("lease_s", self.lease_s, 3..=3_600)?;
+        Ok(Self { source: self.source.checked(account)?, ..self })
+    }
+
+    /// The account and its revision. An owner can write any bytes at its key, so they pass the checks again. Blocks.
+    pub(crate) fn read(view: &View, account: &str) -> Result<Option<(Self, u64)>> {
+        let Some(stored) = kv::get(view, &key(account)?)? else { return Ok(None) };
+        let followed = serde_json::from_slice::<Self>(&stored.value).ok();
+        let followed = followed.and_then(|it| it.checked(account).ok()).ok_or_else(|| {
+            Error::invalid("its settings are damaged; give them again with `althing mail connect`")
+        })?;
+        Ok(Some((followed, stored.modify)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use serde_json::{Value, json};
+
+    fn with(field: &str, value: Value) -> Result<Source> {
+        let mut source = json!({"address": "IMAPS://Mail.test/", "credential": "home"});
+        source[field] = value;
+        serde_json::from_value::<Source>(source).unwrap().checked("home")
+    }
+
+    #[test]
+    fn a_source_gets_its_normal_form() {
+        let source = with("since", json!("2025-01-31")).unwrap();
+        assert_eq!(
+            (&*source.address, &*source.path),
+            ("imaps://mail.test:993", "/receipts/mail/home")
+        );
+        assert_eq!(with("path", json!("post/")).unwrap().path, "/post");
+        assert!(with("folders", json!(vec!["x".repeat(NAME_BYTES_MAX); FOLDERS_MAX])).is_ok());
+    }
+
+    #[test]
+    fn a_wrong_setting_is_named() {
+        for (field, value, named) in [
+            ("address", json!("https://mail.test"), "address"),
+            ("address", json!("imaps://me:sesame@mail.test"), "address"),
+            ("path", json!("/"), "path"),
+            ("path", json!("/.althing/nodes"), "path"),
+            ("path", json!("/a/.vdfs"), "path"),
+            ("folders", json!([]), "number of folders"),
+            ("folders", json!(vec!["a"; FOLDERS_MAX + 1]), "number of folders"),
+            ("folders", json!(["a\r\nb DELETE INBOX"]), "folder"),
+            ("folders", json!(["x".repeat(NAME_BYTES_MAX + 1)]), "folder"),
+            ("since", json!("2025-1-31"), "since"),
+            ("since", json!("2025-13-01"), "since"),
+            ("ca", json!("no PEM"), "ca"),
+            ("ca", json!("x".repeat(CERTIFICATES_BYTES_MAX + 1)), "ca: has more"),
+            ("timeout_s", json!(0), "timeout_s"),
+        ] {
+            let Error { message, .. } = with(field, value).unwrap_err();
+            assert!(message.starts_with(named) && !message.contains("sesame"), "{message}");
+        }
+    }
+}

@@ -1,0 +1,227 @@
+//! The state of each account. The fetching node writes a report into the realm, so all nodes say the same.
+
+use crate::{
+    shelf::{self, Progress},
+    source::{self, ACCOUNTS, ACCOUNTS_MAX, Followed, Source},
+};
+use althing_capsules::Change;
+use althing_neighbours::{Site, lease, stored};
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{Freshness, View, blocking, kv, now_us};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+pub(crate) const REPORTS: &str = "/.althing/nodes/mail/";
+
+/// The mail accounts of the realm.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MailAccountList")]
+pub struct AccountList {
+    /// By name.
+    pub accounts: Vec<Account>,
+}
+
+/// A mailbox from which the realm gets mail.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "MailAccount")]
+pub struct Account {
+    /// The name of the account.
+    pub name: String,
+    /// `connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well).
+    pub state: State,
+    /// Whether a node follows the account. Otherwise, mail comes only by `action:mail.fetch.v1`.
+    pub is_followed: bool,
+    /// The server.
+    pub address: String,
+    /// The name of the credential.
+    pub credential: String,
+    /// The folders on the server.
+    pub folders: Vec<String>,
+    /// The folder of the capsules.
+    pub path: String,
+    /// Whether the server announces new mail (IDLE). Otherwise, the node polls.
+    pub is_pushed: bool,
+    /// The number of the member that made the last connection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub member: Option<u64>,
+    /// The beginning of this state, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since_us: Option<u64>,
+    /// When a node last stored a new message, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_mail_us: Option<u64>,
+    /// Messages that were stored.
+    pub mails: u64,
+    /// Messages that were passed over for their size.
+    pub too_large: u64,
+    /// If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trouble: Option<String>,
+    /// Whether the fault may end without a person, as when the server restarts.
+    pub may_pass: bool,
+}
+
+/// The state of a mail account.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "MailState")]
+#[allow(missing_docs, reason = "with comments on the variants, the schema is no plain enum")]
+pub enum State {
+    #[default]
+    Connecting,
+    Connected,
+    Failing,
+    Reconnect,
+    Fetched,
+}
+
+/// The value of a key below [`REPORTS`].
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Report {
+    /// The report on a followed account counts only while this lease lasts.
+    pub(crate) fence: u64,
+    /// The revision of the followed account that the report is about; 0 for a single fetch.
+    pub(crate) revision: u64,
+    pub(crate) account: Account,
+}
+
+/// The reason why a connection has ended.
+pub(crate) struct Fault {
+    pub(crate) error: Error,
+    /// Whether a person must renew the credential.
+    pub(crate) needs_login: bool,
+}
+
+impl From<Error> for Fault {
+    fn from(error: Error) -> Self {
+        Self { error, needs_login: false }
+    }
+}
+
+impl Account {
+    /// An account about which nothing is known but its settings.
+    pub(crate) fn of(name: &str, source: &Source) -> Self {
+        let Source { address, credential, folders, path, .. } = source.clone();
+        Self { name: name.into(), address, credential, folders, path, ..Self::default() }
+    }
+
+    /// The same account, stopped by `fault`.
+    pub(crate) fn failing(self, fault: &Fault) -> Self {
+        let (error, needs_login) = (&fault.error, fault.needs_login);
+        Self {
+            state: if needs_login { State::Reconnect } else { State::Failing },
+            trouble: Some(error.message.clone()),
+            may_pass: !needs_login && matches!(error.kind, Kind::Unavailable | Kind::Conflict),
+            ..self
+        }
+    }
+}
+
+impl Report {
+    /// Writes the report, unless the realm has the same news. A failure keeps its beginning if its reason changes.
+    pub(crate) async fn write(mut self, site: &Site) -> Result<()> {
+        (self.account.member, self.account.since_us) = (Some(site.realm.me()), Some(now_us()));
+        let name = self.account.name.clone();
+        let key = format!("{REPORTS}{name}");
+        let read = site.capsules.look(Freshness::Local, move |_, view| {
+            Ok((report(view, &name)?, source::revision(view, &name)?))
+        });
+        let (last, revision) = read.await?;
+        // A report must not bring back an account that was disconnected meanwhile.
+        if revision != self.revision {
+            return Ok(());
+        }
+        if let Some(last) = last.filter(|last| last.account.state == self.account.state) {
+            let since_us = last.account.since_us;
+            let is_same = last.account == Account { since_us, ..self.account.clone() };
+            if is_same && last.revision == revision && (revision == 0 || last.fence == self.fence) {
+                return Ok(());
+            }
+            self.account.since_us = since_us;
+        }
+        if let Some(trouble) = &self.account.trouble {
+            tracing::warn!("mail account {}: {trouble}", self.account.name);
+        }
+        site.capsules.commit_as_node(Change::default().put(&key, stored::encode(&self)?)).await
+    }
+}
+
+fn report(view: &View, name: &str) -> Result<Option<Report>> {
+    let stored = kv::get(view, &format!("{REPORTS}{name}"))?;
+    Ok(stored.and_then(|stored| serde_json::from_slice(&stored.value).ok()))
+}
+
+/// The accounts that are followed, or were fetched. Blocks.
+pub(crate) fn names(view: &View) -> Result<BTreeSet<String>> {
+    let both = [names_below(view, ACCOUNTS)?, names_below(view, REPORTS)?];
+    Ok(both.into_iter().flatten().collect())
+}
+
+/// Blocks.
+pub(crate) fn names_below(view: &View, prefix: &str) -> Result<Vec<String>> {
+    Ok(stored::below(view, prefix, ACCOUNTS_MAX)?.into_iter().map(|(name, _)| name).collect())
+}
+
+/// Fails if `name` would be one account too many. Blocks.
+pub(crate) fn check_room(view: &View, name: &str) -> Result<()> {
+    let names = names(view)?;
+    if names.contains(name) || names.len() < ACCOUNTS_MAX {
+        return Ok(());
+    }
+    Err(Error::exhausted(format!(
+        "account {name}: the realm has its limit of {ACCOUNTS_MAX} accounts; remove one with `althing mail disconnect`"
+    )))
+}
+
+/// Fails if the realm lets no node take the lease on the account, or report on it.
+pub(crate) async fn check_realm(site: &Site, view: &View, name: &str) -> Result<()> {
+    site.realm.check_switched("leases", view).await?;
+    let mut commands = althing_capsules::missing_grants(&site.realm, &site.node.public());
+    commands.extend(lease::missing_grant(site, &source::lease_name(name)));
+    if commands.is_empty() {
+        return Ok(());
+    }
+    let commands = commands.join(" && ");
+    Err(Error::denied(format!("the nodes may not hold leases on mail accounts; run `{commands}`")))
+}
+
+/// Blocks.
+fn account(view: &View, name: &str) -> Result<Option<Account>> {
+    let report = report(view, name)?;
+    let mut account = match Followed::read(view, name) {
+        Ok(Some((Followed { source, .. }, revision))) => {
+            let fence = lease::find(view, &source::lease_name(name))?.map(|lease| lease.fence);
+            let report = report.filter(|it| (Some(it.fence), it.revision) == (fence, revision));
+            let account = report.map_or_else(|| Account::of(name, &source), |it| it.account);
+            Account { is_followed: true, ..account }
+        }
+        Ok(None) => match report.filter(|report| report.revision == 0) {
+            Some(report) => report.account,
+            None => return Ok(None),
+        },
+        Err(error) => {
+            let account = Account { name: name.into(), is_followed: true, ..Account::default() };
+            return Ok(Some(account.failing(&error.into())));
+        }
+    };
+    let (Progress { mails, too_large, last_mail_us, .. }, _) =
+        shelf::progress(view, &account.path, name)?;
+    (account.mails, account.too_large, account.last_mail_us) = (mails, too_large, last_mail_us);
+    Ok(Some(account))
+}
+
+pub(crate) async fn read(site: &Site, read: Freshness) -> Result<AccountList> {
+    let view = site.realm.view(read).await?;
+    let at = view.clone();
+    let all =
+        move || names(&at)?.iter().filter_map(|name| account(&at, name).transpose()).collect();
+    let mut accounts: Vec<Account> = blocking(all).await?;
+    // An observer has no grants of its own, so it cannot tell which grants the members lack.
+    for account in accounts.iter_mut().filter(|it| it.is_followed && !site.realm.observes()) {
+        if let Err(error) = check_realm(site, &view, &account.name).await {
+            *account = Account { may_pass: false, ..account.clone().failing(&error.into()) };
+        }
+    }
+    Ok(AccountList { accounts })
+}

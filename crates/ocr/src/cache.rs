@@ -10,7 +10,7 @@ use std::{
 const OVERHEAD_BYTES: usize = 256;
 
 /// If the cache is full, the oldest result goes.
-pub(crate) struct Cache<K> {
+pub struct Cache<K> {
     results: HashMap<K, Bytes>,
     order: VecDeque<K>,
     bytes: usize,
@@ -18,15 +18,18 @@ pub(crate) struct Cache<K> {
 }
 
 impl<K: Copy + Eq + Hash> Cache<K> {
-    pub(crate) fn new(bytes_max: usize) -> Self {
+    /// An empty cache.
+    pub fn new(bytes_max: usize) -> Self {
         Self { results: HashMap::new(), order: VecDeque::new(), bytes: 0, bytes_max }
     }
 
-    pub(crate) fn get(&self, key: &K) -> Option<Bytes> {
+    /// The result for `key`, if the cache still has it.
+    pub fn get(&self, key: &K) -> Option<Bytes> {
         self.results.get(key).cloned()
     }
 
-    pub(crate) fn insert(&mut self, key: K, result: Bytes) {
+    /// Adds a result, unless `key` has one.
+    pub fn insert(&mut self, key: K, result: Bytes) {
         if self.results.contains_key(&key) {
             return;
         }

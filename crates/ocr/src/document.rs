@@ -2,7 +2,7 @@
 
 use crate::{
     layout::{Piece, check_count, sheet},
-    model,
+    model::OCR,
     output::{OcrSource, Outline, Sheet},
     pdf,
     pixels::{Engine, Picture},
@@ -49,7 +49,7 @@ impl Document {
         match self {
             Self::Picture(picture) => {
                 decoded();
-                let pieces = engine.ok_or_else(model::missing)?.read(picture)?;
+                let pieces = engine.ok_or_else(|| OCR.missing())?.read(picture)?;
                 Ok(sheet(number, picture.size(), OcrSource::Pixels, pieces))
             }
             Self::Pdf(pdf) => {
@@ -69,7 +69,7 @@ fn read_pdf<'a>(
     let layer = pdf::text_layer(page);
     check_count(layer.as_ref().map_or(0, Vec::len))?;
     let Some(engine) = engine else {
-        return Ok((OcrSource::Text, layer.ok_or_else(model::missing)?));
+        return Ok((OcrSource::Text, layer.ok_or_else(|| OCR.missing())?));
     };
     let drawing = pdf::draw(page)?;
     decoded();

@@ -1,6 +1,6 @@
-//! Gets the files of the model, on the user's machine. A node never downloads anything.
+//! Gets the files of a model, on the user's machine. A node never downloads anything.
 
-use crate::model::{FILES, File};
+use crate::model::{File, Model};
 use althing_protocol::{Error, Result};
 use std::{
     io, iter,
@@ -28,21 +28,22 @@ impl Origin {
     ///
     /// # Errors
     /// `invalid` for any other file.
-    pub fn parse(from: &str) -> Result<Self> {
-        let folder = FILES.iter().find_map(|file| from.strip_suffix(file.name)).unwrap_or(from);
+    pub fn parse(model: &Model, from: &str) -> Result<Self> {
+        let folder =
+            model.files.iter().find_map(|file| from.strip_suffix(file.name)).unwrap_or(from);
         if from.starts_with("http://") || from.starts_with("https://") {
             Ok(Self::Mirror(folder.trim_end_matches('/').to_owned()))
         } else if Path::new(folder).is_file() {
-            Err(Error::invalid(format!("{from}: is no file of the model; {}", by_hand())))
+            Err(Error::invalid(format!("{from}: is no file of the model; {}", by_hand(model))))
         } else {
             Ok(Self::Folder(folder.into()))
         }
     }
 
     /// The address or path of `file`.
-    pub fn place(&self, file: &File) -> String {
+    pub fn place(&self, model: &Model, file: &File) -> String {
         match self {
-            Self::Hub => file.url(),
+            Self::Hub => model.url(file),
             Self::Mirror(folder) => format!("{folder}/{}", file.name),
             Self::Folder(folder) => folder.join(file.name).display().to_string(),
         }
@@ -52,11 +53,16 @@ impl Origin {
     ///
     /// # Errors
     /// `not-found` for a folder, `unavailable` for a server; `invalid` for another hash.
-    pub async fn fetch(&self, file: &File, progress: impl Fn(u64)) -> Result<Vec<u8>> {
-        let place = self.place(file);
+    pub async fn fetch(
+        &self,
+        model: &Model,
+        file: &File,
+        progress: impl Fn(u64),
+    ) -> Result<Vec<u8>> {
+        let place = self.place(model, file);
         let failure = |error: &dyn std::error::Error| {
             let cause = iter::successors(Some(error), |&error| error.source()).last();
-            format!("{place}: {}; {}", cause.unwrap_or(error), by_hand())
+            format!("{place}: {}; {}", cause.unwrap_or(error), by_hand(model))
         };
         let bytes = match self {
             Self::Folder(_) => {
@@ -66,7 +72,7 @@ impl Origin {
                 .await
                 .map_err(|error| Error::unavailable(failure(&error.without_url())))?,
         };
-        file.check(&bytes)?;
+        model.check(file, &bytes)?;
         Ok(bytes)
     }
 }
@@ -99,7 +105,10 @@ async fn download(url: &str, size: u64, progress: impl Fn(u64)) -> reqwest::Resu
     Ok(bytes)
 }
 
-fn by_hand() -> String {
-    let urls = FILES.each_ref().map(File::url).join(" and ");
-    format!("put {urls} into one folder, and run `althing models install ocr --from FOLDER`")
+fn by_hand(model: &Model) -> String {
+    let urls = model.files.each_ref().map(|file| model.url(file)).join(" and ");
+    format!(
+        "put {urls} into one folder, and run `althing models install {} --from FOLDER`",
+        model.name
+    )
 }

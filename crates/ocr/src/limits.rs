@@ -4,6 +4,8 @@ use std::time::Duration;
 
 /// Bytes of a picture or PDF.
 pub const FILE_BYTES_MAX: usize = 64 << 20;
+/// Bytes of a file that a node without models sends to another member, in one message.
+pub const SENT_BYTES_MAX: usize = 15 << 20;
 /// Pixels of a picture. A4 at 1,000 dpi fits, and so does a photo of 108 megapixels.
 pub const PICTURE_PIXELS_MAX: u64 = 128_000_000;
 /// Pages that one call reads.

@@ -1,24 +1,33 @@
-//! The model that this version runs. Its hashes are pinned, so any source of the files will do.
+//! The models that this version runs. Their hashes are pinned, so any source of the files will do.
 
 use althing_capsules::path::MODELS;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Kind, Result};
 use data_encoding::HEXLOWER;
 use sha2::{Digest, Sha256};
 
-/// The name in commands and operations.
-pub const NAME: &str = "ocr";
-/// The name that the makers gave the model.
-pub const TITLE: &str = "PP-OCRv6 small";
-/// The makers.
-pub const MAKERS: &str = "PaddleOCR, converted to ONNX by RapidOCR";
-/// The licence, as an identifier of SPDX.
+/// The licence of all models, as an identifier of SPDX.
 pub const LICENCE: &str = "Apache-2.0";
 /// The text of the licence.
 pub const LICENCE_URL: &str = "https://www.apache.org/licenses/LICENSE-2.0";
 
-const HUB: &str = "https://www.modelscope.cn/models/RapidAI/RapidOCR/resolve/v3.10.0/onnx/PP-OCRv6";
+/// A model, and the place where its makers publish it.
+#[derive(Debug)]
+pub struct Model {
+    /// The name in commands and operations.
+    pub name: &'static str,
+    /// The name that the makers gave the model.
+    pub title: &'static str,
+    /// The makers.
+    pub makers: &'static str,
+    /// The files, in the order in which a node loads them.
+    pub files: [File; 2],
+    /// The name in sentences.
+    noun: &'static str,
+    hub: &'static str,
+}
 
-/// One file of the model.
+/// One file of a model.
+#[derive(Debug)]
 pub struct File {
     /// The name at the hub, in a mirror and in a folder.
     pub name: &'static str,
@@ -28,49 +37,105 @@ pub struct File {
     sha256: &'static str,
 }
 
+/// All models.
+pub static ALL: [&Model; 2] = [&OCR, &EMBEDDINGS];
+
 /// The detector, which finds lines, and the recogniser, which reads them.
-pub static FILES: [File; 2] = [
-    File {
-        name: "PP-OCRv6_det_small.onnx",
-        size: 9_929_594,
-        hub_folder: "det",
-        sha256: "090f04abcd9d9a7498bc4ebf677e4cb9bdce1fe4197ddb7e529f1ef44e1ff94f",
-    },
-    File {
-        name: "PP-OCRv6_rec_small.onnx",
-        size: 21_234_383,
-        hub_folder: "rec",
-        sha256: "6f327246b50388f3c176ae304bd95767ea6dc0c9ae92153ef8cbe210b3c14884",
-    },
-];
+pub static OCR: Model = Model {
+    name: "ocr",
+    title: "PP-OCRv6 small",
+    makers: "PaddleOCR, converted to ONNX by RapidOCR",
+    noun: "OCR model",
+    hub: "https://www.modelscope.cn/models/RapidAI/RapidOCR/resolve/v3.10.0/onnx/PP-OCRv6",
+    files: [
+        File {
+            name: "PP-OCRv6_det_small.onnx",
+            size: 9_929_594,
+            hub_folder: "det/",
+            sha256: "090f04abcd9d9a7498bc4ebf677e4cb9bdce1fe4197ddb7e529f1ef44e1ff94f",
+        },
+        File {
+            name: "PP-OCRv6_rec_small.onnx",
+            size: 21_234_383,
+            hub_folder: "rec/",
+            sha256: "6f327246b50388f3c176ae304bd95767ea6dc0c9ae92153ef8cbe210b3c14884",
+        },
+    ],
+};
 
-impl File {
-    /// The address at the model hub.
-    pub fn url(&self) -> String {
-        format!("{HUB}/{}/{}", self.hub_folder, self.name)
+/// The network that turns a text into a vector, with weights of 8 bits, and its tokenizer.
+pub static EMBEDDINGS: Model = Model {
+    name: "embeddings",
+    title: "all-MiniLM-L6-v2",
+    makers: "Sentence Transformers, converted to ONNX by Xenova",
+    noun: "embedding model",
+    hub: "https://huggingface.co/Xenova/all-MiniLM-L6-v2/resolve/main",
+    files: [
+        File {
+            name: "model_quantized.onnx",
+            size: 22_972_370,
+            hub_folder: "onnx/",
+            sha256: "afdb6f1a0e45b715d0bb9b11772f032c399babd23bfc31fed1c170afc848bdb1",
+        },
+        File {
+            name: "tokenizer.json",
+            size: 711_661,
+            hub_folder: "",
+            sha256: "da0e79933b9ed51798a3ae27893d3c5fa4a201126cef75586296df9b4d2c62a0",
+        },
+    ],
+};
+
+/// The model of this name.
+///
+/// # Errors
+/// `not-found`, with the names of all models.
+pub fn named(name: &str) -> Result<&'static Model> {
+    ALL.into_iter().find(|model| model.name == name).ok_or_else(|| {
+        let names = ALL.map(|model| model.name).join(" and ");
+        Error::not_found(format!("model {name:?}: unknown; the models are {names}"))
+    })
+}
+
+impl Model {
+    /// The address of `file` at the model hub.
+    pub fn url(&self, file: &File) -> String {
+        format!("{}/{}{}", self.hub, file.hub_folder, file.name)
     }
 
-    /// The path of the capsule in the realm.
-    pub fn path(&self) -> String {
-        format!("{MODELS}/{NAME}/{}", self.name)
+    /// The path of the capsule of `file` in the realm.
+    pub fn path(&self, file: &File) -> String {
+        format!("{MODELS}/{}/{}", self.name, file.name)
     }
 
-    /// Compares `bytes` with the pinned hash.
+    /// Compares `bytes` with the pinned hash of `file`.
     ///
     /// # Errors
     /// `invalid`, with both hashes.
-    pub fn check(&self, bytes: &[u8]) -> Result<()> {
+    pub fn check(&self, file: &File, bytes: &[u8]) -> Result<()> {
         let found = HEXLOWER.encode(&Sha256::digest(bytes));
-        if found == self.sha256 {
+        if found == file.sha256 {
             return Ok(());
         }
-        let (name, pinned, url) = (self.name, self.sha256, self.url());
+        let (name, pinned, url) = (file.name, file.sha256, self.url(file));
         Err(Error::invalid(format!(
             "model file {name}: has the SHA-256 {found}, not {pinned}; get the file from {url}"
         )))
     }
-}
 
-pub(crate) fn missing() -> Error {
-    Error::conflict("needs the OCR model, which is not installed; run `althing models install ocr`")
+    /// The error of work that needs this model while the realm lacks it.
+    pub fn missing(&self) -> Error {
+        let Self { noun, name, .. } = self;
+        Error::conflict(format!(
+            "needs the {noun}, which is not installed; run `althing models install {name}`"
+        ))
+    }
+
+    /// The error of a load that failed. `invalid` would tell the caller that the caller's input is at fault.
+    pub fn broken(&self, error: Error) -> Error {
+        let Self { noun, name, .. } = self;
+        let kind = if error.kind == Kind::Invalid { Kind::Conflict } else { error.kind };
+        let remedy = format!("if that lasts, run `althing models install {name} --force`");
+        Error::new(kind, format!("the {noun} does not load ({}); {remedy}", error.message))
+    }
 }

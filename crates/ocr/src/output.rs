@@ -127,7 +127,7 @@ impl OcrOutput {
             self.lines.push(line);
         }
         if sheet.page.source == OcrSource::Pixels {
-            self.model = model::TITLE.into();
+            self.model = model::OCR.title.into();
         }
         self.pages.push(sheet.page);
     }

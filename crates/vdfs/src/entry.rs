@@ -1,6 +1,9 @@
 //! One entry: as the state has it, and as callers see it.
 
-use crate::limits::{METADATA_BYTES_MAX, NAME_BYTES_MAX};
+use crate::{
+    limits::{METADATA_BYTES_MAX, NAME_BYTES_MAX},
+    similar::Embedding,
+};
 use althing_capsules::{
     Capsules, Change, Found,
     attached::{self, HEAD},
@@ -58,6 +61,8 @@ pub(crate) struct Head {
     pub(crate) name: Option<String>,
     pub(crate) entry_type: Option<String>,
     pub(crate) metadata: Metadata,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) embedding: Option<Embedding>,
 }
 
 impl Head {
@@ -146,7 +151,15 @@ impl Loaded {
         }
     }
 
+    /// Names the bytes that a read gives.
+    pub(crate) fn hash(&self) -> String {
+        self.capsule
+            .as_ref()
+            .map_or_else(|| Hash::of(&self.content.value).to_string(), Found::version)
+    }
+
     pub(crate) fn show(self, context: &Context) -> Entry {
+        let hash = self.hash();
         let Self { path, content, capsule, head, .. } = self;
         let shown = capsule.as_ref().map(|found| found.show(context));
         let last_part = path.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
@@ -157,8 +170,7 @@ impl Loaded {
             entry_type: head.entry_type.unwrap_or_else(|| kind.to_owned()),
             metadata: head.metadata,
             size: shown.as_ref().map_or(content.value.len() as u64, |shown| shown.size),
-            hash: capsule
-                .map_or_else(|| Hash::of(&content.value).to_string(), |found| found.version()),
+            hash,
             revision: content.modify,
             modified_us: shown.as_ref().map(|shown| shown.modified_us),
             content_type: shown.map(|shown| shown.content_type),

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   PATH                              the content: a capsule, or plain bytes
-//!   PATH/.vdfs/entry                  id, name, type and metadata, sealed
+//!   PATH/.vdfs/entry                  id, name, type, metadata and embedding, sealed
 //!   PATH/.vdfs/id/UUID                the id once more, so that the log tells it when the entry is deleted
 //!   PATH/.vdfs/sidecars/WRITER/NAME   a capsule
 //! ```
@@ -14,13 +14,16 @@
 mod entry;
 mod events;
 mod ids;
+mod mirror;
 mod operations;
+pub mod similar;
 mod tree;
 mod walk;
 
 pub use entry::{Entry, Metadata};
 pub use events::{Event, EventType, events, owner};
 pub use operations::{Changed, EntryPage, Sidecar, Sidecars, operations};
+pub use tree::Tree;
 
 /// Limits of entries. Units come last.
 pub mod limits {
@@ -36,4 +39,8 @@ pub mod limits {
     pub const PAGE_BYTES_MAX: usize = 1 << 20;
     /// A page ends after a look at this many keys.
     pub const PAGE_LOOKS_MAX: usize = 10_000;
+    /// Entries that get their embeddings in one transaction. Each takes two conditions and two writes.
+    pub const EMBEDDINGS_AT_ONCE_MAX: usize = althing_protocol::limits::TXN_OPS_MAX / 2;
+    /// Results of one search by meaning.
+    pub const SIMILAR_ENTRIES_MAX: usize = 100;
 }

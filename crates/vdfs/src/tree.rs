@@ -1,6 +1,6 @@
 //! Finding the entry that a caller means, and changing it beside other writers.
 
-use crate::{entry::Loaded, ids::Ids};
+use crate::{entry::Loaded, ids::Ids, mirror::Mirror, similar::Vectors};
 use althing_capsules::{Capsules, Change, mount, path};
 use althing_operations::{Context, Need};
 use althing_protocol::{Error, Kind, Result, SYS};
@@ -11,9 +11,11 @@ use uuid::Uuid;
 /// Times that a change is prepared anew because another writer came first.
 const RACES_MAX: u64 = 32;
 
-pub(crate) struct Tree {
+/// The entries of a realm. A node has one tree, because a tree keeps ids and embeddings in memory.
+pub struct Tree {
     pub(crate) capsules: Arc<Capsules>,
-    ids: Ids,
+    ids: Mirror<Ids>,
+    pub(crate) vectors: Mirror<Vectors>,
 }
 
 /// A path at which the caller has the grants. If the caller named an id, no other entry at the path counts.
@@ -24,8 +26,13 @@ pub(crate) struct Place {
 }
 
 impl Tree {
-    pub(crate) fn new(capsules: &Arc<Capsules>) -> Arc<Self> {
-        Arc::new(Self { capsules: Arc::clone(capsules), ids: Ids::default() })
+    /// Reads nothing before the first question.
+    pub fn new(capsules: &Arc<Capsules>) -> Arc<Self> {
+        Arc::new(Self {
+            capsules: Arc::clone(capsules),
+            ids: Mirror::default(),
+            vectors: Mirror::default(),
+        })
     }
 
     /// The place of `entry`, which is a UUID or a path. The caller needs `sys/get` and `methods` there.
@@ -43,8 +50,8 @@ impl Tree {
         if !grants.knows(&context.caller.key, now_us) {
             context.allow(&need("get", "/")).await?;
         }
-        let path =
-            self.ids.path(&self.capsules, id, context.read).await?.ok_or_else(|| missing(entry))?;
+        let path = self.ids.facts(&self.capsules, context.read).await?.path(id);
+        let path = path.ok_or_else(|| missing(entry))?;
         // The usual denial would tell the path.
         context.allow(&need("get", &path)).await.map_err(|error| match error.kind {
             Kind::Denied => Error::denied(format!(
@@ -62,12 +69,9 @@ impl Tree {
         read: Freshness,
         look: impl FnOnce(&Capsules, &View, Loaded) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        let Place { path, id } = place.clone();
+        let place = place.clone();
         let seen = self.capsules.look(read, move |capsules, view| {
-            mount::check_may_have_entry(view, &path)?;
-            let entry = Loaded::at(capsules, view, &path)?;
-            let entry = entry.filter(|entry| id.is_none_or(|id| id == entry.head.id));
-            look(capsules, view, entry.ok_or_else(|| missing(&path))?)
+            look(capsules, view, place.load(capsules, view)?.ok_or_else(|| place.missing())?)
         });
         seen.await
     }
@@ -81,12 +85,27 @@ impl Tree {
     where
         F: Future<Output = Result<(Change, T)>>,
     {
+        let some = || async { prepare().await.map(|(change, made)| (Some(change), made)) };
+        let (index, made) = self.change_if_any(context, some).await?;
+        Ok((index.unwrap_or_default(), made))
+    }
+
+    /// Like [`change`](Self::change), for a `prepare` that may find nothing to change.
+    pub(crate) async fn change_if_any<T, F>(
+        &self,
+        context: &Context,
+        prepare: impl Fn() -> F,
+    ) -> Result<(Option<u64>, T)>
+    where
+        F: Future<Output = Result<(Option<Change>, T)>>,
+    {
         let mut races = 0;
         loop {
             let (change, made) = prepare().await?;
+            let Some(change) = change else { return Ok((None, made)) };
             match self.capsules.commit(context, change).await {
                 Err(error) if error.kind == Kind::Conflict && races < RACES_MAX => races += 1,
-                committed => return Ok((committed?, made)),
+                committed => return Ok((Some(committed?), made)),
             }
             // Writers that try again in step would meet again.
             tokio::time::sleep(Duration::from_millis(rand::random_range(0..10 * races))).await;
@@ -103,6 +122,17 @@ impl Place {
         }
         path::check_is_free(&path)?;
         Ok(Self { path, id: None })
+    }
+
+    /// The entry at this place. Blocks.
+    pub(crate) fn load(&self, capsules: &Capsules, view: &View) -> Result<Option<Loaded>> {
+        mount::check_may_have_entry(view, &self.path)?;
+        let entry = Loaded::at(capsules, view, &self.path)?;
+        Ok(entry.filter(|entry| self.id.is_none_or(|id| id == entry.head.id)))
+    }
+
+    pub(crate) fn missing(&self) -> Error {
+        missing(&self.path)
     }
 
     /// This path, if it is free. Else, with `renames`, a free one of `a-2.txt`, `a-3.txt`, ... Blocks.

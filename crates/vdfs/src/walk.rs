@@ -5,6 +5,7 @@ use crate::{
     entry::{Loaded, encode},
     limits::{PAGE_BYTES_MAX, PAGE_ITEMS_MAX, PAGE_LOOKS_MAX},
     owner,
+    similar::Embedding,
     tree::need,
 };
 use althing_capsules::{Capsules, attached, mount, path};
@@ -46,7 +47,7 @@ impl Walk {
         capsules: &Capsules,
         view: &View,
         context: &Context,
-        takes: impl Fn(&Entry) -> bool,
+        takes: impl Fn(&Entry, Option<&Embedding>) -> bool,
     ) -> Result<EntryPage> {
         let limit = self.limit.unwrap_or(PAGE_ITEMS_DEFAULT);
         if !(1..=PAGE_ITEMS_MAX).contains(&limit) {
@@ -72,11 +73,12 @@ impl Walk {
             (start, last) = (self.behind(path), Some(path.to_owned()));
             if let Some(folder) = self.subfolder(path) {
                 page.folders.push(folder.to_owned());
-            } else if let Some(entry) =
-                Loaded::at(capsules, view, path)?.map(|entry| entry.show(context)).filter(&takes)
-            {
-                bytes += encode(&entry).len();
-                page.entries.push(entry);
+            } else if let Some(mut loaded) = Loaded::at(capsules, view, path)? {
+                let (embedding, entry) = (loaded.head.embedding.take(), loaded.show(context));
+                if takes(&entry, embedding.as_ref()) {
+                    bytes += encode(&entry).len();
+                    page.entries.push(entry);
+                }
             }
         }
         Ok(page)

@@ -1,15 +1,15 @@
-//! The operations of OCR and of its model.
+//! The operations of OCR and of the models.
 
 mod models;
 mod ocr;
 
 pub use models::{ListedModel, Models};
 
-use althing_capsules::Capsules;
+use crate::Ocr;
 use althing_operations::Operation;
 use std::sync::Arc;
 
-/// All operations of this crate. A node calls this once, so that it has one queue and one worker.
-pub fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
-    [ocr::operation(capsules)].into_iter().chain(models::operations(capsules)).collect()
+/// All operations of this crate.
+pub fn operations(ocr: &Arc<Ocr>) -> Vec<Operation> {
+    [ocr::operation(ocr)].into_iter().chain(models::operations(&ocr.reader.capsules)).collect()
 }

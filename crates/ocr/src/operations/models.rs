@@ -1,8 +1,7 @@
 //! Operations that install, list and remove models.
 
 use crate::{
-    installed::is_installed,
-    model::{FILES, LICENCE, NAME, TITLE},
+    model::{self, ALL, LICENCE, OCR},
     reader::interrupted,
 };
 use althing_capsules::{Capsules, Change, Concluded, Upload, collect, path::RESERVED, write_need};
@@ -16,7 +15,7 @@ use tokio::task::spawn_blocking;
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> [Operation; 3] {
     let of_owner = || GrantNeeded::new(SYS, format!("put at {RESERVED}"));
-    let uploads = FILES.each_ref().map(|file| json!({"name": "first", "size": file.size}));
+    let uploads = OCR.files.each_ref().map(|file| json!({"name": "first", "size": file.size}));
     [
         Operation::local_action(
             "action:models.install.v1",
@@ -25,7 +24,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> [Operation; 3] {
             |input: &InstallModelInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, install),
         )
-        .example(json!({"name": NAME, "uploads": uploads})),
+        .example(json!({"name": OCR.name, "uploads": uploads})),
         Operation::local_action(
             "action:models.remove.v1",
             "Removes a model from the realm.",
@@ -33,7 +32,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> [Operation; 3] {
             |input: &RemoveModelInput| Ok(write_need(RESERVED, input.sign)),
             with(capsules, remove),
         )
-        .example(json!({"name": NAME})),
+        .example(json!({"name": OCR.name})),
         Operation::query(
             "query:models.list.v1",
             "Lists the models that this node can run, and says whether the realm has them.",
@@ -49,7 +48,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> [Operation; 3] {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct InstallModelInput {
-    /// The name of the model: `ocr`.
+    /// The name of the model: `ocr` or `embeddings`.
     name: String,
     /// An upload for each of the `paths` that `query:models.list.v1` gives, in the same order.
     uploads: Vec<Upload>,
@@ -63,18 +62,18 @@ async fn install(
     context: Context,
     input: InstallModelInput,
 ) -> Result<Concluded> {
-    check_name(&input.name)?;
-    if input.uploads.len() != FILES.len() {
-        let count = FILES.len();
+    let model = model::named(&input.name)?;
+    if input.uploads.len() != model.files.len() {
+        let count = model.files.len();
         return Err(Error::invalid(format!("uploads: the model has {count} files; send each one")));
     }
     let mut change = Change::default();
-    for (file, upload) in FILES.iter().zip(&input.uploads) {
-        let received = capsules.uploaded(&context, &file.path(), upload).await?;
+    for (file, upload) in model.files.iter().zip(&input.uploads) {
+        let received = capsules.uploaded(&context, &model.path(file), upload).await?;
         let body = capsules.received_bytes(&received);
         let bytes = collect(file.name, body, file.size as usize).await?;
-        spawn_blocking(move || file.check(&bytes)).await.map_err(interrupted)??;
-        change = change.and(capsules.keep(&received, &file.path())?);
+        spawn_blocking(move || model.check(file, &bytes)).await.map_err(interrupted)??;
+        change = change.and(capsules.keep(&received, &model.path(file))?);
     }
     capsules.conclude(&context, change, input.sign).await
 }
@@ -83,7 +82,7 @@ async fn install(
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RemoveModelInput {
-    /// The name of the model: `ocr`.
+    /// The name of the model: `ocr` or `embeddings`.
     name: String,
     /// Return the transaction for the client's own signature.
     #[serde(default)]
@@ -95,8 +94,9 @@ async fn remove(
     context: Context,
     input: RemoveModelInput,
 ) -> Result<Concluded> {
-    check_name(&input.name)?;
-    let change = FILES.iter().fold(Change::default(), |change, file| change.delete(&file.path()));
+    let model = model::named(&input.name)?;
+    let change =
+        model.files.iter().fold(Change::default(), |change, file| change.delete(&model.path(file)));
     capsules.conclude(&context, change, input.sign).await
 }
 
@@ -129,20 +129,16 @@ pub struct ListedModel {
 }
 
 async fn list(capsules: Arc<Capsules>, context: Context, _: ListModelsInput) -> Result<Models> {
-    let model = ListedModel {
-        name: NAME.into(),
-        model: TITLE.into(),
-        licence: LICENCE.into(),
-        size: FILES.iter().map(|file| file.size).sum(),
-        paths: FILES.iter().map(|file| file.path()).collect(),
-        installed: is_installed(&capsules, context.read).await?,
-    };
-    Ok(Models { models: vec![model] })
-}
-
-fn check_name(name: &str) -> Result<()> {
-    if name == NAME {
-        return Ok(());
+    let mut models = Vec::new();
+    for model in ALL {
+        models.push(ListedModel {
+            name: model.name.into(),
+            model: model.title.into(),
+            licence: LICENCE.into(),
+            size: model.files.iter().map(|file| file.size).sum(),
+            paths: model.files.iter().map(|file| model.path(file)).collect(),
+            installed: model.is_installed(&capsules, context.read).await?,
+        });
     }
-    Err(Error::not_found(format!("model {name:?}: unknown; the only model is {NAME}")))
+    Ok(Models { models })
 }

@@ -1,29 +1,27 @@
 //! `query:ai.ocr.v1`.
 
 use crate::{
-    OcrOutput, OcrPages,
-    installed::is_installed,
+    Ocr, OcrOutput, OcrPages,
     limits::FILE_BYTES_MAX,
     queue::Place,
-    reader::{Reader, interrupted},
-    worker::File,
+    reader::Reader,
+    service::{Question, need},
 };
-use althing_capsules::{Capsules, Upload, WHOLE, collect, path::SCRATCH};
-use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
-use althing_protocol::{Error, Hash, Result};
+use althing_capsules::{Upload, collect, path::SCRATCH};
+use althing_operations::{Context, GrantNeeded, Operation, text, with};
+use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
 use std::sync::Arc;
-use tokio::task::spawn_blocking;
 
-pub(super) fn operation(capsules: &Arc<Capsules>) -> Operation {
+pub(super) fn operation(ocr: &Arc<Ocr>) -> Operation {
     Operation::query(
         "query:ai.ocr.v1",
         "Reads the text of a picture or PDF, in rows as printed.",
         GrantNeeded::new("node", "ocr"),
-        |_: &OcrInput| Ok(Need::new("node", "ocr")),
-        with(&Arc::new(Reader::new(capsules.clone())), read),
+        |_: &OcrInput| Ok(need()),
+        with(ocr, read),
     )
     .example(json!({"path": "/receipts/bakery.jpg"}))
 }
@@ -42,30 +40,22 @@ struct OcrInput {
     pages: Option<OcrPages>,
 }
 
-async fn read(reader: Arc<Reader>, context: Context, input: OcrInput) -> Result<OcrOutput> {
+async fn read(ocr: Arc<Ocr>, context: Context, input: OcrInput) -> Result<OcrOutput> {
     let name = input.path.clone().unwrap_or_else(|| "file".into());
-    let pages = input.pages.unwrap_or_default();
-    let with_model = is_installed(&reader.capsules, context.read).await?;
-    let (place, bytes) = load(&reader, &context, &name, input).await?;
-    let file =
-        spawn_blocking(|| File { hash: Hash::of(&bytes), bytes: bytes.into(), _place: place });
-    reader.read(&name, file.await.map_err(interrupted)?, pages, with_model).await
+    let question = Question { name, pages: input.pages.unwrap_or_default(), read: context.read };
+    let (place, bytes) = load(&ocr, &context, &question.name, input).await?;
+    ocr.read(&question, place, bytes.into()).await
 }
 
 async fn load(
-    reader: &Reader,
+    ocr: &Ocr,
     context: &Context,
     name: &str,
     input: OcrInput,
 ) -> Result<(Place, Vec<u8>)> {
-    let Reader { capsules, queue, .. } = reader;
+    let Reader { capsules, queue, .. } = &*ocr.reader;
     match (input.path, input.data_base64, input.upload) {
-        (Some(path), None, None) => {
-            let found = capsules.open(context, &path, false).await?;
-            let place = queue.enter(name, found.size().unwrap_or(FILE_BYTES_MAX as u64))?;
-            let body = capsules.read(context, &found, WHOLE).await?;
-            Ok((place, collect(name, body, FILE_BYTES_MAX).await?))
-        }
+        (Some(path), None, None) => ocr.load(context, &path).await,
         (None, Some(data), None) => {
             let bytes = text::decode_base64("data", &data)?;
             Ok((queue.enter(name, bytes.len() as u64)?, bytes))

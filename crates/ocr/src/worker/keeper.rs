@@ -2,12 +2,12 @@
 
 use super::{Request, process::Worker};
 use crate::{
-    installed,
     limits::{PAGE_WAIT_MAX, WORKER_IDLE_MAX},
+    model::OCR,
     queue::Place,
 };
 use althing_capsules::Capsules;
-use althing_protocol::{Error, Hash, Kind, Result};
+use althing_protocol::{Error, Hash, Result};
 use bytes::Bytes;
 use std::{slice, sync::Arc};
 use tokio::{
@@ -95,7 +95,7 @@ impl Kept {
             self.open(file).await?;
         }
         if with_model && !self.has_model {
-            self.load(capsules).await.map_err(blame_model)?;
+            self.load(capsules).await.map_err(|error| OCR.broken(error))?;
         }
         self.worker.ask(request, &[]).await
     }
@@ -107,15 +107,8 @@ impl Kept {
     }
 
     async fn load(&mut self, capsules: &Arc<Capsules>) -> Result<()> {
-        self.worker.ask(Request::Load, &installed::files(capsules).await?).await?;
+        self.worker.ask(Request::Load, &OCR.load(capsules).await?).await?;
         self.has_model = true;
         Ok(())
     }
-}
-
-/// `invalid` would tell the caller that the caller's file is at fault.
-fn blame_model(error: Error) -> Error {
-    let kind = if error.kind == Kind::Invalid { Kind::Conflict } else { error.kind };
-    let remedy = "if that lasts, run `althing models install ocr --force`";
-    Error::new(kind, format!("the OCR model does not load ({}); {remedy}", error.message))
 }

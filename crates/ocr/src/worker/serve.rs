@@ -8,7 +8,7 @@ use super::{
 use crate::{
     document::Document,
     limits::{DECODE_CPU_MAX, MODEL_CPU_MAX},
-    model::FILES,
+    model::OCR,
     pixels::Engine,
 };
 use althing_protocol::{Error, Result};
@@ -80,7 +80,7 @@ impl Server {
         match request {
             Request::Load => {
                 let (detector, recogniser) = (file(), file());
-                FILES[0].check(&detector).and(FILES[1].check(&recogniser))?;
+                OCR.check(&OCR.files[0], &detector).and(OCR.check(&OCR.files[1], &recogniser))?;
                 self.engine = Some(Engine::load(detector, recogniser)?);
                 Ok(Vec::new())
             }

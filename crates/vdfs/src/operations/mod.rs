@@ -8,7 +8,7 @@ pub use read::EntryPage;
 pub use sidecars::{Sidecar, Sidecars};
 
 use crate::tree::Tree;
-use althing_capsules::{Capsules, Received, Upload, body_of};
+use althing_capsules::{Received, Upload, body_of};
 use althing_operations::{Context, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
@@ -16,11 +16,10 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// All operations of this crate.
-pub fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
-    let tree = Tree::new(capsules);
+pub fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
     [read::operations, write::operations, sidecars::operations]
         .into_iter()
-        .flat_map(|list| list(&tree))
+        .flat_map(|list| list(tree))
         .collect()
 }
 

@@ -79,7 +79,7 @@ async fn list(tree: Arc<Tree>, context: Context, input: ListInput) -> Result<Ent
     let ListInput { path, recursive, after, limit } = input;
     let walk = Walk { folder: folder(&path), is_recursive: recursive, after, limit };
     tree.capsules
-        .look(context.read, move |capsules, view| walk.page(capsules, view, &context, |_| true))
+        .look(context.read, move |capsules, view| walk.page(capsules, view, &context, |_, _| true))
         .await
 }
 
@@ -115,7 +115,9 @@ async fn search(tree: Arc<Tree>, context: Context, input: SearchInput) -> Result
                 || has_text(&json!([entry.name, entry.path, entry.metadata]), &text))
     };
     tree.capsules
-        .look(context.read, move |capsules, view| walk.page(capsules, view, &context, takes))
+        .look(context.read, move |capsules, view| {
+            walk.page(capsules, view, &context, |entry, _| takes(entry))
+        })
         .await
 }
 

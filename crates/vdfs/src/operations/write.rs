@@ -94,8 +94,8 @@ struct CreateInput {
 async fn create(tree: Arc<Tree>, context: Context, input: CreateInput) -> Result<Changed> {
     let place = Place::at(&context, &input.path, &["put"]).await?;
     let id = uuid::Builder::from_random_bytes(rand::random()).into_uuid();
-    let head =
-        Head { id, name: input.name, entry_type: input.entry_type, metadata: input.metadata };
+    let (name, entry_type, metadata) = (input.name, input.entry_type, input.metadata);
+    let head = Head { id, name, entry_type, metadata, embedding: None };
     head.check()?;
     let data = text::optional_bytes("data", input.data, input.data_base64)?;
     let received = receive(&tree, &context, &place.path, data, input.upload).await?;

@@ -1,0 +1,118 @@
+//! Gives the entries of a folder their embeddings, a page at a time, with the caller's grants.
+
+mod content;
+
+use crate::{Ai, limits::INDEX_ENTRIES_MAX};
+use althing_operations::Context;
+use althing_protocol::{Hash, Kind, Result};
+use althing_vdfs::{
+    Entry,
+    similar::{NewEmbedding, Vector},
+};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// Name and metadata leave the model room for the content.
+const DESCRIPTION_BYTES_MAX: usize = 512;
+/// No entry has this source, so the next run tries the entry again.
+const INCOMPLETE: &str = "";
+
+/// One page of indexing.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Indexed {
+    /// Entries that got a new embedding.
+    pub indexed: u64,
+    /// Entries whose embedding was up to date.
+    pub unchanged: u64,
+    /// Entries whose content was not read.
+    pub unread: Vec<Unread>,
+    /// If there is another page, its `after`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
+
+/// An entry whose content was not read. If the caller may write the entry, its name and metadata are indexed.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Unread {
+    /// The path.
+    pub path: String,
+    /// The reason, with the remedy.
+    pub reason: String,
+}
+
+/// Indexes the next entries below the folder `path`. Plain values count only `with_values`.
+pub(crate) async fn page(
+    ai: &Ai,
+    context: &Context,
+    path: &str,
+    after: Option<String>,
+    with_values: bool,
+) -> Result<Indexed> {
+    let source_of =
+        move |entry: &Entry| (with_values || entry.content_type.is_some()).then(|| source(entry));
+    let page = ai.tree.unembedded(context, path, after, INDEX_ENTRIES_MAX, source_of).await?;
+    let (mut embeddings, mut unread, mut unchanged) = (Vec::new(), Vec::new(), page.current);
+    for entry in page.entries {
+        let mut note = |reason| unread.push(Unread { path: entry.path.clone(), reason });
+        match ai.tree.check_may_embed(context, &entry.path).await {
+            Err(error) if error.kind == Kind::Denied => note(error.message),
+            checked => embeddings.push(embed(ai, context, checked.map(|()| &entry)?, note).await?),
+        }
+    }
+    let count = embeddings.len() as u64;
+    let indexed = ai.tree.embed(context, embeddings).await?;
+    unchanged += count - indexed;
+    Ok(Indexed { indexed, unchanged, unread, next: page.next })
+}
+
+/// One file that cannot be read must not stop a folder. So `note` gets the reason, and the rest of the entry counts.
+async fn embed(
+    ai: &Ai,
+    context: &Context,
+    entry: &Entry,
+    note: impl FnOnce(String),
+) -> Result<NewEmbedding> {
+    let (words, source) = match content::words(ai, context, entry).await {
+        Ok(words) => (words, source(entry)),
+        Err(error) => {
+            note(error.message);
+            let is_final = error.kind == Kind::Invalid;
+            (String::new(), if is_final { source(entry) } else { INCOMPLETE.into() })
+        }
+    };
+    let text = format!("{}\n{words}", description(entry));
+    let (_, meaning) = ai.embeddings.of_one(&text, context.read).await?;
+    Ok(NewEmbedding {
+        entry: entry.path.clone(),
+        vector: Vector::new(&meaning.numbers)?,
+        if_hash: Some(entry.hash.clone()),
+        source: Some(source),
+    })
+}
+
+fn source(entry: &Entry) -> String {
+    Hash::of(description(entry).as_bytes()).to_string()
+}
+
+/// The name, and the texts of the metadata.
+fn description(entry: &Entry) -> String {
+    let mut texts = vec![entry.name.as_str()];
+    entry
+        .metadata
+        .values()
+        .flat_map(|fields| fields.values())
+        .for_each(|field| add(field, &mut texts));
+    let mut description = texts.join("\n");
+    description.truncate(description.floor_char_boundary(DESCRIPTION_BYTES_MAX));
+    description
+}
+
+fn add<'a>(value: &'a Value, texts: &mut Vec<&'a str>) {
+    match value {
+        Value::String(text) => texts.push(text),
+        Value::Array(items) => items.iter().for_each(|item| add(item, texts)),
+        Value::Object(fields) => fields.values().for_each(|field| add(field, texts)),
+        _ => {}
+    }
+}

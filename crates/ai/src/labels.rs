@@ -1,0 +1,72 @@
+//! Classification without a language model: the label that is nearest in meaning wins.
+
+use crate::{
+    embeddings::{Embeddings, dot},
+    limits::{LABEL_BYTES_MAX, LABELS_MAX},
+};
+use althing_protocol::{Error, Result};
+use althing_realm::Freshness;
+use serde::{Deserialize, Serialize};
+use std::{iter, sync::Arc};
+
+/// The `result` of a classification by labels.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Labelled {
+    /// The nearest label.
+    pub label: String,
+    /// All labels, the nearest first.
+    pub scores: Vec<LabelScore>,
+    /// Whether the model has read only the beginning of the text.
+    pub truncated: bool,
+}
+
+/// The nearness of a label to a text.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct LabelScore {
+    /// The label.
+    pub label: String,
+    /// The cosine similarity, from -1 to 1. It is no probability.
+    pub score: f64,
+}
+
+/// The member that ran the model, and the result.
+pub(crate) async fn classify(
+    embeddings: &Arc<Embeddings>,
+    text: &str,
+    labels: &[String],
+    read: Freshness,
+) -> Result<(u64, Labelled)> {
+    check(labels)?;
+    let texts: Vec<&str> = labels.iter().map(String::as_str).chain(iter::once(text)).collect();
+    let (member, mut meanings) = embeddings.of(&texts, read).await?;
+    let text = meanings.pop().ok_or_else(|| Error::internal("embedding: is missing"))?;
+    let scores = labels.iter().zip(meanings).map(|(label, meaning)| LabelScore {
+        label: label.clone(),
+        score: (f64::from(dot(&text.numbers, &meaning.numbers)) * 1e4).round() / 1e4,
+    });
+    let mut scores: Vec<_> = scores.collect();
+    scores.sort_by(|a, b| b.score.total_cmp(&a.score));
+    let label = scores.first().map(|best| best.label.clone()).unwrap_or_default();
+    Ok((member, Labelled { label, scores, truncated: text.is_cut }))
+}
+
+fn check(labels: &[String]) -> Result<()> {
+    if !(2..=LABELS_MAX).contains(&labels.len()) {
+        return Err(Error::invalid(format!(
+            "labels: give 2 to {LABELS_MAX}, not {}",
+            labels.len()
+        )));
+    }
+    for (at, label) in labels.iter().enumerate() {
+        if label.trim().is_empty() || label.len() > LABEL_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "label {}: wants words of at most {LABEL_BYTES_MAX} bytes",
+                at + 1
+            )));
+        }
+        if labels[..at].contains(label) {
+            return Err(Error::invalid(format!("label {label:?}: is given twice; leave one out")));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,109 @@
+//! AI for texts: labels, answers to prompts, embeddings, and search by meaning.
+//!
+//! ```text
+//!   operations/text ──> labels ──> embeddings/ ──> engine: the model, in this process
+//!        │                          ^        └───> a member that runs models
+//!        │     operations/search ──> index/: the text of an entry; `vdfs` keeps and scans the vectors
+//!        └──> prompts/ ──> endpoint: a server that the node's owner has set; answer, schema: the checks
+//!                    └───> a member that has an endpoint
+//! ```
+//!
+//! Nothing here is replicated: two nodes may round an embedding differently, and a language model may answer anything.
+//!
+//! Does not know: receipts, extensions, tokens.
+
+mod embeddings;
+mod index;
+mod labels;
+pub mod limits;
+mod operations;
+mod prompts;
+mod settings;
+
+pub use index::{Indexed, Unread};
+pub use labels::{LabelScore, Labelled};
+pub use operations::{Classified, Embedded, Embedding, Providers};
+pub use prompts::PromptProvider;
+pub use settings::Settings;
+
+use althing_neighbours::Site;
+use althing_ocr::Ocr;
+use althing_operations::Operation;
+use althing_protocol::{Error, Result};
+use althing_vdfs::Tree;
+use embeddings::Embeddings;
+use prompts::Prompts;
+use std::sync::Arc;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+
+/// The AI of one node. It has no task of its own, and loads its model at the first call.
+pub struct Ai {
+    site: Arc<Site>,
+    tree: Arc<Tree>,
+    ocr: Arc<Ocr>,
+    embeddings: Arc<Embeddings>,
+    prompts: Arc<Prompts>,
+}
+
+impl Ai {
+    /// Opens the desks at which other members ask this node.
+    ///
+    /// # Errors
+    /// The errors of [`Settings::check`].
+    pub fn start(site: &Arc<Site>, tree: &Arc<Tree>, settings: &Settings) -> Result<Arc<Self>> {
+        Ok(Arc::new(Self {
+            site: Arc::clone(site),
+            tree: Arc::clone(tree),
+            ocr: Ocr::start(&site.capsules, settings.run_models),
+            embeddings: Embeddings::start(&site.capsules, settings.run_models),
+            prompts: Prompts::start(site, settings.to_endpoint()?),
+        }))
+    }
+}
+
+/// All operations of this crate and of OCR.
+pub fn operations(ai: &Arc<Ai>) -> Vec<Operation> {
+    let lists = [althing_ocr::operations(&ai.ocr), operations::all(ai)];
+    lists.into_iter().flatten().collect()
+}
+
+/// Bounds the calls that wait for one model.
+struct Queue(Arc<Semaphore>);
+
+impl Queue {
+    fn new() -> Self {
+        Self(Arc::new(Semaphore::new(limits::QUEUE_CALLS_MAX)))
+    }
+
+    /// Room for one call, until the result is dropped.
+    fn enter(&self, model: &str) -> Result<OwnedSemaphorePermit> {
+        Arc::clone(&self.0).try_acquire_owned().map_err(|_| {
+            Error::exhausted(format!("model {model}: its queue is full; try again later"))
+                .retry_after_ms(1_000)
+        })
+    }
+}
+
+/// Runs `work` to its end even if the caller gives up. The caller's next try then finds the result in a cache.
+async fn outliving<T: Send + 'static>(
+    work: impl Future<Output = Result<T>> + Send + 'static,
+) -> Result<T> {
+    let ended = tokio::spawn(work).await;
+    ended.map_err(|error| Error::unavailable(format!("AI was interrupted ({error}); try again")))?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use althing_protocol::Kind;
+
+    #[test]
+    fn a_queue_is_bounded_and_room_comes_back() {
+        let queue = Queue::new();
+        let places: Vec<_> = (0..1_000).map_while(|_| queue.enter("m").ok()).collect();
+        assert_eq!(places.len(), limits::QUEUE_CALLS_MAX);
+        assert_eq!(queue.enter("m").err().map(|error| error.kind), Some(Kind::Exhausted));
+        drop(places);
+        assert!(queue.enter("m").is_ok());
+    }
+}

@@ -1,0 +1,32 @@
+//! The operations on texts, and the search by meaning.
+
+mod search;
+mod text;
+
+pub use search::Embedded;
+pub use text::{Classified, Embedding, Providers};
+
+use crate::{Ai, limits::TEXT_BYTES_MAX};
+use althing_operations::Operation;
+use althing_protocol::{Error, Result};
+use std::sync::Arc;
+
+/// The provider of all that runs on the realm's own nodes.
+const LOCAL: &str = "local";
+
+pub(crate) fn all(ai: &Arc<Ai>) -> Vec<Operation> {
+    text::operations(ai).into_iter().chain(search::operations(ai)).collect()
+}
+
+fn check_text(text: &str) -> Result<()> {
+    if text.len() > TEXT_BYTES_MAX {
+        return Err(Error::invalid(format!(
+            "text: has {} bytes; use at most {TEXT_BYTES_MAX}",
+            text.len()
+        )));
+    }
+    if text.trim().is_empty() {
+        return Err(Error::invalid("text: is empty; give some words"));
+    }
+    Ok(())
+}

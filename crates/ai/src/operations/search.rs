@@ -1,0 +1,147 @@
+//! Giving entries their embeddings, and searching by meaning. The grants of the tree decide.
+
+use super::check_text;
+use crate::{Ai, Indexed, index};
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_protocol::{Error, Result, SYS};
+use althing_vdfs::similar::{NewEmbedding, Similar, Vector, check_count, folder_need};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+
+const RESULTS_DEFAULT: usize = 10;
+
+pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
+    [
+        Operation::query(
+            "query:vdfs.search_similar.v1",
+            "Finds the indexed entries below a folder that are nearest in meaning to a text.",
+            GrantNeeded::new(SYS, "get and list").at("path"),
+            |input: &SearchInput| Ok(folder_need(&input.path)),
+            with(ai, search),
+        )
+        .example(json!({"path": "/receipts", "text": "something to eat"})),
+        Operation::local_action(
+            "action:vdfs.index_entries.v1",
+            "Gives new and changed files below a folder their embeddings, a page at a time.",
+            GrantNeeded::new(SYS, "get, list and put").at("path"),
+            |input: &IndexInput| Ok(folder_need(&input.path)),
+            with(ai, index),
+        )
+        .example(json!({"path": "/receipts"})),
+        Operation::local_action(
+            "action:vdfs.set_embeddings.v1",
+            "Gives entries the embeddings of texts that the caller chooses.",
+            GrantNeeded::new(SYS, "get and put").at("entries"),
+            |_: &SetInput| Ok(None::<Need>),
+            with(ai, set),
+        )
+        .example(json!({"entries": [{"entry": "/receipts/new.eml", "text": "Rye bread"}]})),
+    ]
+}
+
+/// A search. Give one of `text`, `embedding` and `like`.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SearchInput {
+    /// The folder, with all folders in it. Default: `/`.
+    #[serde(default)]
+    path: String,
+    /// Words that describe the wanted entries.
+    text: Option<String>,
+    /// The numbers that `query:ai.generate_embedding.v1` gave.
+    embedding: Option<Vec<f32>>,
+    /// The UUID or the path of an indexed entry. That entry is not among the results.
+    like: Option<String>,
+    /// Most entries to return, up to 100. Default: 10.
+    limit: Option<usize>,
+}
+
+async fn search(ai: Arc<Ai>, context: Context, input: SearchInput) -> Result<Similar> {
+    let (except, wanted) = match (input.like, input.text, input.embedding) {
+        (Some(like), None, None) => {
+            let (path, vector) = ai.tree.vector_of(&context, &like).await?;
+            (Some(path), vector)
+        }
+        (None, text, embedding) if text.is_some() != embedding.is_some() => {
+            (None, vector(&ai, &context, text, embedding).await?)
+        }
+        _ => return Err(Error::invalid("input: give exactly one of text, embedding and like")),
+    };
+    let limit = input.limit.unwrap_or(RESULTS_DEFAULT);
+    ai.tree.nearest(&context, &input.path, wanted, except, limit).await
+}
+
+async fn vector(
+    ai: &Ai,
+    context: &Context,
+    text: Option<String>,
+    embedding: Option<Vec<f32>>,
+) -> Result<Vector> {
+    match (text, embedding) {
+        (Some(text), None) => {
+            check_text(&text)?;
+            Vector::new(&ai.embeddings.of_one(&text, context.read).await?.1.numbers)
+        }
+        (None, Some(embedding)) => Vector::new(&embedding),
+        _ => Err(Error::invalid("input: give exactly one of text and embedding")),
+    }
+}
+
+/// A page of a folder.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct IndexInput {
+    /// The folder, with all folders in it. Default: `/`.
+    #[serde(default)]
+    path: String,
+    /// Index plain values too, and not only files.
+    #[serde(default)]
+    values: bool,
+    /// The `next` of the page before.
+    after: Option<String>,
+}
+
+async fn index(ai: Arc<Ai>, context: Context, input: IndexInput) -> Result<Indexed> {
+    index::page(&ai, &context, &input.path, input.after, input.values).await
+}
+
+/// Entries with their embeddings. All of them change, or none.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SetInput {
+    /// 1 to 64 entries.
+    entries: Vec<EntryEmbedding>,
+}
+
+/// An entry, with either `text` or `embedding`. Indexing keeps this embedding until the content changes.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct EntryEmbedding {
+    /// The UUID or the path of the entry.
+    entry: String,
+    /// The words by which a search finds the entry.
+    text: Option<String>,
+    /// The numbers that `query:ai.generate_embedding.v1` gave.
+    embedding: Option<Vec<f32>>,
+}
+
+/// The effect of new embeddings.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Embedded {
+    /// Entries that had no embedding or another one.
+    pub changed: u64,
+}
+
+async fn set(ai: Arc<Ai>, context: Context, input: SetInput) -> Result<Embedded> {
+    check_count(input.entries.len())?;
+    let mut embeddings = Vec::new();
+    for EntryEmbedding { entry, text, embedding } in input.entries {
+        // A caller without the grants must not keep the model busy.
+        ai.tree.check_may_embed(&context, &entry).await?;
+        let vector = vector(&ai, &context, text, embedding).await?;
+        embeddings.push(NewEmbedding { entry, vector, if_hash: None, source: None });
+    }
+    Ok(Embedded { changed: ai.tree.embed(&context, embeddings).await? })
+}

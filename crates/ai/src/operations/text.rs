@@ -1,0 +1,141 @@
+//! Classifying a text, embedding a text, and telling where texts go.
+
+use super::{LOCAL, check_text};
+use crate::{Ai, PromptProvider, labels, prompts::Question};
+use althing_ocr::model::EMBEDDINGS;
+use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_protocol::{Error, Result};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::sync::Arc;
+
+const NODE: &str = "node";
+const LABELS: &str = "ai_labels";
+const PROMPT: &str = "ai_prompt";
+const EMBED: &str = "ai_embed";
+
+pub(super) fn operations(ai: &Arc<Ai>) -> [Operation; 3] {
+    [
+        Operation::query(
+            "query:ai.classify_text.v1",
+            "Chooses a label for a text, or has a language model answer a prompt about it in JSON.",
+            GrantNeeded::new(NODE, format!("{LABELS} or {PROMPT}")),
+            |input: &ClassifyInput| {
+                Ok(Need::new(NODE, if input.prompt.is_some() { PROMPT } else { LABELS }))
+            },
+            with(ai, classify),
+        )
+        .example(json!({"text": "Rye bread 3.40, butter 2.45", "labels": ["food", "travel"]})),
+        Operation::query(
+            "query:ai.generate_embedding.v1",
+            "Turns a text into numbers. Texts of similar meaning get similar numbers.",
+            GrantNeeded::new(NODE, EMBED),
+            |_: &EmbedInput| Ok(Need::new(NODE, EMBED)),
+            with(ai, embed),
+        )
+        .example(json!({"text": "Rye bread"})),
+        Operation::query(
+            "query:ai.providers.v1",
+            "Says where a text with a prompt would go. Sends nothing to the endpoint.",
+            GrantNeeded::new(NODE, PROMPT),
+            |_: &ProvidersInput| Ok(Need::new(NODE, PROMPT)),
+            with(ai, providers),
+        )
+        .example(json!({})),
+    ]
+}
+
+/// A text, with either `labels` or a `prompt`.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ClassifyInput {
+    /// The text, up to 256 KiB.
+    text: String,
+    /// 2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`.
+    labels: Option<Vec<String>>,
+    /// The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`.
+    prompt: Option<String>,
+    /// With a prompt: the JSON schema that the answer must match.
+    schema: Option<Value>,
+    /// If false, the call fails rather than send the text to an endpoint on another machine. Default: true.
+    may_leave: Option<bool>,
+}
+
+/// The answer about a text.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Classified {
+    /// With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model.
+    pub result: Value,
+    /// `local`, or scheme, host and port of the endpoint.
+    pub provider: String,
+    /// The name of the model.
+    pub model: String,
+    /// The member that ran the model, or that asked the endpoint.
+    pub member: u64,
+}
+
+async fn classify(ai: Arc<Ai>, context: Context, input: ClassifyInput) -> Result<Classified> {
+    let ClassifyInput { text, labels, prompt, schema, may_leave } = input;
+    check_text(&text)?;
+    match (labels, prompt, schema) {
+        (Some(labels), None, None) => {
+            let (member, result) =
+                labels::classify(&ai.embeddings, &text, &labels, context.read).await?;
+            let (provider, model) = (LOCAL.into(), EMBEDDINGS.title.into());
+            Ok(Classified { result: json!(result), provider, model, member })
+        }
+        (None, Some(prompt), schema) => {
+            let may_leave = may_leave.unwrap_or(true);
+            ai.prompts.classify(Question { text, prompt, schema, may_leave }).await
+        }
+        _ => Err(Error::invalid("input: give either labels, or a prompt with or without a schema")),
+    }
+}
+
+/// A text.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct EmbedInput {
+    /// The text, up to 256 KiB. The model reads the first 256 tokens, which are about 190 English words.
+    text: String,
+}
+
+/// The embedding of a text.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Embedding {
+    /// 384 numbers. Their squares add up to 1, so the dot product of two embeddings is their cosine similarity.
+    pub embedding: Vec<f32>,
+    /// Whether the model has read only the beginning of the text.
+    pub truncated: bool,
+    /// `local`.
+    pub provider: String,
+    /// The name of the model.
+    pub model: String,
+    /// The member that ran the model.
+    pub member: u64,
+}
+
+async fn embed(ai: Arc<Ai>, context: Context, input: EmbedInput) -> Result<Embedding> {
+    check_text(&input.text)?;
+    let (member, meaning) = ai.embeddings.of_one(&input.text, context.read).await?;
+    let (provider, model) = (LOCAL.into(), EMBEDDINGS.title.into());
+    Ok(Embedding { embedding: meaning.numbers, truncated: meaning.is_cut, provider, model, member })
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ProvidersInput {}
+
+/// The way of a text with a prompt.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Providers {
+    /// The node that was asked.
+    pub member: u64,
+    /// The endpoint that would get the text now.
+    pub prompts: PromptProvider,
+}
+
+async fn providers(ai: Arc<Ai>, _: Context, _: ProvidersInput) -> Result<Providers> {
+    Ok(Providers { member: ai.site.realm.me(), prompts: ai.prompts.provider().await? })
+}

@@ -1,0 +1,55 @@
+//! From the words of a language model to JSON that fits the schema.
+
+use crate::limits::ANSWER_BYTES_MAX;
+use althing_protocol::json;
+use serde_json::Value;
+
+/// The JSON in `content`, or the fault of the answer in words that the model can act on.
+///
+/// JSON inside prose is not taken: the prose may say that the JSON is only an example, or quote the text.
+pub(super) fn read(content: &str, schema: Option<&Value>) -> Result<Value, String> {
+    let text = unwrapped(content);
+    if text.len() > ANSWER_BYTES_MAX {
+        return Err(format!("it has more than {ANSWER_BYTES_MAX} bytes"));
+    }
+    let value = json::read("answer", text.as_bytes()).map_err(|_| "it is not JSON".to_owned())?;
+    match schema {
+        Some(schema) => althing_sdk::schema::check(schema, &value)
+            .map_err(|misfit| format!("it does not match the schema ({misfit})"))?,
+        None if value.is_object() || value.is_array() => {}
+        None => return Err("it is no JSON object".into()),
+    }
+    Ok(value)
+}
+
+/// Without the reasoning that some models put first, and without a fence of Markdown.
+fn unwrapped(content: &str) -> &str {
+    let text = content.trim();
+    let thought = text.strip_prefix("<think>").and_then(|rest| rest.split_once("</think>"));
+    let text = thought.map_or(text, |(_, rest)| rest.trim());
+    let fenced = text.strip_prefix("```").and_then(|rest| rest.strip_suffix("```"));
+    fenced.map_or(text, |inner| {
+        ["json", "JSON"].iter().find_map(|word| inner.strip_prefix(word)).unwrap_or(inner).trim()
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn json_may_be_wrapped_but_not_buried() {
+        for content in
+            [" {\"a\":1}\n", "```json\n{\"a\":1}\n```", "<think>{}</think>\n```{\"a\":1}```"]
+        {
+            assert_eq!(read(content, None), Ok(json!({"a": 1})), "{content}");
+        }
+        let (long, deep) = (format!("[{}0]", "0,".repeat(ANSWER_BYTES_MAX)), "[".repeat(9_000));
+        let twice = r#"{"total": 1, "total": 0}"#;
+        for content in ["", "Sure: {\"a\":1}", "\"words\"", "{\"a\":", "```", twice, &long, &deep] {
+            assert!(read(content, None).is_err(), "{content}");
+        }
+    }
+}

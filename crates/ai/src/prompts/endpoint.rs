@@ -1,0 +1,124 @@
+//! One request to a server that speaks the chat completions of OpenAI.
+
+use crate::limits::{ANSWER_TOKENS_MAX, RESPONSE_BYTES_MAX};
+use althing_neighbours::{
+    Site,
+    credentials::{Secret, secret_for},
+    http::{
+        self, Bounds, Method, Request, Response, Url,
+        header::{CONTENT_TYPE, HeaderName, HeaderValue},
+    },
+};
+use althing_protocol::{Error, Kind, Result};
+use serde_json::{Value, json};
+use std::{sync::Arc, time::Duration};
+
+/// The server that the node's owner has set.
+pub(crate) struct Endpoint {
+    pub(crate) url: Url,
+    /// Whether the server is on another machine.
+    pub(crate) leaves: bool,
+    pub(crate) model: String,
+    pub(crate) credential: Option<String>,
+    pub(crate) timeout: Duration,
+}
+
+/// The requests for one text.
+pub(super) struct Chat<'a> {
+    site: &'a Arc<Site>,
+    endpoint: &'a Endpoint,
+    /// The wish for JSON. None once the server has refused a request with wishes.
+    format: Option<Value>,
+}
+
+impl Endpoint {
+    /// Scheme, host and port. The rest of an address may be a secret.
+    pub(super) fn origin(&self) -> String {
+        self.url.origin().ascii_serialization()
+    }
+
+    pub(super) fn chat<'a>(&'a self, site: &'a Arc<Site>, schema: Option<&Value>) -> Chat<'a> {
+        // llama.cpp passes over the format `json_object`, so an answer without a schema gets the widest one.
+        let schema = schema.cloned().unwrap_or_else(|| json!({"type": "object"}));
+        let format =
+            json!({"type": "json_schema", "json_schema": {"name": "answer", "schema": schema}});
+        Chat { site, endpoint: self, format: Some(format) }
+    }
+}
+
+impl Chat<'_> {
+    /// The words of the model's next message.
+    pub(super) async fn reply(&mut self, messages: &[Value]) -> Result<String> {
+        let replied = async {
+            let mut response = self.post(messages).await?;
+            // Servers differ in the wishes that they take, and in the status with which they refuse a wish.
+            if matches!(response.status.as_u16(), 400 | 422 | 500) && self.format.take().is_some() {
+                response = self.post(messages).await?;
+            }
+            content(&response)
+        };
+        let replied = replied.await;
+        replied.map_err(|error| {
+            let message = format!("endpoint {}: {}", self.endpoint.origin(), error.message);
+            Error { message, ..error }
+        })
+    }
+
+    async fn post(&self, messages: &[Value]) -> Result<Response> {
+        let Endpoint { url, model, credential, timeout, .. } = self.endpoint;
+        let mut body = json!({"model": model, "messages": messages});
+        if let Some(format) = &self.format {
+            body["response_format"] = format.clone();
+            body["temperature"] = 0.into();
+            body["max_tokens"] = ANSWER_TOKENS_MAX.into();
+        }
+        let mut request = Request::new(Method::POST, url.clone());
+        request.body = body.to_string().into_bytes();
+        request.headers.insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        if let Some(name) = credential {
+            let secret = secret_for(self.site, name, &self.endpoint.origin()).await;
+            let (name, value) = header(&secret.map_err(blame_setup)?)?;
+            request.headers.insert(name, value);
+        }
+        let bounds = Bounds { bytes_max: RESPONSE_BYTES_MAX, time_max: *timeout };
+        http::send(request, bounds).await
+    }
+}
+
+/// `denied` or `not-found` would tell the caller that the caller lacks something.
+fn blame_setup(error: Error) -> Error {
+    if error.kind == Kind::Unavailable { error } else { Error::conflict(error.message) }
+}
+
+fn header(secret: &Secret) -> Result<(HeaderName, HeaderValue)> {
+    let (name, value) = secret.header();
+    let (Ok(name), Ok(mut value)) = (HeaderName::try_from(name), HeaderValue::try_from(value))
+    else {
+        return Err(Error::conflict("ai.credential cannot stand in a header; store it again"));
+    };
+    value.set_sensitive(true);
+    Ok((name, value))
+}
+
+/// No error repeats the server's words. Some servers quote the key in them.
+fn content(response: &Response) -> Result<String> {
+    let status = response.status;
+    let answers = |remedy: &str| format!("answers {status}; {remedy}");
+    match status.as_u16() {
+        200..300 => {}
+        401..=403 => return Err(Error::conflict(answers("check ai.credential"))),
+        400 | 413 | 422 => {
+            let remedy = "send a shorter text, or check ai.model and the server's log";
+            return Err(Error::invalid(answers(remedy)));
+        }
+        429 => return Err(Error::exhausted(answers("try again later")).retry_after_ms(10_000)),
+        408 | 500.. => return Err(Error::unavailable(answers("look at the server's log"))),
+        _ => return Err(Error::conflict(answers("check ai.endpoint and ai.model"))),
+    }
+    let body = serde_json::from_slice::<Value>(&response.body).unwrap_or_default();
+    let message = body.pointer("/choices/0/message").ok_or_else(|| {
+        Error::conflict("answers with no chat completion; check that ai.endpoint ends like /v1")
+    })?;
+    // A model that refuses, or that spends all tokens on reasoning, has no content.
+    Ok(message["content"].as_str().unwrap_or_default().to_owned())
+}

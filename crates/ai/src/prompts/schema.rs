@@ -1,0 +1,69 @@
+//! The schema that a caller gives. The SDK's validator checks values; this file keeps its work bounded.
+
+use crate::limits::{SCHEMA_BYTES_MAX, SCHEMA_DEPTH_MAX, SCHEMA_PARTS_MAX};
+use althing_protocol::{Error, Result};
+use serde_json::Value;
+
+/// Refuses a schema that cannot be checked in full, before a text goes anywhere.
+pub(super) fn check(schema: &Value) -> Result<()> {
+    let refused = |reason: &str| Error::invalid(format!("schema: {reason}"));
+    if !schema.is_object() || schema.to_string().len() > SCHEMA_BYTES_MAX {
+        return Err(refused(&format!("wants a JSON object of at most {SCHEMA_BYTES_MAX} bytes")));
+    }
+    let mut parts_left = SCHEMA_PARTS_MAX;
+    if !is_small(schema, schema, SCHEMA_DEPTH_MAX, &mut parts_left) {
+        return Err(refused(&format!(
+            "refers to itself, or has more than {SCHEMA_PARTS_MAX} parts or {SCHEMA_DEPTH_MAX} levels; \
+             use a simpler schema"
+        )));
+    }
+    althing_sdk::schema::check_schema(schema).map_err(|reason| {
+        // The validator's remedy is for authors of contracts.
+        let fault = reason.rsplit_once("; ").map_or(&*reason, |(fault, _)| fault);
+        refused(&format!("cannot be checked ({fault}); leave that part out"))
+    })
+}
+
+/// A few references can stand for billions of parts, and a check visits each of them.
+fn is_small(root: &Value, part: &Value, depth: usize, parts_left: &mut usize) -> bool {
+    if depth == 0 || *parts_left == 0 {
+        return false;
+    }
+    *parts_left -= 1;
+    let mut below = |part| is_small(root, part, depth - 1, parts_left);
+    match part {
+        Value::Array(items) => items.iter().all(below),
+        Value::Object(fields) => {
+            let pointer = fields.get("$ref").and_then(|to| to.as_str()?.strip_prefix('#'));
+            fields.values().chain(pointer.and_then(|pointer| root.pointer(pointer))).all(&mut below)
+        }
+        _ => true,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use serde_json::{Map, json};
+
+    #[test]
+    fn a_schema_that_would_take_long_or_go_unchecked_is_refused() {
+        let twice = |n| json!({"allOf": vec![json!({"$ref": format!("#/$defs/{}", n + 1)}); 2]});
+        let mut doubling: Map<_, _> = (0..15).map(|n| (n.to_string(), twice(n))).collect();
+        doubling.insert("15".into(), json!({}));
+        for (schema, words) in [
+            (json!({"anyOf": [{"$ref": "#"}, {"$ref": "#"}]}), "refers to itself"),
+            (json!({"$ref": "#/$defs/0", "$defs": doubling}), "4096 parts"),
+            (json!({"$ref": "https://example.com/schema"}), "does not have"),
+            (json!({"if": {}}), "`if`"),
+            (json!({"title": "x".repeat(SCHEMA_BYTES_MAX)}), "at most"),
+            (json!("object"), "JSON object"),
+        ] {
+            let message = check(&schema).unwrap_err().message;
+            assert!(message.contains(words), "{message}");
+        }
+        check(&json!({"items": {"$ref": "#/$defs/a"}, "$defs": {"a": {"type": "string"}}}))
+            .unwrap();
+    }
+}

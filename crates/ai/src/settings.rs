@@ -1,0 +1,129 @@
+//! The section `[ai]` of a node's configuration.
+
+use crate::prompts::Endpoint;
+use althing_neighbours::http;
+use althing_protocol::{Error, Result};
+use serde::{Deserialize, Serialize};
+use std::time::Duration;
+
+/// Any other host counts as another machine.
+const OWN_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
+/// A prompt takes up to three requests, and a member waits at most an hour for another member.
+const TIMEOUT_SECONDS_MAX: u32 = 900;
+
+/// `[ai]`: the models of this node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Settings {
+    /// Whether this node runs the installed models. If not, it asks another member.
+    pub run_models: bool,
+    /// The base address of an OpenAI-compatible server; empty for none.
+    pub endpoint: String,
+    /// The name of the language model at that server.
+    pub model: String,
+    /// The name of the credential for that server; empty for none.
+    pub credential: String,
+    /// The owner's consent to an endpoint on another machine.
+    pub texts_may_leave: bool,
+    /// The time for one request.
+    pub timeout_seconds: u32,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            run_models: true,
+            endpoint: String::new(),
+            model: String::new(),
+            credential: String::new(),
+            texts_may_leave: false,
+            timeout_seconds: 120,
+        }
+    }
+}
+
+impl Settings {
+    /// Checks what types alone do not say.
+    ///
+    /// # Errors
+    /// `invalid`, with the key and the remedy.
+    pub fn check(&self) -> Result<()> {
+        self.to_endpoint().map(drop)
+    }
+
+    pub(crate) fn to_endpoint(&self) -> Result<Option<Endpoint>> {
+        let refused = |message: String| Err(Error::invalid(message));
+        if !(1..=TIMEOUT_SECONDS_MAX).contains(&self.timeout_seconds) {
+            return refused(format!("ai.timeout_seconds: use 1 to {TIMEOUT_SECONDS_MAX}"));
+        }
+        if self.endpoint.is_empty() {
+            return Ok(None);
+        }
+        let Some(mut url) = http::address(&self.endpoint) else {
+            return refused(
+                "ai.endpoint: is no address; write it like http://127.0.0.1:11434/v1".into(),
+            );
+        };
+        if !url.username().is_empty() || url.password().is_some() {
+            return refused("ai.endpoint: has a user or a password; use ai.credential".into());
+        }
+        let host = url.host_str().unwrap_or_default().to_owned();
+        let leaves = !OWN_HOSTS.contains(&host.as_str());
+        if leaves && !self.texts_may_leave {
+            return refused(format!(
+                "ai.endpoint: texts with prompts, such as receipts and mails, would leave this machine for {host}; \
+                 to allow that, set ai.texts_may_leave = true"
+            ));
+        }
+        if self.model.trim().is_empty() {
+            return refused("ai.model: is empty; name a model that ai.endpoint serves".into());
+        }
+        url.set_path(&format!("{}/chat/completions", base(url.path())));
+        Ok(Some(Endpoint {
+            url,
+            leaves,
+            model: self.model.clone(),
+            credential: Some(self.credential.clone()).filter(|name| !name.is_empty()),
+            timeout: Duration::from_secs(self.timeout_seconds.into()),
+        }))
+    }
+}
+
+/// Manuals of servers give the address with the method, without it, or without any path.
+fn base(path: &str) -> &str {
+    let path = path.trim_end_matches('/');
+    if path.is_empty() { "/v1" } else { path.strip_suffix("/chat/completions").unwrap_or(path) }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    fn with(endpoint: &str) -> Settings {
+        Settings { endpoint: endpoint.into(), model: "m".into(), ..Settings::default() }
+    }
+
+    #[test]
+    fn an_address_may_be_written_in_several_ways() {
+        for path in ["", "/", "/v1", "/v1/", "/v1/chat/completions"] {
+            let endpoint = with(&format!("http://LocalHost:8080{path}")).to_endpoint().unwrap();
+            assert_eq!(endpoint.unwrap().url.as_str(), "http://localhost:8080/v1/chat/completions");
+        }
+    }
+
+    #[test]
+    fn each_refusal_names_its_key() {
+        for (settings, key) in [
+            (with("localhost:8080"), "is no address"),
+            (with("http://me:secret@localhost"), "ai.credential"),
+            (with("https://localhost.example.com"), "ai.texts_may_leave"),
+            (with("http://192.168.1.9:11434"), "ai.texts_may_leave"),
+            (Settings { model: " ".into(), ..with("http://[::1]") }, "ai.model"),
+            (Settings { timeout_seconds: 0, ..with("") }, "ai.timeout_seconds"),
+        ] {
+            let message = settings.check().unwrap_err().message;
+            assert!(message.contains(key) && !message.contains("secret"), "{message}");
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! Finds a member that runs a model, for a node that does not.
+//!
+//! The empty question asks a desk for its offer, and a member that does not do the work answers `null`. So a text or a
+//! file goes only to a member that has said that it can use it. Offers and answers are JSON.
+
+use althing_protocol::{Error, Result};
+use althing_realm::Realm;
+use bytes::Bytes;
+use futures::{StreamExt, stream::FuturesUnordered};
+use serde::{Serialize, de::DeserializeOwned};
+use std::time::Duration;
+
+/// The time that a member has for its offer.
+const OFFER_WAIT: Duration = Duration::from_secs(5);
+/// Binaries that run only lower numbers have no desks.
+const DESKS_SINCE: u32 = 2;
+
+/// The way to the members that do one kind of work.
+pub struct Others {
+    /// The topic of their desks.
+    pub topic: &'static str,
+    /// The message if no member does the work: the lack, and the remedy.
+    pub lack: &'static str,
+}
+
+impl Others {
+    /// Asks all other members at once. Gives the first member whose offer `is_preferred`, else the first member
+    /// with any offer.
+    ///
+    /// # Errors
+    /// `conflict` when no member does the work; `unavailable` when a member that might do it is silent.
+    pub async fn find<T: DeserializeOwned>(
+        &self,
+        realm: &Realm,
+        is_preferred: impl Fn(&T) -> bool,
+    ) -> Result<(u64, T)> {
+        let members = realm.members()?.into_iter().map(|member| member.id);
+        let others: Vec<u64> = members.filter(|id| *id != realm.me()).collect();
+        if realm.observes() {
+            return Err(Error::conflict(format!("{}; an observer asks no member", self.lack)));
+        }
+        if !others.is_empty() && realm.grants()?.0.semantics() < DESKS_SINCE {
+            return Err(Error::conflict(format!(
+                "{}; nodes ask each other only after `althing semantics {DESKS_SINCE}`",
+                self.lack
+            )));
+        }
+        let ask = |id| async move {
+            (id, self.ask::<Option<T>>(realm, id, Bytes::new(), OFFER_WAIT).await)
+        };
+        let mut answers: FuturesUnordered<_> = others.into_iter().map(ask).collect();
+        let (mut first, mut silent) = (None, None);
+        while let Some((id, answer)) = answers.next().await {
+            match answer {
+                Ok(Some(offer)) if is_preferred(&offer) => return Ok((id, offer)),
+                Ok(offer) => first = first.or(offer.map(|offer| (id, offer))),
+                Err(_) => silent = Some(id),
+            }
+        }
+        first.ok_or_else(|| match silent {
+            Some(id) => Error::unavailable(format!(
+                "member {id} does not answer, and apart from that member {}",
+                self.lack
+            )),
+            None => Error::conflict(self.lack),
+        })
+    }
+
+    /// The answer of `member`.
+    ///
+    /// # Errors
+    /// The errors of that member's desk; `unavailable` when no answer comes `within` the time.
+    pub async fn ask<T: DeserializeOwned>(
+        &self,
+        realm: &Realm,
+        member: u64,
+        question: Bytes,
+        within: Duration,
+    ) -> Result<T> {
+        decode(&realm.ask_member(member, self.topic, question, within).await?)
+    }
+}
+
+/// A question, an offer or an answer as bytes.
+///
+/// # Errors
+/// `internal` for a value that JSON cannot hold.
+pub fn encode(value: &impl Serialize) -> Result<Bytes> {
+    let bytes = serde_json::to_vec(value);
+    bytes
+        .map(Bytes::from)
+        .map_err(|error| Error::internal(format!("message for a member: {error}")))
+}
+
+/// The value that another member has encoded.
+///
+/// # Errors
+/// `conflict` when the bytes have another shape.
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
+    serde_json::from_slice(bytes).map_err(|error| {
+        Error::conflict(format!(
+            "message of a member: cannot be read ({error}); run the same version on all nodes"
+        ))
+    })
+}

@@ -1,0 +1,125 @@
+//! The OCR of one node. If the node runs no models, another member reads its files.
+//!
+//! A question between members is a [`Question`] as JSON, a zero, and the file.
+
+use crate::{
+    OcrOutput, OcrPages,
+    elsewhere::{Others, decode, encode},
+    limits::{FILE_BYTES_MAX, PAGE_WAIT_MAX, SENT_BYTES_MAX},
+    model::OCR,
+    queue::Place,
+    reader::{Reader, interrupted},
+    worker::File,
+};
+use althing_capsules::{Capsules, WHOLE, collect};
+use althing_operations::{Context, Need};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::{Desk, Freshness};
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use serde::{Deserialize, Serialize};
+use std::sync::Arc;
+use tokio::task::spawn_blocking;
+
+const READERS: Others = Others {
+    topic: "ocr",
+    lack: "no node runs the OCR model; set ai.run_models = true in the host.toml of one node",
+};
+
+/// Reads pictures and PDFs.
+pub struct Ocr {
+    pub(crate) reader: Arc<Reader>,
+    runs_models: bool,
+}
+
+/// The part of a call that is not the file.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Question {
+    /// Errors begin with this name.
+    pub(crate) name: String,
+    pub(crate) pages: OcrPages,
+    pub(crate) read: Freshness,
+}
+
+pub(crate) fn need() -> Need {
+    Need::new("node", "ocr")
+}
+
+impl Ocr {
+    /// A node calls this once, so that it has one queue and one worker.
+    pub fn start(capsules: &Arc<Capsules>, runs_models: bool) -> Arc<Self> {
+        let ocr = Arc::new(Self { reader: Arc::new(Reader::new(capsules.clone())), runs_models });
+        capsules.realm().open_desk(READERS.topic, Arc::<Self>::downgrade(&ocr));
+        ocr
+    }
+
+    /// The text on the first page of the capsule at `path`.
+    ///
+    /// # Errors
+    /// The errors of `query:ai.ocr.v1`.
+    pub async fn first_page(&self, context: &Context, path: &str) -> Result<String> {
+        context.allow(&need()).await?;
+        let (place, bytes) = self.load(context, path).await?;
+        let pages = OcrPages { first: None, last: Some(1) };
+        let question = Question { name: path.to_owned(), pages, read: context.read };
+        Ok(self.read(&question, place, bytes.into()).await?.text)
+    }
+
+    pub(crate) async fn load(&self, context: &Context, path: &str) -> Result<(Place, Vec<u8>)> {
+        let Reader { capsules, queue, .. } = &*self.reader;
+        let found = capsules.open(context, path, false).await?;
+        let place = queue.enter(path, found.size().unwrap_or(FILE_BYTES_MAX as u64))?;
+        let body = capsules.read(context, &found, WHOLE).await?;
+        Ok((place, collect(path, body, FILE_BYTES_MAX).await?))
+    }
+
+    pub(crate) async fn read(
+        &self,
+        question: &Question,
+        place: Place,
+        bytes: Bytes,
+    ) -> Result<OcrOutput> {
+        if self.runs_models {
+            return self.read_here(question, place, bytes).await;
+        }
+        if bytes.len() > SENT_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "{}: has more than {} MiB, and this node runs no models; ask a node that runs them",
+                question.name,
+                SENT_BYTES_MAX >> 20
+            )));
+        }
+        let realm = self.reader.capsules.realm();
+        let (member, _) = READERS.find::<String>(realm, |_| true).await?;
+        let message = [&encode(question)?[..], &[0], &bytes].concat();
+        READERS.ask(realm, member, message.into(), PAGE_WAIT_MAX).await
+    }
+
+    async fn read_here(
+        &self,
+        question: &Question,
+        place: Place,
+        bytes: Bytes,
+    ) -> Result<OcrOutput> {
+        let with_model = OCR.is_installed(&self.reader.capsules, question.read).await?;
+        let file = spawn_blocking(|| File { hash: Hash::of(&bytes), bytes, _place: place });
+        let file = file.await.map_err(interrupted)?;
+        self.reader.read(&question.name, file, question.pages, with_model).await
+    }
+}
+
+impl Desk for Ocr {
+    fn answer(self: Arc<Self>, message: Bytes) -> BoxFuture<'static, Result<Bytes>> {
+        Box::pin(async move {
+            let end = message.iter().position(|byte| *byte == 0);
+            let Some(end) = end else { return encode(&self.runs_models.then_some(OCR.title)) };
+            if !self.runs_models {
+                return Err(Error::unavailable("the member runs no models any more; try again"));
+            }
+            let (question, bytes): (Question, _) =
+                (decode(&message[..end])?, message.slice(end + 1..));
+            let place = self.reader.queue.enter(&question.name, bytes.len() as u64)?;
+            encode(&self.read_here(&question, place, bytes).await?)
+        })
+    }
+}

@@ -1,0 +1,107 @@
+//! Facts about all entries, in the memory of this node.
+//!
+//! A caller's grants end at its folder, so no caller could write an index for the whole realm. The first question
+//! scans the tree, and later questions read the log since then. A node that nobody asks pays nothing.
+
+use crate::owner;
+use althing_capsules::Capsules;
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{Freshness, LogEntry, View, changed_keys, kv};
+use std::{collections::BTreeSet, mem, ops::ControlFlow, sync::Arc};
+use tokio::sync::{Mutex, OwnedMappedMutexGuard, OwnedMutexGuard};
+
+/// Entries of the log that are read at once, and their bytes.
+const ENTRIES_MAX: u64 = 1_024;
+const ENTRIES_BYTES_MAX: usize = 4 << 20;
+
+/// One kind of facts.
+pub(crate) trait Facts: Default + Send + 'static {
+    /// Replaces the facts about `path` by the facts in `view`, where the entry may be gone. Blocks.
+    fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()>;
+}
+
+#[derive(Default)]
+pub(crate) struct Mirror<T>(Arc<Mutex<State<T>>>);
+
+#[derive(Default)]
+pub(crate) struct State<T> {
+    facts: T,
+    /// The last entry of the log that the facts include. 0 before the first scan.
+    position: u64,
+    /// The entries that the last scan met. If the log has grown by more, another scan is cheaper.
+    scanned: u64,
+}
+
+impl<T: Facts> Mirror<T> {
+    /// The facts of a state that is as fresh as `read`. Other questions wait while the guard lives.
+    pub(crate) async fn facts(
+        &self,
+        capsules: &Arc<Capsules>,
+        read: Freshness,
+    ) -> Result<OwnedMappedMutexGuard<State<T>, T>> {
+        let goal = capsules.realm().view(read).await?.applied().index;
+        let (mut state, capsules) = (Arc::clone(&self.0).lock_owned().await, Arc::clone(capsules));
+        // A task, because a client that hangs up must not throw a scan away.
+        let advanced = tokio::spawn(async move {
+            while state.position < goal {
+                *state = mem::take(&mut *state).advance(&capsules, goal).await?;
+            }
+            Ok(OwnedMutexGuard::map(state, |state| &mut state.facts))
+        });
+        advanced.await.map_err(|error| Error::internal(format!("index of entries: {error}")))?
+    }
+}
+
+impl<T: Facts> State<T> {
+    async fn advance(self, capsules: &Arc<Capsules>, goal: u64) -> Result<Self> {
+        let log_is_shorter = goal - self.position <= ENTRIES_MAX.max(self.scanned);
+        if self.position > 0 && log_is_shorter {
+            let followed = async {
+                let entries = capsules
+                    .realm()
+                    .entries(self.position + 1, ENTRIES_MAX, ENTRIES_BYTES_MAX)
+                    .await?;
+                capsules
+                    .look(Freshness::Local, move |capsules, view| {
+                        self.follow(capsules, view, &entries)
+                    })
+                    .await
+            };
+            match followed.await {
+                // The log was cut.
+                Err(error) if error.kind == Kind::NotFound => {}
+                followed => return followed,
+            }
+        }
+        capsules.look(Freshness::Local, Self::scan).await
+    }
+
+    fn follow(mut self, capsules: &Capsules, view: &View, entries: &[LogEntry]) -> Result<Self> {
+        let mut paths = BTreeSet::new();
+        for entry in entries {
+            paths.extend(
+                changed_keys(entry)?
+                    .iter()
+                    .filter_map(|change| owner(&change.key))
+                    .map(str::to_owned),
+            );
+        }
+        for path in paths {
+            self.facts.note(capsules, view, &path)?;
+        }
+        self.position = entries.last().map_or(0, |entry| entry.index);
+        Ok(self)
+    }
+
+    fn scan(capsules: &Capsules, view: &View) -> Result<Self> {
+        let mut state = Self { position: view.applied().index, ..Self::default() };
+        kv::each(view, "/", None, |key, _| {
+            if let Some(path) = owner(&key).filter(|path| path.len() == key.len()) {
+                state.facts.note(capsules, view, path)?;
+                state.scanned += 1;
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(state)
+    }
+}

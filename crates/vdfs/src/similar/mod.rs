@@ -1,0 +1,166 @@
+//! The embeddings of entries: keeping them, and finding the nearest ones. This crate computes no embedding.
+//!
+//! An embedding is a field of its entry's head. So it is sealed, it moves and goes with the entry, and the grants of
+//! the entry cover it.
+
+mod nearest;
+mod vector;
+
+pub(crate) use nearest::Vectors;
+pub use nearest::{Similar, SimilarEntry};
+pub use vector::{DIMENSIONS, Vector};
+
+use crate::{
+    Entry, Tree,
+    entry::{Head, Loaded},
+    limits::EMBEDDINGS_AT_ONCE_MAX,
+    tree::need,
+    walk::{Walk, folder},
+};
+use althing_capsules::Change;
+use althing_operations::{Context, Need};
+use althing_protocol::{Error, Result};
+use althing_realm::Freshness;
+use serde::{Deserialize, Serialize};
+use std::cell::Cell;
+
+/// The embedding of an entry, as its head has it.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Embedding {
+    vector: Vector,
+    /// The `hash` of the entry at the time. Once a read gives other bytes, the vector tells of a text that the reader
+    /// may not know, for example because a new policy redacts it. Such a vector does not count.
+    content: String,
+    /// See [`NewEmbedding::source`].
+    source: Option<String>,
+}
+
+/// An embedding that an entry is to get.
+#[derive(Clone)]
+pub struct NewEmbedding {
+    /// The UUID or the path of the entry.
+    pub entry: String,
+    /// The embedding.
+    pub vector: Vector,
+    /// If the entry has another `hash` by now, or is gone, the entry is left out. Without a hash, the entry must exist.
+    pub if_hash: Option<String>,
+    /// Names the name and metadata that went into the vector. None if a caller has chosen the text.
+    pub source: Option<String>,
+}
+
+/// A page of the entries whose embeddings are missing or outdated.
+pub struct Unembedded {
+    /// The entries.
+    pub entries: Vec<Entry>,
+    /// The entries that the page passed over, because their embeddings are up to date.
+    pub current: u64,
+    /// If there is another page, its `after`.
+    pub next: Option<String>,
+}
+
+/// The grant for a look through the folder at `path`.
+pub fn folder_need(path: &str) -> Need {
+    need("list", &folder(path))
+}
+
+/// Checks that one transaction can give `count` entries their embeddings.
+///
+/// # Errors
+/// `invalid`, with the limit.
+pub fn check_count(count: usize) -> Result<()> {
+    if (1..=EMBEDDINGS_AT_ONCE_MAX).contains(&count) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!("entries: give 1 to {EMBEDDINGS_AT_ONCE_MAX}, not {count}")))
+}
+
+impl Loaded {
+    /// The embedding, if it was made of the content that a read gives now.
+    fn embedding(&self) -> Option<&Embedding> {
+        self.head.embedding.as_ref().filter(|embedding| embedding.content == self.hash())
+    }
+}
+
+impl Tree {
+    /// Up to `limit` entries below the folder `path` that need a new embedding. `source_of` gives the source that an
+    /// embedding of the entry would have today, or none for an entry that is to be left out.
+    ///
+    /// # Errors
+    /// `conflict` for a folder in a mount.
+    pub async fn unembedded(
+        &self,
+        context: &Context,
+        path: &str,
+        after: Option<String>,
+        limit: usize,
+        source_of: impl Fn(&Entry) -> Option<String> + Send + 'static,
+    ) -> Result<Unembedded> {
+        let walk = Walk { folder: folder(path), is_recursive: true, after, limit: Some(limit) };
+        let context = context.clone();
+        let page = self.capsules.look(context.read, move |capsules, view| {
+            let current = Cell::new(0);
+            let page = walk.page(capsules, view, &context, |entry, embedding| {
+                let Some(source) = source_of(entry) else { return false };
+                let is_current = embedding.is_some_and(|embedding| {
+                    embedding.content == entry.hash
+                        && embedding.source.as_ref().is_none_or(|old| *old == source)
+                });
+                current.update(|count| count + u64::from(is_current));
+                !is_current
+            })?;
+            Ok(Unembedded { entries: page.entries, current: current.into_inner(), next: page.next })
+        });
+        page.await
+    }
+
+    /// Checks that the caller may give `entry` an embedding.
+    ///
+    /// # Errors
+    /// `denied`; `not-found` for an unknown UUID.
+    pub async fn check_may_embed(&self, context: &Context, entry: &str) -> Result<()> {
+        self.place(context, entry, &["put"]).await.map(drop)
+    }
+
+    /// Gives the entries their embeddings, in one transaction. Gives the number of entries that changed.
+    ///
+    /// # Errors
+    /// `denied`, `not-found`; `invalid` for more entries than [`check_count`] lets pass.
+    pub async fn embed(&self, context: &Context, embeddings: Vec<NewEmbedding>) -> Result<u64> {
+        let mut placed = Vec::new();
+        for new in embeddings {
+            placed.push((self.place(context, &new.entry, &["put"]).await?, new));
+        }
+        let prepare = || async {
+            let placed = placed.clone();
+            let heads = self.capsules.look(Freshness::Linearizable, move |capsules, view| {
+                let mut heads = Vec::new();
+                for (place, new) in placed {
+                    match place.load(capsules, view)? {
+                        Some(entry) => heads.extend(with_embedding(entry, new)),
+                        None if new.if_hash.is_some() => {}
+                        None => return Err(place.missing()),
+                    }
+                }
+                Ok(heads)
+            });
+            let heads = heads.await?;
+            let (mut change, count) = (Change::default(), heads.len() as u64);
+            for (guard, path, head) in heads {
+                change = change.and(guard).and(head.write(&self.capsules, &path).await?);
+            }
+            Ok(((count > 0).then_some(change), count))
+        };
+        Ok(self.change_if_any(context, prepare).await?.1)
+    }
+}
+
+/// The guard, path and new head of `entry`. None if the embedding is of older content, or is no news.
+fn with_embedding(entry: Loaded, new: NewEmbedding) -> Option<(Change, String, Head)> {
+    let NewEmbedding { vector, if_hash, source, .. } = new;
+    let embedding = Embedding { vector, content: entry.hash(), source };
+    let is_late = if_hash.is_some_and(|hash| hash != embedding.content);
+    if is_late || entry.embedding() == Some(&embedding) {
+        return None;
+    }
+    Some((entry.guard(), entry.path, Head { embedding: Some(embedding), ..entry.head }))
+}

@@ -1,0 +1,153 @@
+//! The search: an exact scan over the vectors of a folder, in memory.
+
+use super::Vector;
+use crate::{
+    Entry, Tree,
+    entry::{Head, Loaded, encode},
+    limits::{PAGE_BYTES_MAX, PAGE_LOOKS_MAX, SIMILAR_ENTRIES_MAX},
+    mirror::Facts,
+    tree::need,
+    walk::folder,
+};
+use althing_capsules::Capsules;
+use althing_operations::Context;
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, View, kv};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BinaryHeap},
+    ops::Bound,
+};
+
+/// Scores have four decimals, because the rounding of vectors blurs the rest.
+const SCORE_STEPS: f32 = 10_000.0;
+
+/// The vector of each entry that has one. The vectors lie side by side, because a scan waits mostly for memory.
+#[derive(Default)]
+pub(crate) struct Vectors {
+    rows: Vec<Vector>,
+    by_path: BTreeMap<Box<str>, usize>,
+    /// Rows whose entries are gone.
+    free: Vec<usize>,
+}
+
+impl Facts for Vectors {
+    fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()> {
+        let content = kv::get(view, path)?;
+        let head = content.map(|content| Head::read(capsules, view, path, content.create));
+        let embedding = head.transpose()?.and_then(|(head, _)| head.embedding);
+        self.free.extend(self.by_path.remove(path));
+        if let Some(embedding) = embedding {
+            self.insert(path, embedding.vector);
+        }
+        Ok(())
+    }
+}
+
+impl Vectors {
+    fn insert(&mut self, path: &str, vector: Vector) {
+        let row = self.free.pop().unwrap_or(self.rows.len());
+        match self.rows.get_mut(row) {
+            Some(old) => *old = vector,
+            None => self.rows.push(vector),
+        }
+        self.by_path.insert(path.into(), row);
+    }
+
+    /// The paths below `folder`, the nearest first. Equal scores come in the order of their paths.
+    fn ranked(&self, folder: &str, score: impl Fn(&Vector) -> i32) -> impl Iterator<Item = &str> {
+        // A folder ends with a slash, and 0 is the next character. With both bounds, the scan reads no path.
+        let end = format!("{}0", folder.strip_suffix('/').unwrap_or(folder));
+        let rows = self.by_path.range::<str, _>((Bound::Included(folder), Bound::Excluded(&*end)));
+        let scored = rows
+            .zip(0_u32..)
+            .map(|((path, row), at)| (score(&self.rows[*row]), Reverse(at), &**path));
+        // A heap, because only the grants tell how many rows the caller needs.
+        let mut heap: BinaryHeap<_> = scored.collect();
+        std::iter::from_fn(move || heap.pop().map(|(_, _, path)| path))
+    }
+}
+
+/// The entries that are nearest in meaning.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct Similar {
+    /// The entries that the caller may read, the nearest first.
+    pub results: Vec<SimilarEntry>,
+    /// Entries that would be among the results, but whose content changed after they got their embeddings.
+    pub outdated: u64,
+}
+
+/// An entry that a search has found.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SimilarEntry {
+    /// The cosine similarity, from -1 to 1. Unrelated texts are near 0.
+    pub score: f64,
+    /// The entry.
+    pub entry: Entry,
+}
+
+impl Tree {
+    /// The path and the vector of `entry`, which is a UUID or a path.
+    ///
+    /// # Errors
+    /// `denied`, `not-found`; `conflict` if the entry has no embedding of its present content.
+    pub async fn vector_of(&self, context: &Context, entry: &str) -> Result<(String, Vector)> {
+        let place = self.place(context, entry, &[]).await?;
+        let found = self.look(&place, context.read, |_, _, entry| match entry.embedding() {
+            Some(embedding) => Ok((entry.path.clone(), embedding.vector.clone())),
+            None => Err(Error::conflict(format!(
+                "entry {}: has no embedding of its present content; run `althing ai index` on its folder",
+                entry.path
+            ))),
+        });
+        found.await
+    }
+
+    /// Up to `limit` entries below the folder `path` that are nearest to `wanted`, without the entry at `except`.
+    ///
+    /// # Errors
+    /// `invalid` for the limit; `unavailable` when the state cannot be as fresh as the caller wants.
+    pub async fn nearest(
+        &self,
+        context: &Context,
+        path: &str,
+        wanted: Vector,
+        except: Option<String>,
+        limit: usize,
+    ) -> Result<Similar> {
+        if !(1..=SIMILAR_ENTRIES_MAX).contains(&limit) {
+            return Err(Error::invalid(format!("limit {limit}: use 1 to {SIMILAR_ENTRIES_MAX}")));
+        }
+        let vectors = self.vectors.facts(&self.capsules, context.read).await?;
+        let (folder, context) = (folder(path), context.clone());
+        let found = self.capsules.look(Freshness::Local, move |capsules, view| {
+            let may = |method, path: &str| {
+                context.authority.allow(&context.caller, &need(method, path)).is_ok()
+            };
+            let similarity = wanted.similarity();
+            let steps = |vector: &Vector| (similarity(vector) * SCORE_STEPS) as i32;
+            let ranked = vectors.ranked(&folder, steps);
+            let ranked = ranked.filter(|path| except.as_deref() != Some(*path));
+            let readable = ranked.filter(|path| may("get", path) && may("list", path));
+            let (mut similar, mut bytes) = (Similar::default(), 0);
+            for path in readable.take(PAGE_LOOKS_MAX) {
+                let Some(entry) = Loaded::at(capsules, view, path)? else { continue };
+                let Some(embedding) = entry.embedding() else {
+                    similar.outdated += 1;
+                    continue;
+                };
+                let score = f64::from(steps(&embedding.vector)) / f64::from(SCORE_STEPS);
+                let entry = entry.show(&context);
+                bytes += encode(&entry).len();
+                similar.results.push(SimilarEntry { score, entry });
+                if similar.results.len() == limit || bytes > PAGE_BYTES_MAX {
+                    break;
+                }
+            }
+            Ok(similar)
+        });
+        found.await
+    }
+}

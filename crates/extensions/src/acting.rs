@@ -1,6 +1,6 @@
 //! The realm as the operations of an extension see it: first the fence, then the grant table.
 
-use crate::{fence, record::Version};
+use crate::{fence, jobs::check_room, record::Version};
 use althing_capsules::attached;
 use althing_client::shell_word;
 use althing_operations::{Authority, Caller, Freshness};
@@ -60,6 +60,7 @@ impl Authority for Acting {
         Box::pin(async move {
             self.check(caller, &instructions)?;
             self.check_jobs(caller, &instructions).await?;
+            check_room(&self.realm, &self.version.manifest, &caller.key, &instructions).await?;
             let outcomes = self
                 .realm
                 .submit_as(&self.key, instructions)
@@ -87,7 +88,7 @@ impl Acting {
             }
         }
         // The node would forward the write, though the next leader may run its own instance by now.
-        if !self.realm.leads() {
+        if self.version.manifest.placement == crate::Placement::Leader && !self.realm.leads() {
             return Err(Error::unavailable("node: no longer leads; the next leader goes on"));
         }
         Ok(())

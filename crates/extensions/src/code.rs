@@ -3,6 +3,7 @@
 use crate::{
     Extensions, Limits, Manifest,
     gate::{self, Gate},
+    letter::Interests,
     record::{Record, Version},
 };
 use althing_capsules::collect;
@@ -47,11 +48,11 @@ impl Code {
         })?;
         let bytes = collect("component", body, IMAGE_BYTES_MAX).await?;
         let Manifest { name, limits, .. } = &version.manifest;
-        let realm = extensions.realm().id().to_string();
+        let (realm, member) = (extensions.realm().id().to_string(), extensions.realm().me());
         Ok(Arc::new(Self {
             compiled: extensions.compile(turn, &version.manifest, bytes).await?,
             version: Arc::new(version.clone()),
-            config: json!({"name": name, "realm": realm, "settings": record.settings(), "limits": limits}).to_string(),
+            config: json!({"name": name, "realm": realm, "member": member, "settings": record.settings(), "limits": limits}).to_string(),
             rate: RateLimit::per_minute(NonZeroU32::new(limits.calls_per_minute).unwrap_or(NonZeroU32::MIN)),
         }))
     }
@@ -69,7 +70,7 @@ impl Code {
 }
 
 impl Extensions {
-    /// A new leader starts all extensions at once. Only a few components may lie in its memory meanwhile.
+    /// A node starts all its extensions at once. Only a few components may lie in its memory meanwhile.
     pub(crate) async fn turn_to_compile(&self) -> Result<OwnedSemaphorePermit> {
         Arc::clone(&self.compiling)
             .acquire_owned()
@@ -96,9 +97,9 @@ impl Extensions {
             })
         });
         let compiled = compiled.await?;
-        if compiled.on_event.is_none() && !manifest.events.is_empty() {
+        if compiled.on_event.is_none() && !Interests::of(manifest).is_empty() {
             return Err(Error::invalid(
-                "component: does not export on-event; add it, or take events out of the manifest",
+                "component: does not export on-event; add it, or take events and topics out of the manifest",
             ));
         }
         Ok(compiled)

@@ -1,21 +1,22 @@
-//! Questions that only the leader can answer, from any node.
+//! Questions that only the node of an instance can answer, from any node.
 
 use crate::{
-    Extensions, Logs,
+    Extension, Extensions, Lag, Logs,
     code::Code,
     extensions::lock,
     instance::Instance,
+    placement::Duty,
     record::{Record, decode, encode},
     seat::Seat,
 };
 use althing_plugins::Level;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Desk, Freshness};
 use bytes::Bytes;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, join_all};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
-    collections::HashMap,
+    collections::{BTreeSet, HashMap},
     sync::{Arc, Mutex},
     time::{Duration, Instant},
 };
@@ -24,10 +25,14 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// A small leader compiles a large component within this time.
+/// The topic of the desk.
+pub(crate) const TOPIC: &str = "extensions";
+/// A small node compiles a large component within this time.
 const ANSWER_WAIT: Duration = Duration::from_secs(600);
 /// An election, and the first look of the new leader, end within this time.
 const LEADER_WAIT: Duration = Duration::from_secs(5);
+/// A list does not wait longer for the lags of a member.
+const LAGS_WAIT: Duration = Duration::from_secs(1);
 /// An instance that has passed its trial waits this long for its record.
 const RECORD_WAIT: Duration = Duration::from_secs(60);
 
@@ -37,6 +42,13 @@ pub(crate) enum Question {
     Logs,
     /// Does the active version of this record start? The realm does not have the record yet.
     Trial(Box<Record>),
+}
+
+#[derive(Serialize, Deserialize)]
+enum Message<Q> {
+    /// The lags of all instances of a node, by name.
+    Lags,
+    About(String, Q),
 }
 
 /// The instances that have passed their trial, by [`Record::run`]. A timer ends when its sender is dropped.
@@ -50,25 +62,100 @@ impl Trials {
 }
 
 impl Extensions {
-    /// Asks the leader about the extension `name`, which exists.
+    /// Asks a node that runs the extension `name`.
     pub(crate) async fn ask<T: DeserializeOwned>(
         &self,
         name: &str,
         question: Question,
     ) -> Result<T> {
-        let (question, begun) = (Bytes::from(encode(&(name, question))), Instant::now());
+        let (shown, me) = (self.show(name).await?, self.realm().me());
+        let mut members = Vec::from_iter(shown.instances.iter().map(|instance| instance.member));
+        members.sort_by_key(|member| *member != me);
+        if shown
+            .active
+            .is_none_or(|active| active.placement == crate::Placement::Leader && !active.single)
+        {
+            members.clear();
+        }
+        let mut members = Vec::from_iter(members.into_iter().map(Some));
+        // If no instance answers, a new version has none to protect. The leader then lets it pass.
+        if members.is_empty() || matches!(question, Question::Trial(_)) {
+            members.push(None);
+        }
+        let last = members.pop().flatten();
+        for member in members {
+            match self.ask_at(member, name, &question).await {
+                Err(error) if error.kind == Kind::Unavailable => {}
+                answer => return answer,
+            }
+        }
+        self.ask_at(last, name, &question).await
+    }
+
+    /// Asks `member`, else the leader.
+    pub(crate) async fn ask_at<T: DeserializeOwned>(
+        &self,
+        member: Option<u64>,
+        name: &str,
+        question: &Question,
+    ) -> Result<T> {
+        let message = Bytes::from(encode(&Message::About(name.to_owned(), question)));
+        let (realm, begun) = (self.realm(), Instant::now());
         loop {
-            match self.realm().ask_leader(question.clone(), ANSWER_WAIT).await {
+            let answer = match member {
+                Some(member) => realm.ask_member(member, TOPIC, message.clone(), ANSWER_WAIT).await,
+                None => realm.ask_leader(TOPIC, message.clone(), ANSWER_WAIT).await,
+            };
+            match answer {
                 Err(Error { retry_after_ms: Some(ms), .. }) if begun.elapsed() < LEADER_WAIT => {
                     sleep(Duration::from_millis(ms)).await
                 }
-                answer => return decode("answer of the leader", &answer?),
+                answer => return decode("answer of a member", &answer?),
             }
         }
     }
 
+    /// Asks each member that runs one of the `extensions` once. If a member is silent, its lags stay unknown.
+    pub(crate) async fn add_lags(&self, extensions: &mut [Extension]) {
+        let instances = extensions.iter().flat_map(|extension| &extension.instances);
+        // A member that has written no progress may run a binary without this desk.
+        let started = instances.filter(|instance| instance.state != crate::State::Starting);
+        let members: BTreeSet<_> = started.map(|instance| instance.member).collect();
+        let ask = |member| async move {
+            let message = encode(&Message::<Question>::Lags).into();
+            let answer =
+                timeout(LAGS_WAIT, self.realm().ask_member(member, TOPIC, message, LAGS_WAIT));
+            let lags: HashMap<String, Lag> = decode("lags", &answer.await.ok()?.ok()?).ok()?;
+            Some((member, lags))
+        };
+        let all: HashMap<_, _> =
+            join_all(members.into_iter().map(ask)).await.into_iter().flatten().collect();
+        for Extension { name, instances, .. } in extensions {
+            for instance in instances {
+                instance.lag = all.get(&instance.member).and_then(|lags| lags.get(name)).copied();
+            }
+        }
+    }
+
+    fn lags(&self) -> HashMap<String, Lag> {
+        let applied = *self.realm().applied().borrow();
+        let lag =
+            |seat: &Arc<Seat>| Some((seat.name.clone(), lock(&seat.queue).upgrade()?.lag(applied)));
+        lock(&self.seats).values().filter_map(lag).collect()
+    }
+
+    /// A trial is a second instance, and needs a node that runs both versions.
     async fn try_out(self: &Arc<Self>, seat: Arc<Seat>, record: &Record) -> Result<()> {
         let Some(version) = record.running() else { return Ok(()) };
+        let (old, new) = (seat.record(), &version.manifest);
+        let has_moved = old.active.as_ref().is_some_and(|old| {
+            (&old.manifest.placement, old.manifest.single) != (&new.placement, new.single)
+        });
+        let is_elsewhere =
+            Duty::of(new) == Duty::Each && self.standing.borrow().duty(record).is_none();
+        if new.single || has_moved || is_elsewhere {
+            return Ok(());
+        }
         // The component and the grants were written a moment ago.
         self.realm().view(Freshness::Linearizable).await?;
         let started = Instance::start(self, &seat, Code::load(self, record, version).await?).await;
@@ -90,11 +177,13 @@ impl Extensions {
 impl Desk for Extensions {
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
         Box::pin(async move {
-            let (name, question): (String, Question) =
-                decode("question for the leader", &question)?;
+            let (name, question) = match decode::<Message<Question>>("question", &question)? {
+                Message::Lags => return Ok(encode(&self.lags()).into()),
+                Message::About(name, question) => (name, question),
+            };
             let unseated = || {
                 Error::unavailable(format!(
-                    "extension {name}: the leader has not taken it up; try again"
+                    "extension {name}: the node has not taken it up; try again"
                 ))
                 .retry_after_ms(50)
             };

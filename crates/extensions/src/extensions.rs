@@ -1,7 +1,14 @@
 //! The handle of the extensions on one node.
 
-use crate::{desk::Trials, seat::Seat, supervisor};
+use crate::{
+    desk::{TOPIC, Trials},
+    placement::Standing,
+    queue::Queues,
+    seat::Seat,
+    supervisor,
+};
 use althing_capsules::Capsules;
+use althing_neighbours::Site;
 use althing_operations::{Context, Registry};
 use althing_plugins::Engine;
 use althing_protocol::{Error, Result};
@@ -33,8 +40,9 @@ pub trait Node: Send + Sync {
     ) -> BoxFuture<'static, Result<Value>>;
 }
 
-/// The extensions of a realm, on one node. They run while the node leads.
+/// The extensions of a realm, on one node. The node runs those whose placement names it.
 pub struct Extensions {
+    pub(crate) site: Arc<Site>,
     pub(crate) capsules: Arc<Capsules>,
     /// Weak, because the node holds the extensions.
     node: OnceLock<Weak<dyn Node>>,
@@ -42,6 +50,8 @@ pub struct Extensions {
     pub(crate) engine: OnceCell<Arc<Engine>>,
     pub(crate) compiling: Arc<Semaphore>,
     pub(crate) seats: Mutex<HashMap<String, Arc<Seat>>>,
+    pub(crate) standing: watch::Sender<Standing>,
+    pub(crate) queues: Queues,
     pub(crate) trials: Trials,
     /// Ends the pause of each failing extension.
     pub(crate) mended: watch::Sender<()>,
@@ -51,14 +61,17 @@ pub struct Extensions {
 
 impl Extensions {
     /// `cache_dir` is for compiled components. It is made with the first extension.
-    pub fn new(capsules: &Arc<Capsules>, cache_dir: PathBuf) -> Arc<Self> {
+    pub fn new(site: &Arc<Site>, cache_dir: PathBuf) -> Arc<Self> {
         Arc::new(Self {
-            capsules: Arc::clone(capsules),
+            site: Arc::clone(site),
+            capsules: Arc::clone(&site.capsules),
             node: OnceLock::new(),
             cache_dir,
             engine: OnceCell::new(),
             compiling: Arc::new(Semaphore::new(COMPILING_MAX)),
             seats: Mutex::default(),
+            standing: watch::Sender::default(),
+            queues: Queues::default(),
             trials: Trials::default(),
             mended: watch::Sender::default(),
             tasks: TaskTracker::new(),
@@ -66,10 +79,10 @@ impl Extensions {
         })
     }
 
-    /// From now on, runs the extensions whenever `node` leads.
+    /// From now on, runs the extensions that are placed on `node`.
     pub fn start(self: &Arc<Self>, node: Weak<dyn Node>) {
         self.node.get_or_init(|| node);
-        self.realm().open_desk(Arc::<Self>::downgrade(self));
+        self.realm().open_desk(TOPIC, Arc::<Self>::downgrade(self));
         if !self.realm().observes() {
             self.tasks.spawn(supervisor::run(Arc::clone(self)));
         }

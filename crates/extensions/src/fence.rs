@@ -3,6 +3,7 @@
 //! The lists name the things that are allowed. So a method that is added to `sys` later stays closed.
 
 use althing_capsules::path::{RESERVED, SCRATCH};
+use althing_neighbours::http::place;
 use althing_protocol::{ACTOR, Error, Need, Result, SYS, capsules, decode, is_prefix, jobs, v1};
 use v1::op::Op;
 
@@ -20,6 +21,10 @@ pub(crate) fn check(need: &Need) -> Result<()> {
         (SYS, jobs::READ | jobs::CANCEL | jobs::RETRY) => true,
         (SYS, "seal") => need.path == SCRATCH.as_bytes(),
         (NODE, "ocr" | "operation_list") => true,
+        (NODE, "credential_use" | "credential_get" | "credential_store") => true,
+        (NODE, "mail_fetch" | "mail_parse" | "ai_labels" | "ai_embed" | "ai_prompt") => true,
+        (NODE, "events_publish" | "events_subscribe") => true,
+        (NODE, method) if method.starts_with(place::METHODS) => true,
         (SYS | NODE | "*", _) => false,
         _ => true,
     };

@@ -30,7 +30,7 @@ use wasmtime::{
 /// Characters of a guest's text in the journal.
 const SHOWN_CHARS_MAX: usize = 300;
 /// Fields of an input that tell a person the object of a call.
-const TARGETS: [&str; 6] = ["entry", "path", "key", "prefix", "actor", "program"];
+const TARGETS: [&str; 7] = ["entry", "path", "key", "prefix", "actor", "program", "topic"];
 
 /// The host's side of one instance. It lives on the guest's thread.
 pub(crate) struct Gate {
@@ -138,6 +138,12 @@ impl Gate {
     }
 
     fn admit(&self, realm: Option<&str>, payload: &str) -> Result<Value> {
+        // After a long sleep of the node, the guest may wake before the keeper of the lease ends it.
+        if self.code.version.manifest.single && !self.seat.has_lease() {
+            return Err(Error::unavailable(
+                "node: no longer has the lease; the next holder goes on",
+            ));
+        }
         self.code.take_call()?;
         let own = self.extensions.realm().id();
         if realm.is_some_and(|realm| !realm.eq_ignore_ascii_case(&own.to_string())) {

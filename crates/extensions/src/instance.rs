@@ -4,12 +4,19 @@ use crate::{
     Extensions,
     code::Code,
     gate::Gate,
+    letter::Letter,
     limits::{DRAIN_MAX, INIT_MAX},
     seat::Seat,
 };
 use althing_plugins::{Bounds, Ended, Guest, Level, State};
 use althing_protocol::{Error, Result};
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::{Duration, Instant},
+};
 use tokio::{sync::oneshot, time::timeout};
 use tokio_util::sync::{CancellationToken, DropGuard};
 use wasmtime::{
@@ -19,6 +26,9 @@ use wasmtime::{
 
 /// How often a guest that computes looks at its limits.
 const TICK: Duration = Duration::from_millis(20);
+/// The events of a batch share the limits of one call. So no event begins after this time, or after this part of a limit.
+const BATCH_MAX: Duration = Duration::from_millis(10);
+const BATCH_SHARE: u32 = 100;
 
 /// The `progress` of the world.
 #[derive(Clone, Copy, PartialEq, ComponentType, Lift)]
@@ -64,17 +74,38 @@ impl Instance {
         Ok(instance)
     }
 
+    /// Brings letters in order, and counts those that are done in `done`. Stops at the first other answer, or when the
+    /// time for a batch is over.
+    ///
     /// The inner error is the guest's answer. After the outer error, the instance is poisoned.
-    pub(crate) async fn on_event(
+    pub(crate) async fn on_events(
         &self,
-        topic: &str,
-        payload: &str,
+        letters: Vec<Arc<Letter>>,
+        done: Arc<AtomicUsize>,
     ) -> Result<Result<Handled, String>> {
-        let Some(export) = self.code.compiled.on_event else { return Ok(Ok(Handled::Done)) };
-        let (answer,) = self
-            .call("on-event", export, Duration::MAX, (topic.to_owned(), payload.to_owned()))
-            .await?;
-        Ok(answer)
+        let Some(export) = self.code.compiled.on_event else {
+            done.store(letters.len(), Ordering::Relaxed);
+            return Ok(Ok(Handled::Done));
+        };
+        let limits = self.code.limits();
+        let tightest = Duration::from_millis(limits.cpu_ms_max.min(limits.wall_ms_max).into());
+        let span = BATCH_MAX.min(tightest / BATCH_SHARE);
+        let run = move |store: &mut Store<State<Gate>>, instance: &component::Instance| {
+            let on_event = instance
+                .get_typed_func::<(&str, &str), (Result<Handled, String>,)>(&mut *store, export)?;
+            let begun = Instant::now();
+            for letter in &letters {
+                match on_event.call(&mut *store, (letter.topic(), &letter.payload))? {
+                    (Ok(Handled::Done),) => done.fetch_add(1, Ordering::Relaxed),
+                    (answer,) => return Ok(answer),
+                };
+                if begun.elapsed() >= span {
+                    break;
+                }
+            }
+            Ok(Ok(Handled::Done))
+        };
+        self.run("on-event", Duration::MAX, run).await
     }
 
     /// No code of the guest runs after its `cleanup`.
@@ -97,13 +128,23 @@ impl Instance {
         A: ComponentNamedList + Lower + Send + 'static,
         R: ComponentNamedList + Lift + Send + 'static,
     {
-        let limits = *self.code.limits();
         let run = move |store: &mut Store<State<Gate>>, instance: &component::Instance| {
             instance.get_typed_func::<A, R>(&mut *store, export)?.call(store, args)
         };
+        self.run(name, most, run).await
+    }
+
+    async fn run<R: Send + 'static>(
+        &self,
+        name: &str,
+        most: Duration,
+        run: impl FnOnce(&mut Store<State<Gate>>, &component::Instance) -> wasmtime::Result<R>
+        + Send
+        + 'static,
+    ) -> Result<R> {
         let ((done, answer), ticking) = (oneshot::channel(), self.tick());
         self.guest.send(run, move |result| drop((ticking, done.send(result))));
-        let wall = Duration::from_millis(limits.wall_ms_max.into());
+        let wall = Duration::from_millis(self.code.limits().wall_ms_max.into());
         let reason = match timeout(wall.min(most), answer).await {
             Ok(Ok(Ok(result))) => return Ok(result),
             Ok(Ok(Err(ended))) => ended.to_string(),

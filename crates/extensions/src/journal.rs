@@ -1,4 +1,4 @@
-//! The last calls and lines of an extension, in the memory of the leader.
+//! The last calls and lines of an extension, in the memory of the node that runs it.
 
 use crate::{extensions::lock, limits::JOURNAL_CALLS_MAX};
 use althing_plugins::Line;
@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::VecDeque, sync::Mutex};
 
-/// The last calls of an extension since its node began to lead.
+/// The last calls of an extension on one node, since that node started.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Audit {
     /// The calls, the oldest first.
@@ -53,7 +53,7 @@ impl Journal {
     }
 }
 
-/// The last lines of an extension since its node began to lead.
+/// The last lines of an extension on one node, since that node started.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Logs {
     /// The lines, the oldest first.

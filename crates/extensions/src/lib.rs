@@ -2,9 +2,11 @@
 //!
 //! ```text
 //!   any node     operations/ ─> record: versions and settings      signer: key and grants
-//!                     │ desk: trials, journals, logs
-//!   the leader   supervisor ─> seat ─> runner ─> instance ─> gate ─> the node's operations ─> acting
-//!                follows the log         │ mailbox           `call`, limits, journal          fence, grants
+//!                     │ desk: trials, journals, logs, lags
+//!   each member  supervisor ─> seat ─> tenure ─> runner ─> instance ─> gate ─> the node's operations ─> acting
+//!                  │                   placement,  │ mailbox           `call`, limits, journal          fence, grants
+//!                  │                   lease       │
+//!                  └─> reader ─> letter ─> queue ──┴─> operations/events: subscribers
 //!
 //!   manifest, permit    the wishes of a package, and the grants that they come to
 //! ```
@@ -18,24 +20,35 @@ mod extensions;
 mod fence;
 mod gate;
 mod instance;
+mod instances;
+mod jobs;
 mod journal;
+mod letter;
 mod mailbox;
 mod manifest;
 mod operations;
 mod permit;
+mod placement;
+mod queue;
+mod reader;
 mod record;
 mod runner;
 mod seat;
 mod shown;
 mod signer;
 mod supervisor;
+mod tenure;
+mod topic;
 
 pub use code::check_is_component;
 pub use extensions::{Extensions, Node};
+pub use instances::InstanceShown;
 pub use journal::{Audit, Called, LogLine, Logs};
-pub use manifest::{Limits, Manifest, Request};
-pub use operations::{ExtensionList, operations};
+pub use letter::Published;
+pub use manifest::{Limits, Manifest, Placement, Request};
+pub use operations::{EventLogged, EventPage, ExtensionList, SUBSCRIBE, operations};
 pub use permit::Permit;
+pub use queue::Lag;
 pub use record::FOLDER;
 pub use shown::{Extension, Granted, RequestShown, State, VersionShown};
 

@@ -1,161 +1,66 @@
-//! The next events of one extension, read from the log.
+//! The letters of a queue that one extension may hear.
 
-use crate::{acting::denial, record::Version, seat::Seat, signer::Signer};
-use althing_capsules::{Capsules, path::MODELS};
-use althing_protocol::{Error, Kind, Need, Result, SYS, is_prefix};
-use althing_realm::{Freshness, LogEntry, View, changed_keys};
-use serde_json::json;
-use std::{collections::VecDeque, sync::Arc};
+use crate::{
+    acting::denial,
+    letter::{Cause, Interests, Letter},
+    queue::Queue,
+    record::Version,
+    signer::{self, Signer},
+};
+use althing_capsules::Capsules;
+use althing_protocol::Result;
+use althing_realm::Freshness;
+use std::sync::Arc;
 
-/// Entries of the log that are read at once, and their bytes.
-pub(crate) const ENTRIES_MAX: u64 = 256;
-pub(crate) const ENTRIES_BYTES_MAX: usize = 1 << 20;
-
-/// An event as the guest gets it.
-#[derive(Clone)]
-pub(crate) struct Letter {
-    pub(crate) topic: &'static str,
-    pub(crate) payload: String,
-    /// The event for people.
-    pub(crate) subject: String,
-    /// From this cursor on, another leader would bring the letter again.
-    cursor: u64,
-}
-
-impl Letter {
-    pub(crate) fn is_resync(&self) -> bool {
-        self.topic == "resync"
-    }
-
-    pub(crate) fn resync(reason: &str, cursor: u64) -> Self {
-        Self {
-            topic: "resync",
-            payload: json!({"reason": reason}).to_string(),
-            subject: "resync".into(),
-            cursor,
-        }
-    }
-}
+/// Letters that go to the guest's thread at once.
+const BATCH_LETTERS_MAX: usize = 256;
 
 pub(crate) struct Mailbox {
-    letters: VecDeque<Letter>,
-    /// The last entry of the log that was read, or that holds no event.
-    read_to: u64,
-}
-
-/// Whether `key` belongs to an entry at one of `paths`, or below one.
-pub(crate) fn concerns(paths: &[String], key: &[u8]) -> bool {
-    paths.iter().any(|path| is_prefix(path.as_bytes(), key)) && althing_vdfs::owner(key).is_some()
-}
-
-/// With a new model, an extension can do work that it had to put off.
-pub(crate) fn is_model(key: &[u8]) -> bool {
-    is_prefix(MODELS.as_bytes(), key)
+    pub(crate) queue: Arc<Queue>,
+    /// Kept while the grants stay the same, because deriving the keys takes longer than an event.
+    signer: Option<Signer>,
 }
 
 impl Mailbox {
-    pub(crate) fn after(cursor: u64) -> Self {
-        Self { letters: VecDeque::new(), read_to: cursor }
+    pub(crate) fn new(queue: Arc<Queue>) -> Self {
+        Self { queue, signer: None }
     }
 
-    /// All events up to this entry of the log are done.
-    pub(crate) fn cursor(&self) -> u64 {
-        self.letters.front().map_or(self.read_to, |letter| letter.cursor)
-    }
-
-    /// Ends the letter that [`next`](Self::next) gave.
-    pub(crate) fn pop(&mut self) {
-        self.letters.pop_front();
-    }
-
-    /// The oldest letter that is not done. No letter is lost if the future is dropped.
+    /// The oldest letters that are not done. They stay in the queue.
+    ///
+    /// If the owner has granted none of the paths and topics, the letters wait for a grant.
     pub(crate) async fn next(
         &mut self,
         capsules: &Arc<Capsules>,
-        seat: &Seat,
-        version: &Arc<Version>,
-    ) -> Result<Option<Letter>> {
-        while self.letters.is_empty() {
-            seat.unread.send_if_modified(|unread| {
-                unread.take_if(|unread| *unread.end() <= self.read_to).is_some()
-            });
-            let Some((first, last)) =
-                seat.unread.borrow().clone().map(|unread| unread.into_inner())
-            else {
-                break;
-            };
-            if version.manifest.events.is_empty() {
-                self.read_to = last;
-                continue;
-            }
-            match self.read(capsules, version, first.max(self.read_to + 1), last).await {
-                Err(error) if error.kind == Kind::NotFound => {
-                    self.letters.push_back(Letter::resync("gap", self.read_to));
-                    self.read_to = last;
-                }
-                read => read?,
-            }
+        version: &Version,
+    ) -> Result<Vec<Arc<Letter>>> {
+        if self.queue.is_empty() {
+            return Ok(Vec::new());
         }
-        Ok(self.letters.front().cloned())
-    }
-
-    async fn read(
-        &mut self,
-        capsules: &Arc<Capsules>,
-        version: &Arc<Version>,
-        first: u64,
-        last: u64,
-    ) -> Result<()> {
-        let entries = capsules
-            .realm()
-            .entries(first, ENTRIES_MAX.min(last + 1 - first), ENTRIES_BYTES_MAX)
-            .await?;
-        // A snapshot has taken the place of these entries.
-        let read_to = entries.last().ok_or_else(|| Error::not_found("entries"))?.index;
-        let version = Arc::clone(version);
-        self.letters = capsules
-            .look(Freshness::Local, move |capsules, view| {
-                letters(capsules, view, &version, &entries)
-            })
-            .await?;
-        self.read_to = read_to;
-        Ok(())
-    }
-}
-
-/// If the owner has granted none of the watched paths, the events wait for a grant. Blocks.
-fn letters(
-    capsules: &Capsules,
-    view: &View,
-    version: &Version,
-    entries: &[LogEntry],
-) -> Result<VecDeque<Letter>> {
-    let (signer, paths) =
-        (Signer::of(capsules, view, &version.manifest.name)?, &version.manifest.events);
-    let to_list = |path: &[u8]| Need::new(SYS, "list").at(path);
-    if let Some(first) = paths.first()
-        && !paths.iter().any(|path| signer.may(&to_list(path.as_bytes())))
-    {
-        return Err(denial(version, &to_list(first.as_bytes())));
-    }
-    let mut letters = VecDeque::new();
-    for entry in entries {
-        let mut changes = changed_keys(entry)?;
-        if changes.iter().any(|change| is_model(&change.key) && change.value.is_some()) {
-            letters.push_back(Letter::resync("model", entry.index - 1));
-        }
-        changes.retain(|change| concerns(paths, &change.key) && !signer.is_own(&change.author));
-        let events = althing_vdfs::events(capsules, view, entry.index, &changes)?;
-        // The owner may have refused one path, or an exclusive grant may hide a part of one.
-        for event in events.into_iter().filter(|event| signer.may(&to_list(event.path.as_bytes())))
+        let (name, interests) = (&version.manifest.name, Interests::of(&version.manifest));
+        let signer = match self.signer.take().and_then(|kept| kept.renewed(capsules.realm())) {
+            Some(kept) => kept,
+            None => {
+                let name = name.clone();
+                let derive = move |capsules: &_, view: &_| Signer::of(capsules, view, &name);
+                capsules.look(Freshness::Local, derive).await?
+            }
+        };
+        let (signer, writer) = (&*self.signer.insert(signer), signer::writer(name));
+        let may = signer.asker();
+        if let Some(first) = interests.needs().next()
+            && !interests.needs().any(|need| may(&need))
         {
-            letters.push_back(Letter {
-                topic: "entry",
-                payload: json!(event).to_string(),
-                subject: event.path,
-                cursor: entry.index - 1,
-            });
+            return Err(denial(version, &first));
         }
+        // The owner may have refused one path, or an exclusive grant may hide a part of one.
+        let is_open = |letter: &Letter| match &letter.cause {
+            Cause::Entry { need, author } => !signer.is_own(author) && may(need),
+            Cause::Published { need, publisher } => *publisher != writer && may(need),
+            Cause::Resync(_) => true,
+        };
+        // The queue may still hold letters for an earlier version.
+        let is_heard = |letter: &Letter| interests.include(letter) && is_open(letter);
+        Ok(self.queue.sift(BATCH_LETTERS_MAX, is_heard))
     }
-    Ok(letters)
 }

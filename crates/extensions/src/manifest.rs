@@ -2,8 +2,9 @@
 
 use crate::{limits::MANIFEST_BYTES_MAX, record::encode};
 use althing_protocol::{
-    EXTENSION_ROLE, Error, ProgramId, Result,
+    EXTENSION_ROLE, Error, ProgramId, Result, check_labels,
     limits::{GUEST_MEMORY_BYTES_MAX, PROGRAM_ID_BYTES_MAX},
+    v1,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,15 @@ pub struct Manifest {
     /// The extension hears of changes at these paths and below them. It needs `sys/list` there.
     #[serde(default)]
     pub events: Vec<String>,
+    /// The extension hears the events that are published at these topics and below them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub topics: Vec<String>,
+    /// The nodes on which it may run. Default: the leader.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub placement: Placement,
+    /// Exactly one instance lives, on one of the nodes that `placement` names.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub single: bool,
     /// The grants that it asks for.
     #[serde(default)]
     pub grants: Vec<Request>,
@@ -35,13 +45,31 @@ pub struct Manifest {
     pub settings: BTreeMap<String, String>,
 }
 
+/// The nodes on which an extension may run.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum Placement {
+    /// The member that leads.
+    #[default]
+    Leader,
+    /// Each member.
+    EveryNode,
+    /// Each member that has all these labels.
+    Labels(BTreeMap<String, String>),
+}
+
+/// A field that keeps its default is not stored. So the id of a version stays, and an older binary can read it.
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
 /// One question to the owner.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Request {
     /// Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`.
     pub operations: Vec<String>,
-    /// The folder, or the id of an actor. Operations on the tree need a path.
+    /// The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched mails go there.
     pub path: Option<String>,
     /// The program, for operations that call one.
     pub program: Option<String>,
@@ -50,6 +78,24 @@ pub struct Request {
     /// The job types, for operations that dispatch jobs. `path` is then the place for their results.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub job_types: Vec<String>,
+    /// The places that HTTP requests may reach, like `api.example.com` or `GET https://*.example.com:8443/v1`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub allowed_domains: Vec<String>,
+    /// These places may have loopback, private or link-local addresses.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub private_addresses: bool,
+    /// The names of the credentials that the operations may use.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub credentials: Vec<String>,
+    /// The names of the mail accounts, for operations that fetch mail.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub accounts: Vec<String>,
+    /// The topics, for operations that publish events or subscribe to them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub topics: Vec<String>,
+    /// Prompts may go to a language model, which may run on another machine.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub prompts: bool,
     /// The purpose, in the author's words.
     pub reason: String,
 }
@@ -70,6 +116,13 @@ pub struct Limits {
     pub payload_bytes_max: u32,
     /// The output of an operation.
     pub reply_bytes_max: u32,
+    /// Jobs of the extension that wait or run at one time.
+    #[serde(skip_serializing_if = "is_default_jobs_max")]
+    pub jobs_max: u32,
+}
+
+fn is_default_jobs_max(jobs: &u32) -> bool {
+    *jobs == Limits::default().jobs_max
 }
 
 impl Default for Limits {
@@ -81,6 +134,7 @@ impl Default for Limits {
             wall_ms_max: 300_000,
             payload_bytes_max: 1 << 20,
             reply_bytes_max: 4 << 20,
+            jobs_max: 100,
         }
     }
 }
@@ -93,10 +147,11 @@ impl Limits {
         wall_ms_max: 3_600_000,
         payload_bytes_max: 4 << 20,
         reply_bytes_max: 16 << 20,
+        jobs_max: 10_000,
     };
 
     /// Key, value and words of each limit.
-    fn each(self) -> [(&'static str, u32, String); 6] {
+    fn each(self) -> [(&'static str, u32, String); 7] {
         let seconds = |key, ms, of| (key, ms, format!("{} s {of}", f64::from(ms) / 1e3));
         let size = |key, bytes: u32, of| match bytes.is_multiple_of(1 << 20) {
             true => (key, bytes, format!("{} MiB {of}", bytes >> 20)),
@@ -110,6 +165,7 @@ impl Limits {
             seconds("wall_ms_max", self.wall_ms_max, "in all for an event"),
             size("payload_bytes_max", self.payload_bytes_max, "for a payload"),
             size("reply_bytes_max", self.reply_bytes_max, "for a reply"),
+            ("jobs_max", self.jobs_max, format!("{} jobs at one time", self.jobs_max)),
         ]
     }
 
@@ -145,6 +201,10 @@ impl Manifest {
                 "events has {path:?}; use a path like \"/notes\", without a pattern"
             ));
         }
+        if let Placement::Labels(labels) = &self.placement {
+            check_placement(labels)
+                .or_else(|error| refuse(format!("placement: {}", error.message)))?;
+        }
         if self
             .grants
             .iter()
@@ -156,6 +216,14 @@ impl Manifest {
         }
         Ok(())
     }
+}
+
+fn check_placement(labels: &BTreeMap<String, String>) -> Result<()> {
+    if labels.is_empty() {
+        return Err(Error::invalid("has no label; name one, or use \"every-node\""));
+    }
+    let listed = labels.clone().into_iter().map(|(name, value)| v1::Label { name, value });
+    check_labels(&Vec::from_iter(listed))
 }
 
 /// The name is a part of a role and of keys.

@@ -2,13 +2,17 @@
 //!
 //! The owner is asked about the grants, because they decide: one grant opens more operations than a manifest names.
 
+mod outside;
+
 use crate::{
     Manifest, Request,
     fence::{self, NODE},
     limits::PERMITS_MAX,
+    topic,
 };
 use althing_capsules::path::{self, SCRATCH};
-use althing_operations::{GrantNeeded, Registry, text::steers};
+use althing_neighbours::http::place;
+use althing_operations::{Descriptor, GrantNeeded, Registry, text::steers};
 use althing_protocol::{
     ACTOR, Error, Need, ProgramId, Result, SYS, is_prefix, jobs, limits::METHOD_BYTES_MAX, v1,
 };
@@ -50,16 +54,19 @@ impl Permit {
     }
 
     pub(crate) fn covers(&self, need: &Need) -> bool {
+        let reaches = |need: &Need| is_prefix(self.prefix.as_bytes(), &need.path);
         (self.program == "*" || self.program == need.program)
             && self.method.split('|').any(|method| method == "*" || method == need.method)
-            && is_prefix(self.prefix.as_bytes(), &need.path)
+            && (reaches(need) || place::wider(need).iter().any(reaches))
     }
 
-    /// One permit for each method, so that the owner can revoke each. Large files reach OCR as uploads.
+    /// One permit for each method, so that the owner can revoke each. Large files reach OCR and the reader of
+    /// mails as uploads.
     pub(crate) fn singles(&self) -> Vec<Self> {
         let singles =
             self.method.split('|').map(|method| Self::new(&self.program, method, &self.prefix));
-        let uploads = self.covers(&Need::new(NODE, "ocr")).then(|| Self::new(SYS, "seal", SCRATCH));
+        let reads_files = ["ocr", "mail_parse"].iter().any(|it| self.covers(&Need::new(NODE, *it)));
+        let uploads = reads_files.then(|| Self::new(SYS, "seal", SCRATCH));
         singles.chain(uploads).collect()
     }
 
@@ -80,11 +87,15 @@ impl Permit {
                 self.method, self.prefix
             )));
         }
-        Ok(())
+        outside::check_place(self)
     }
 
     /// The deed, and its object.
     fn phrase(&self) -> (&str, String) {
+        outside::phrase(self).unwrap_or_else(|| self.phrase_inside())
+    }
+
+    fn phrase_inside(&self) -> (&str, String) {
         let Self { program, method, prefix } = self;
         let place = match prefix.as_str() {
             "" | "/" => "in the whole realm".to_owned(),
@@ -100,7 +111,7 @@ impl Permit {
             (SYS, "put_raw") => {
                 return ("write", format!("originals {place}, past their transforms"));
             }
-            (SYS, "seal") if prefix == SCRATCH => ("send", "large files to text recognition"),
+            (SYS, "seal") if prefix == SCRATCH => ("send", "large files to the node's readers"),
             (SYS, "log_read") => ("read", "the whole log, with every key and value"),
             (SYS, "status") => ("see", "the state of the machines"),
             (SYS, "programs") => ("see", "the programs and extensions"),
@@ -130,21 +141,29 @@ impl Permit {
 /// The permits for a person, like "read and write everything under /notes".
 pub(crate) fn words<'a>(permits: impl IntoIterator<Item = &'a Permit>) -> Vec<String> {
     let mut by_object: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
-    for (deed, object) in permits.into_iter().map(Permit::phrase) {
+    let (requests, others): (Vec<_>, Vec<_>) =
+        permits.into_iter().partition(|it| outside::is_request(it));
+    for (deed, object) in others.into_iter().map(Permit::phrase) {
         by_object.entry(object).or_default().insert(deed);
     }
-    let sentence = |(mut object, mut deeds): (String, BTreeSet<&str>)| {
+    let sentence = |(mut object, deeds): (String, BTreeSet<&str>)| {
         // A list tells more than names.
         if deeds.contains("list") && !deeds.contains("read") {
             object += ", and see plain values and metadata there";
         }
-        let last = deeds.pop_last().unwrap_or_default();
-        match Vec::from_iter(deeds).join(", ").as_str() {
-            "" => format!("{last} {object}"),
-            others => format!("{others} and {last} {object}"),
-        }
+        format!("{} {object}", listed(deeds))
     };
-    by_object.into_iter().map(sentence).collect()
+    outside::words_for_requests(&requests)
+        .into_iter()
+        .chain(by_object.into_iter().map(sentence))
+        .collect()
+}
+
+/// `a, b and c`.
+fn listed(words: impl IntoIterator<Item = impl Into<String>>) -> String {
+    let mut words: Vec<String> = words.into_iter().map(Into::into).collect();
+    let last = words.pop().unwrap_or_default();
+    if words.is_empty() { last } else { format!("{} and {last}", words.join(", ")) }
 }
 
 /// All that `manifest` asks for, with the grants for its events.
@@ -155,17 +174,23 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<As
         types.map_err(|error| Error::invalid(format!("manifest: {}", error.message)))?;
         let mut permits = BTreeSet::new();
         for pattern in &request.operations {
-            let of_pattern = of_pattern(pattern, request, registry);
+            let of_pattern = of_pattern(pattern, request, &manifest.name, registry);
             permits.extend(of_pattern.map_err(|error| {
                 Error::invalid(format!("manifest: grants for {pattern:?}: {}", error.message))
             })?);
         }
+        outside::check_is_used(request, &permits)?;
         all.push(Asked { reason: request.reason.clone(), permits });
     }
-    for permit in manifest.events.iter().map(|path| Permit::new(SYS, "list", path)) {
+    let topics = manifest.topics.iter().try_for_each(|name| topic::check(name));
+    topics.map_err(|error| Error::invalid(format!("manifest: {}", error.message)))?;
+    let of_paths = manifest.events.iter().map(|path| (Permit::new(SYS, "list", path), "changes"));
+    let of_topics =
+        manifest.topics.iter().map(|name| (Permit::new(NODE, "events_subscribe", name), "events"));
+    for (permit, news) in of_paths.chain(of_topics) {
         if !all.iter().flat_map(|asked| &asked.permits).any(|asked| asked.covers(&permit.need())) {
             permit.check()?;
-            all.push(Asked { reason: "To hear of changes.".into(), permits: [permit].into() });
+            all.push(Asked { reason: format!("To hear of {news}."), permits: [permit].into() });
         }
     }
     if all.iter().map(|asked| asked.permits.len()).sum::<usize>() > PERMITS_MAX {
@@ -177,21 +202,36 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<As
 }
 
 /// A pattern passes over the operations that the request cannot have, unless no other operation is left.
-fn of_pattern(pattern: &str, request: &Request, registry: &Registry) -> Result<Vec<Permit>> {
+fn of_pattern(
+    pattern: &str,
+    request: &Request,
+    name: &str,
+    registry: &Registry,
+) -> Result<Vec<Permit>> {
     let Some(start) = pattern.strip_suffix('*') else {
-        return of_grant(&registry.resolve(pattern)?.descriptor().grant, request);
+        return of_operation(registry.resolve(pattern)?.descriptor(), request, name);
     };
     let matching = registry.list().filter(|operation| operation.name.starts_with(start));
     // A manifest from before jobs must not ask for more than it did.
     let means_jobs = start.contains(":jobs") || !request.job_types.is_empty();
     let matching = matching.filter(|operation| means_jobs || !operation.name.contains(":jobs."));
-    let results: Vec<_> = matching.map(|operation| of_grant(&operation.grant, request)).collect();
+    let of_meant = |operation: &Descriptor| match of_operation(operation, request, name) {
+        Ok(permits) if !outside::is_meant(start, &operation.name, &permits) => None,
+        result => Some(result),
+    };
+    let results: Vec<_> = matching.filter_map(of_meant).collect();
     if results.iter().any(Result::is_ok) {
         return Ok(results.into_iter().flatten().flatten().collect());
     }
     let unknown =
         || Err(Error::invalid("no operation has such a name; `althing ops list` shows all"));
     results.into_iter().next().unwrap_or_else(unknown)
+}
+
+fn of_operation(operation: &Descriptor, request: &Request, name: &str) -> Result<Vec<Permit>> {
+    let permits = outside::of(operation, request, name)
+        .unwrap_or_else(|| of_grant(&operation.grant, request))?;
+    permits.iter().try_for_each(Permit::check).map(|()| permits)
 }
 
 fn lacks(line: &str) -> Error {
@@ -205,8 +245,7 @@ fn of_dispatch(request: &Request) -> Result<Vec<Permit>> {
     }
     let place = request.path.as_deref().map(|place| path::rooted(place.trim_end_matches('/')));
     let prefixes = request.job_types.iter().chain(&place);
-    let permits: Vec<_> = prefixes.map(|prefix| Permit::new(SYS, jobs::REQUEST, prefix)).collect();
-    permits.iter().try_for_each(Permit::check).map(|()| permits)
+    Ok(prefixes.map(|prefix| Permit::new(SYS, jobs::REQUEST, prefix)).collect())
 }
 
 fn of_grant(grant: &GrantNeeded, request: &Request) -> Result<Vec<Permit>> {
@@ -232,5 +271,5 @@ fn of_grant(grant: &GrantNeeded, request: &Request) -> Result<Vec<Permit>> {
         };
         permits.extend(Permit::new(program, method, &prefix).singles());
     }
-    permits.iter().try_for_each(Permit::check).map(|()| permits)
+    Ok(permits)
 }

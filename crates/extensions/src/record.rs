@@ -1,4 +1,4 @@
-//! The keys of an extension in the realm. Owners write the record, and the leader writes the progress.
+//! The keys of an extension in the realm. Owners write the record, and the nodes that run it write the progress.
 
 use crate::{
     Limits, Manifest, Permit,
@@ -76,7 +76,7 @@ impl Version {
 /// The owner's decisions about one extension.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Record {
-    /// A random number. Another number tells the leader to replace the instance.
+    /// A random number. Another number tells the nodes to replace the instance.
     pub(crate) run: u64,
     pub(crate) is_disabled: bool,
     pub(crate) active: Option<Version>,
@@ -87,6 +87,12 @@ pub(crate) struct Record {
     pub(crate) settings: BTreeMap<String, String>,
     #[serde(skip)]
     pub(crate) revision: u64,
+    /// The entry that made the record.
+    #[serde(skip)]
+    pub(crate) created: u64,
+    /// The keys in which members keep a progress of their own. They go with the extension.
+    #[serde(skip)]
+    pub(crate) member_keys: Vec<String>,
 }
 
 impl Record {
@@ -94,7 +100,13 @@ impl Record {
     pub(crate) fn get(view: &View, name: &str) -> Result<Option<Self>> {
         let key = format!("{RECORDS}{name}");
         let Some(stored) = kv::get(view, &key)? else { return Ok(None) };
-        Ok(Some(Self { revision: stored.modify, ..decode(&key, &stored.value)? }))
+        let member_keys = Progress::of_members(view, name)?.into_keys();
+        Ok(Some(Self {
+            revision: stored.modify,
+            created: stored.create,
+            member_keys: member_keys.map(|member| Progress::key(name, Some(member))).collect(),
+            ..decode(&key, &stored.value)?
+        }))
     }
 
     /// Blocks.
@@ -120,11 +132,6 @@ impl Record {
     /// The version that should run.
     pub(crate) fn running(&self) -> Option<&Version> {
         self.active.as_ref().filter(|_| !self.is_disabled)
-    }
-
-    /// The paths of which the extension hears.
-    pub(crate) fn events(&self) -> &[String] {
-        self.active.as_ref().map_or(&[], |active| &active.manifest.events)
     }
 
     fn versions(&self) -> impl Iterator<Item = &Version> {
@@ -176,7 +183,8 @@ impl Record {
         let mut change =
             unused.fold(Change::default(), |change, old| change.delete(&old.component_path()));
         if self.active.is_none() {
-            change = change.delete(&Progress::key(name));
+            change = change.delete(&Progress::key(name, None));
+            change = old.member_keys.iter().fold(change, |change, key| change.delete(key));
         }
         change = change.expect(&key, Some(old.revision));
         if self.versions().next().is_some() {
@@ -187,7 +195,7 @@ impl Record {
     }
 }
 
-/// The leader's word about one extension. The next leader goes on from here.
+/// The word of a node about its instance. The next instance goes on from here.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Progress {
     /// The [`Record::run`] of which the other fields speak.
@@ -198,17 +206,53 @@ pub(crate) struct Progress {
     pub(crate) has_listed: bool,
     pub(crate) trouble: Option<String>,
     pub(crate) skipped: u64,
+    /// The member that wrote this.
+    #[serde(default)]
+    pub(crate) member: u64,
 }
 
+/// A progress, and the entry that wrote it.
+type Written = (u64, Progress);
+
 impl Progress {
-    pub(crate) fn key(name: &str) -> String {
-        format!("{NODES}/extensions/{name}")
+    /// The key of a member's own progress, or of the one progress that leaders and holders of the lease share.
+    pub(crate) fn key(name: &str, member: Option<u64>) -> String {
+        let own = member.map(|member| format!("/{member}")).unwrap_or_default();
+        format!("{NODES}/extensions/{name}{own}")
     }
 
-    /// Progress that cannot be read counts as none: the extension then lists its entries again. Blocks.
+    /// Progress that cannot be read counts as none: the extension then lists its entries again.
+    fn read(stored: &kv::Stored) -> Option<Written> {
+        Some((stored.modify, serde_json::from_slice(&stored.value).ok()?))
+    }
+
+    /// Blocks.
+    pub(crate) fn shared(view: &View, name: &str) -> Result<Option<Written>> {
+        Ok(kv::get(view, &Self::key(name, None))?.as_ref().and_then(Self::read))
+    }
+
+    /// Blocks.
+    pub(crate) fn of_members(view: &View, name: &str) -> Result<BTreeMap<u64, Written>> {
+        let mut all = BTreeMap::new();
+        kv::each(view, &(Self::key(name, None) + "/"), None, |_, stored| {
+            all.extend(Self::read(&stored).map(|written| (written.1.member, written)));
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(all)
+    }
+
+    /// The newest word of any node. Blocks.
     pub(crate) fn get(view: &View, name: &str) -> Result<Option<Self>> {
-        Ok(kv::get(view, &Self::key(name))?
-            .and_then(|stored| serde_json::from_slice(&stored.value).ok()))
+        Self::resumed(view, name, None)
+    }
+
+    /// The progress from which `member` goes on, or any node if there is one instance. After a change of the
+    /// placement, it may be a progress of the other kind. Blocks.
+    pub(crate) fn resumed(view: &View, name: &str, member: Option<u64>) -> Result<Option<Self>> {
+        let mut all = Self::of_members(view, name)?;
+        all.retain(|writer, _| member.is_none_or(|member| member == *writer));
+        let all = all.into_values().chain(Self::shared(view, name)?);
+        Ok(all.max_by_key(|(entry, _)| *entry).map(|(_, progress)| progress))
     }
 }
 

@@ -1,42 +1,60 @@
-//! The life of one extension on the leader: start it, bring its events, replace it.
+//! The life of one extension on one node: start it, bring its events, replace it.
 
 use crate::{
     Extensions,
     code::Code,
+    extensions::lock,
     instance::{Handled, Instance},
+    letter::{Cause, Letter, Reason},
     limits::{CRASHES_MAX, DRAIN_MAX, PAUSE_MAX},
-    mailbox::{Letter, Mailbox},
+    mailbox::Mailbox,
+    placement::Duty,
     record::{Progress, Record, Version, encode},
     seat::Seat,
-    supervisor::CURSOR_LAG_MAX,
 };
 use althing_capsules::Change;
+use althing_neighbours::lease::Lease;
 use althing_plugins::Level;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Result, v1};
+use althing_realm::now_us;
+use futures::FutureExt;
 use std::{
-    sync::Arc,
-    time::{Duration, Instant},
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
 };
-use tokio::{select, time::sleep};
+use tokio::{
+    select,
+    time::{Instant, sleep, sleep_until, timeout},
+};
 
 /// The pause after the first failure. It doubles with each further one.
 const PAUSE_FIRST: Duration = Duration::from_millis(100);
 /// The pause between the steps of long work, so that a guest that always wants more leaves room for others.
 const BREATH: Duration = Duration::from_millis(2);
-/// While events keep coming, the cursor is written this often.
+/// The cursor is written at most this often. An instance that ends waits as long for the last write.
 const SAVE_EVERY: Duration = Duration::from_secs(1);
+/// The cursor of an extension without events follows the log in steps of this many entries.
+const CURSOR_LAG_MAX: u64 = 16_384;
 
 pub(crate) struct Runner {
     extensions: Arc<Extensions>,
     seat: Arc<Seat>,
+    duty: Duty,
+    lease: Option<Arc<Lease>>,
     code: Option<Arc<Code>>,
     instance: Option<Instance>,
     mailbox: Mailbox,
+    /// The letters that the guest has done, and that are still in the queue.
+    done: Arc<AtomicUsize>,
     progress: Progress,
     /// The progress that the realm has.
     saved: Progress,
-    /// The end of the first event that the saved cursor does not cover.
-    unsaved_since: Option<Instant>,
+    saved_at: Instant,
+    /// Whether the saved cursor lies before an event that is done.
+    is_unsaved: bool,
     pause: Duration,
     /// Instances that the current event has ended.
     crashes: u32,
@@ -48,33 +66,58 @@ enum Step {
 }
 
 impl Runner {
-    pub(crate) fn new(extensions: Arc<Extensions>, seat: Arc<Seat>, progress: Progress) -> Self {
+    pub(crate) fn new(
+        extensions: &Arc<Extensions>,
+        seat: &Arc<Seat>,
+        duty: Duty,
+        lease: Option<Arc<Lease>>,
+        saved: Progress,
+    ) -> Self {
+        let queue = extensions.queues.open(seat.listening.subscribe(), saved.cursor);
+        *lock(&seat.queue) = Arc::downgrade(&queue);
         Self {
-            extensions,
-            seat,
+            extensions: Arc::clone(extensions),
+            seat: Arc::clone(seat),
+            duty,
+            lease,
             code: None,
             instance: None,
-            mailbox: Mailbox::after(progress.cursor),
-            saved: progress.clone(),
-            progress,
-            unsaved_since: None,
+            mailbox: Mailbox::new(queue),
+            done: Arc::default(),
+            progress: Progress { member: extensions.realm().me(), ..saved.clone() },
+            saved,
+            saved_at: Instant::now(),
+            is_unsaved: false,
             pause: PAUSE_FIRST,
             crashes: 0,
         }
     }
 
-    pub(crate) async fn run(mut self) {
+    /// Runs the extension until this node is `relieved` of it.
+    pub(crate) async fn run(mut self, relieved: impl Future<Output = ()>) {
         let seat = Arc::clone(&self.seat);
-        while seat.ended.run_until_cancelled(self.turn(&seat)).await.is_some() {}
+        select! {
+            biased;
+            () = relieved => {}
+            () = async { while self.turn(&seat).await {} } => {}
+        }
+        self.settle();
+        if self.is_unsaved && seat.record().running().is_some() {
+            // Without this write, the last events come again.
+            let _ = timeout(SAVE_EVERY, self.save(Duration::ZERO)).await;
+        }
         if let Some(instance) = self.instance.take() {
             instance.clean_up(&seat).await;
         }
     }
 
-    /// One step, and the wait for a reason to take the next one.
-    async fn turn(&mut self, seat: &Seat) {
-        let (record, mut unread, mut mended) =
-            (seat.record(), seat.unread.subscribe(), self.extensions.mended.subscribe());
+    /// One step, and the wait for a reason to take the next one. Tells whether there is a next one.
+    async fn turn(&mut self, seat: &Seat) -> bool {
+        let (record, mut mended) = (seat.record(), self.extensions.mended.subscribe());
+        // The record may have changed since the tenure looked at it.
+        if self.extensions.standing.borrow().duty(&record) != Some(self.duty) {
+            return false;
+        }
         let replaced =
             || async { drop(seat.record.subscribe().wait_for(|now| now.run != record.run).await) };
         let drained = async {
@@ -82,14 +125,21 @@ impl Runner {
             sleep(DRAIN_MAX).await;
         };
         let stepped = select! {
-            stepped = self.step(&record) => stepped,
-            () = drained => return seat.note(Level::Warn, "the old instance was ended; its event comes again"),
+            stepped = Box::pin(self.step(&record)) => stepped,
+            () = drained => {
+                seat.note(Level::Warn, "the old instance was ended; its event comes again");
+                Ok(Step::Worked)
+            }
         };
+        self.settle();
+        let (runs, mark) = (record.running().is_some(), self.progress.cursor / CURSOR_LAG_MAX + 1);
         match stepped {
             Ok(Step::Worked) => {}
+            Ok(Step::Idle) if !runs && self.lease.is_some() => return false,
             Ok(Step::Idle) => select! {
                 () = replaced() => {}
-                _ = unread.changed() => {}
+                () = self.mailbox.queue.wait(mark * CURSOR_LAG_MAX), if runs => {}
+                () = sleep_until(self.saved_at + SAVE_EVERY), if self.is_unsaved => {}
             },
             Err(error) => {
                 let pause = self.fail(error).await;
@@ -100,6 +150,7 @@ impl Runner {
                 }
             }
         }
+        true
     }
 
     async fn step(&mut self, record: &Record) -> Result<Step> {
@@ -107,14 +158,16 @@ impl Runner {
             self.swap(record).await;
         }
         let Some(version) = record.running() else { return self.rest().await };
-        let code = self.start(record, version).await?;
-        let letter = match self.progress.has_listed {
-            true => self.mailbox.next(&self.extensions.capsules, &self.seat, &code.version).await?,
-            false => Some(Letter::resync("start", self.mailbox.cursor())),
+        self.start(record, version).await?;
+        let letters = match self.progress.has_listed {
+            true => self.mailbox.next(&self.extensions.capsules, version).await?,
+            false => vec![Letter::resync(Reason::Start, self.mailbox.queue.cursor(), now_us())],
         };
-        let Some(letter) = letter else { return self.rest().await };
+        if letters.is_empty() {
+            return self.rest().await;
+        }
         self.save(SAVE_EVERY).await?;
-        self.deliver(&letter).await.map(|()| Step::Worked)
+        self.deliver(&letters).await.map(|()| Step::Worked)
     }
 
     /// Takes the instance that has passed its trial, if there is one. Then the old instance cleans up.
@@ -123,7 +176,8 @@ impl Runner {
         self.code = tried.as_ref().map(|instance| Arc::clone(&instance.code));
         self.progress = Progress {
             run: record.run,
-            has_listed: record.events().is_empty(),
+            has_listed: record.active.as_ref().is_none_or(|it| it.manifest.events.is_empty()),
+            member: self.progress.member,
             ..Progress::default()
         };
         (self.pause, self.crashes) = (PAUSE_FIRST, 0);
@@ -132,7 +186,7 @@ impl Runner {
         }
     }
 
-    async fn start(&mut self, record: &Record, version: &Version) -> Result<Arc<Code>> {
+    async fn start(&mut self, record: &Record, version: &Version) -> Result<()> {
         let code = match self.code.clone() {
             Some(code) => code,
             None => {
@@ -140,46 +194,57 @@ impl Runner {
             }
         };
         if self.instance.is_none() {
-            self.instance =
-                Some(Instance::start(&self.extensions, &self.seat, Arc::clone(&code)).await?);
-        }
-        Ok(code)
-    }
-
-    async fn deliver(&mut self, letter: &Letter) -> Result<()> {
-        // If this future is dropped, the guest must end with it.
-        let Some(instance) = self.instance.take() else { return Ok(()) };
-        let answer = instance.on_event(letter.topic, &letter.payload).await;
-        let answer = answer.map_err(|error| self.crash(letter, &error))?;
-        self.instance = Some(instance);
-        let handled = answer
-            .map_err(|reason| Error::guest_failed(format!("event {}: {reason}", letter.subject)))?;
-        self.progress.trouble = None;
-        if handled == Handled::More {
-            // The pause stays. Else a guest that fails at every second step would flood the log with its troubles.
-            sleep(BREATH).await;
-        } else {
-            self.pause = PAUSE_FIRST;
-            self.finish();
+            self.instance = Some(Instance::start(&self.extensions, &self.seat, code).await?);
         }
         Ok(())
     }
 
-    fn finish(&mut self) {
-        if self.progress.has_listed {
-            self.mailbox.pop();
+    async fn deliver(&mut self, letters: &[Arc<Letter>]) -> Result<()> {
+        // If this future is dropped, the guest must end with it.
+        let Some(instance) = self.instance.take() else { return Ok(()) };
+        let answer = instance.on_events(letters.to_vec(), Arc::clone(&self.done)).await;
+        // The limit of time may have ended the call just when its last letter was done.
+        let Some(current) = letters.get(self.settle()) else {
+            self.instance = answer.is_ok().then_some(instance);
+            return Ok(());
+        };
+        let answer = answer.map_err(|error| self.crash(current, &error))?;
+        self.instance = Some(instance);
+        let handled = answer
+            .map_err(|reason| Error::guest_failed(format!("{}: {reason}", current.subject())))?;
+        self.progress.trouble = None;
+        if handled == Handled::More {
+            // The pause stays. Else a guest that fails at every second step would flood the log with its troubles.
+            sleep(BREATH).await;
         }
-        (self.progress.has_listed, self.crashes) = (true, 0);
-        self.unsaved_since.get_or_insert_with(Instant::now);
+        Ok(())
+    }
+
+    /// Ends the letters that the guest has done, also if their batch was cut short. Gives their number.
+    fn settle(&mut self) -> usize {
+        let count = std::mem::take(&mut self.done).load(Ordering::Relaxed);
+        if count > 0 {
+            (self.pause, self.progress.trouble) = (PAUSE_FIRST, None);
+            self.finish(count);
+        }
+        count
+    }
+
+    fn finish(&mut self, count: usize) {
+        // The first resync of a run is in no queue.
+        if self.progress.has_listed {
+            self.mailbox.queue.pop(count);
+        }
+        (self.progress.has_listed, self.crashes, self.is_unsaved) = (true, 0, true);
     }
 
     /// One file that makes the guest trap must not hold up all later files for ever. A resync is never skipped,
     /// because it stands for all files.
     fn crash(&mut self, letter: &Letter, error: &Error) -> Error {
         self.crashes = self.crashes.saturating_add(1);
-        let mut event = format!("event {}", letter.subject);
-        if self.crashes == CRASHES_MAX && !letter.is_resync() {
-            self.finish();
+        let mut event = letter.subject();
+        if self.crashes == CRASHES_MAX && !matches!(letter.cause, Cause::Resync(_)) {
+            self.finish(1);
             self.progress.skipped += 1;
             event += " is skipped";
         }
@@ -188,7 +253,7 @@ impl Runner {
 
     async fn rest(&mut self) -> Result<Step> {
         self.progress.trouble = None;
-        self.save(Duration::ZERO).await.map(|()| Step::Idle)
+        self.save(SAVE_EVERY).await.map(|()| Step::Idle)
     }
 
     /// Tells the realm of a failure, and gives the pause before the next try.
@@ -205,19 +270,38 @@ impl Runner {
         pause
     }
 
-    /// Writes the progress if a person would see a difference, or if events were done `patience` ago.
-    async fn save(&mut self, patience: Duration) -> Result<()> {
-        self.progress.cursor = self.mailbox.cursor();
-        let is_due = self.unsaved_since.is_some_and(|since| since.elapsed() >= patience)
+    /// Writes the progress if a person would see a difference, or if events are done and the last write is `age` old.
+    async fn save(&mut self, age: Duration) -> Result<()> {
+        self.progress.cursor = self.mailbox.queue.cursor();
+        let is_due = (self.is_unsaved && self.saved_at.elapsed() >= age)
             || self.progress.cursor / CURSOR_LAG_MAX != self.saved.cursor / CURSOR_LAG_MAX
             || self.progress != Progress { cursor: self.progress.cursor, ..self.saved.clone() };
-        // A deposed leader must not overwrite the word of the next one.
-        if is_due && self.extensions.realm().leads() {
-            let change =
-                Change::default().put(&Progress::key(&self.seat.name), encode(&self.progress));
-            self.extensions.capsules.commit_as_node(change).await?;
-            (self.saved, self.unsaved_since) = (self.progress.clone(), None);
+        if !is_due {
+            return Ok(());
         }
+        self.saved_at = Instant::now();
+        let own = (self.duty == Duty::Each).then_some(self.progress.member);
+        let (key, value) = (Progress::key(&self.seat.name, own), encode(&self.progress));
+        match &self.lease {
+            // The log refuses the word of a former holder.
+            Some(lease) => {
+                let put = v1::Op { op: Some(v1::op::Op::Put(v1::Put { key: key.into(), value })) };
+                lease
+                    .txn(v1::Txn { success: vec![put], ..v1::Txn::default() }, false)
+                    .boxed()
+                    .await?;
+            }
+            // A deposed leader must not overwrite the word of the next one.
+            None if self.duty == Duty::Leader && !self.extensions.realm().leads() => return Ok(()),
+            None => {
+                self.extensions
+                    .capsules
+                    .commit_as_node(Change::default().put(&key, value))
+                    .boxed()
+                    .await?
+            }
+        }
+        (self.saved, self.is_unsaved) = (self.progress.clone(), false);
         Ok(())
     }
 }

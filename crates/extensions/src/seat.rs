@@ -1,34 +1,44 @@
-//! The things that supervisor, runner, guest and desk share of one extension, while this node leads.
+//! The things that supervisor, runner, guest and desk share of one extension. Each member has a seat for each one.
 
-use crate::{journal::Journal, record::Record};
+use crate::{
+    extensions::lock,
+    journal::Journal,
+    letter::Interests,
+    queue::{Listening, Queue},
+    record::Record,
+};
+use althing_neighbours::lease::Lease;
 use althing_plugins::{Level, Lines};
-use std::{ops::RangeInclusive, sync::Arc};
+use std::sync::{Arc, Mutex, Weak};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 pub(crate) struct Seat {
     pub(crate) name: String,
     pub(crate) record: watch::Sender<Arc<Record>>,
-    /// The entries of the log that may hold events. The log itself is the queue, so a slow guest costs no memory.
-    pub(crate) unread: watch::Sender<Option<RangeInclusive<u64>>>,
+    pub(crate) listening: watch::Sender<Listening>,
+    /// Lives while this node runs the extension.
+    pub(crate) queue: Mutex<Weak<Queue>>,
+    /// Lives while this node runs the single instance.
+    pub(crate) lease: Mutex<Weak<Lease>>,
     pub(crate) lines: Arc<Lines>,
     pub(crate) journal: Journal,
-    /// Cancelled when the extension is removed, or this node stops leading.
+    /// Cancelled when the extension is removed, or this node stops.
     pub(crate) ended: CancellationToken,
 }
 
+fn listening(record: &Record) -> Listening {
+    record.running().map(|version| Arc::new(Interests::of(&version.manifest)))
+}
+
 impl Seat {
-    /// The supervisor tells the seat of the entries after `position`.
-    pub(crate) fn new(
-        name: String,
-        record: Record,
-        position: u64,
-        ended: CancellationToken,
-    ) -> Arc<Self> {
+    pub(crate) fn new(name: String, record: Record, ended: CancellationToken) -> Arc<Self> {
         Arc::new(Self {
             name,
+            listening: watch::Sender::new(listening(&record)),
             record: watch::Sender::new(Arc::new(record)),
-            unread: watch::Sender::new(Some(0..=position)),
+            queue: Mutex::default(),
+            lease: Mutex::default(),
             lines: Arc::default(),
             journal: Journal::default(),
             ended,
@@ -39,11 +49,14 @@ impl Seat {
         Arc::clone(&self.record.borrow())
     }
 
-    /// Says that these entries may hold events. They come after all entries that were told before.
-    pub(crate) fn tell(&self, entries: &RangeInclusive<u64>) {
-        self.unread.send_modify(|unread| {
-            *unread = Some(*unread.as_ref().unwrap_or(entries).start()..=*entries.end())
-        });
+    /// The record has changed.
+    pub(crate) fn tell(&self, record: Record) {
+        self.listening.send_replace(listening(&record));
+        self.record.send_replace(Arc::new(record));
+    }
+
+    pub(crate) fn has_lease(&self) -> bool {
+        lock(&self.lease).upgrade().is_some_and(|lease| lease.is_fresh())
     }
 
     /// Adds a line of the host to the extension's log.

@@ -1,13 +1,14 @@
 //! An extension as people and clients see it. Each node makes this of its own state.
 
 use crate::{
-    Extensions, Limits, Manifest, Permit,
+    Extensions, InstanceShown, Limits, Manifest, Permit, Placement,
+    instances::Instances,
     permit::{Asked, words},
-    record::{Progress, Record, Version},
+    record::{Record, Version},
     signer::{Grants, Signer, grants_of},
 };
-use althing_capsules::Capsules;
-use althing_protocol::Result;
+use althing_neighbours::Site;
+use althing_protocol::{Result, v1};
 use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,12 +21,15 @@ pub struct Extension {
     pub name: String,
     /// The public key with which it signs.
     pub key: String,
-    /// The leader's last word about it.
+    /// The last word of its nodes. If one instance is failing, the extension is.
     pub state: State,
     /// If it is failing, the reason.
     pub trouble: Option<String>,
     /// Events that were skipped since the last reload, because the guest trapped or passed a limit.
     pub skipped: u64,
+    /// The members that run it, or are to run it.
+    #[serde(default)]
+    pub instances: Vec<InstanceShown>,
     /// Whether a key from before the last rotation still has its grants.
     pub needs_rekey: bool,
     /// The version that runs.
@@ -50,11 +54,11 @@ pub struct Extension {
 pub enum State {
     /// No version is active yet.
     Waiting,
-    /// The leader has not started the active version yet.
+    /// No node has started the active version yet.
     Starting,
     /// It runs.
     Running,
-    /// Its start or an event fails. The leader tries again.
+    /// Its start or an event fails, or no member can run it. The nodes try again.
     Failing,
     /// The owner has disabled it.
     Disabled,
@@ -75,6 +79,15 @@ pub struct VersionShown {
     pub publisher: Option<String>,
     /// The paths of which it hears.
     pub events: Vec<String>,
+    /// The topics to which it subscribes.
+    #[serde(default)]
+    pub topics: Vec<String>,
+    /// The nodes on which it may run.
+    #[serde(default)]
+    pub placement: Placement,
+    /// Whether a lease keeps it to one instance.
+    #[serde(default)]
+    pub single: bool,
     /// Its limits.
     #[serde(deserialize_with = "althing_operations::known_fields")]
     pub limits: Limits,
@@ -110,11 +123,17 @@ impl Extensions {
     /// # Errors
     /// `not-found` for `name`; the reason why this node lacks the realm keys.
     pub async fn list(&self, read: Freshness, name: Option<String>) -> Result<Vec<Extension>> {
-        let all = self.capsules.look(read, move |capsules, view| {
+        let site = std::sync::Arc::clone(&self.site);
+        let all = self.capsules.look(read, move |_, view| {
             let names = name.map_or_else(|| Record::names(view), |name| Ok(vec![name]))?;
-            let grants =
-                if names.is_empty() { Vec::new() } else { capsules.realm().grant_list(view)? };
-            names.into_iter().map(|name| Extension::of(capsules, view, &grants, name)).collect()
+            if names.is_empty() {
+                return Ok(Vec::new());
+            }
+            let (grants, members) = (site.realm.grant_list(view)?, site.realm.members()?);
+            names
+                .into_iter()
+                .map(|name| Extension::of(&site, view, &grants, &members, name))
+                .collect()
         });
         all.await
     }
@@ -126,18 +145,17 @@ impl Extensions {
 }
 
 impl Extension {
-    fn of(capsules: &Capsules, view: &View, grants: &Grants, name: String) -> Result<Self> {
-        let (record, signer) = (Record::require(view, &name)?, Signer::of(capsules, view, &name)?);
-        let progress = Progress::get(view, &name)?.filter(|progress| progress.run == record.run);
-        let state = match &progress {
-            _ if record.is_disabled => State::Disabled,
-            _ if record.active.is_none() => State::Waiting,
-            None => State::Starting,
-            Some(Progress { trouble: None, .. }) => State::Running,
-            Some(_) => State::Failing,
-        };
-        let (Progress { trouble, skipped, .. }, key) =
-            (progress.unwrap_or_default(), signer.key().public());
+    fn of(
+        site: &Site,
+        view: &View,
+        grants: &Grants,
+        members: &[v1::Member],
+        name: String,
+    ) -> Result<Self> {
+        let record = Record::require(view, &name)?;
+        let signer = Signer::of(&site.capsules, view, &name)?;
+        let Instances { state, trouble, instances } = Instances::of(site, view, members, &record)?;
+        let key = signer.key().public();
         let shown = |version| VersionShown::of(version, &signer);
         let grants = grants_of(grants, &key).map(|(_, grant)| Permit::of(grant));
         Ok(Self {
@@ -145,7 +163,8 @@ impl Extension {
             key: key.to_string(),
             state,
             trouble,
-            skipped,
+            skipped: instances.iter().map(|instance| instance.skipped).sum(),
+            instances,
             needs_rekey: signer.is_stale(),
             active: record.active.as_ref().map(shown),
             staged: record.staged.as_ref().map(shown),
@@ -177,8 +196,21 @@ impl VersionShown {
             grants: permits.into_iter().collect(),
         };
         let Version { manifest, image, publisher, asked } = kept.clone();
-        let Manifest { version, description, events, limits, .. } = manifest;
+        let Manifest { version, description, events, topics, placement, single, limits, .. } =
+            manifest;
         let requests = asked.into_iter().map(request).collect();
-        Self { id: kept.id(), version, description, image, publisher, events, limits, requests }
+        Self {
+            id: kept.id(),
+            version,
+            description,
+            image,
+            publisher,
+            events,
+            topics,
+            placement,
+            single,
+            limits,
+            requests,
+        }
     }
 }

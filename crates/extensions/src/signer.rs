@@ -5,8 +5,8 @@
 
 use crate::Permit;
 use althing_capsules::Capsules;
-use althing_protocol::{EXTENSION_ROLE, Error, PublicKey, Result, SecretKey, sys, v1};
-use althing_realm::{GrantTable, View};
+use althing_protocol::{EXTENSION_ROLE, Error, Need, PublicKey, Result, SecretKey, sys, v1};
+use althing_realm::{GrantTable, Realm, View};
 use std::sync::Arc;
 
 /// All grants of the realm, with their ids.
@@ -14,6 +14,11 @@ pub(crate) type Grants = [(u64, v1::Grant)];
 
 pub(crate) fn role(name: &str) -> String {
     format!("{EXTENSION_ROLE}{name}")
+}
+
+/// The extension as the publisher of an event.
+pub(crate) fn writer(name: &str) -> String {
+    format!("extension:{name}")
 }
 
 pub(crate) fn grants_of<'a>(
@@ -46,6 +51,12 @@ impl Signer {
         Ok(Self { role, keys, table, now_us })
     }
 
+    /// The same signer at the present time. None if the grants have changed.
+    pub(crate) fn renewed(self, realm: &Realm) -> Option<Self> {
+        let (table, now_us) = realm.grants().ok()?;
+        Arc::ptr_eq(&table, &self.table).then_some(Self { now_us, ..self })
+    }
+
     /// The key with which the extension signs now.
     pub(crate) fn key(&self) -> &SecretKey {
         self.keys.iter().find(|key| self.has_role(&key.public())).unwrap_or(&self.keys[0])
@@ -55,8 +66,14 @@ impl Signer {
         self.keys.iter().any(|own| own.public() == *key)
     }
 
-    pub(crate) fn may(&self, need: &althing_protocol::Need) -> bool {
-        self.table.allow(&self.key().public(), need, self.now_us).is_ok()
+    pub(crate) fn may(&self, need: &Need) -> bool {
+        self.asker()(need)
+    }
+
+    /// As [`Self::may`], for many needs: it looks for the key once.
+    pub(crate) fn asker(&self) -> impl Fn(&Need) -> bool {
+        let key = self.key().public();
+        move |need| self.table.allow(&key, need, self.now_us).is_ok()
     }
 
     /// Whether a key from before the last rotation still counts.

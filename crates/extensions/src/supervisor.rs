@@ -1,147 +1,184 @@
-//! While this node leads, keeps a runner for each extension, and reads the log once for all of them.
+//! The one follower of the log on a node. It keeps a seat for each extension, and fills all queues.
 
 use crate::{
     Extensions,
     extensions::lock,
-    mailbox::{ENTRIES_BYTES_MAX, ENTRIES_MAX, concerns, is_model},
-    record::{Progress, RECORDS, Record},
-    runner::Runner,
+    letter::is_model,
+    placement::Standing,
+    record::{RECORDS, Record},
     seat::Seat,
+    tenure,
 };
-use althing_protocol::{Error, Kind, Result};
-use althing_realm::{Freshness, GrantTable, LogEntry, View, changed_keys};
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
-use tokio::time::{sleep, timeout};
+use althing_protocol::{Kind, Result};
+use althing_realm::{ChangedKey, Freshness, GrantTable, View, blocking, kv};
+use std::{
+    collections::BTreeSet,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::{select, time::sleep};
 
-/// The cursor of an extension without events follows the log in steps of this many entries.
-pub(crate) const CURSOR_LAG_MAX: u64 = 16_384;
-/// How often a node looks whether it leads, and whether the realm has its first extension.
+/// How often a node looks whether it leads, and at its labels. A node that does not follow the log looks at the records as often.
 const LOOK: Duration = Duration::from_millis(250);
+/// Waking a guest costs far more than an event does. So the supervisor rests this long for each hearer that it has
+/// woken, and the next events come in a batch.
+const REST_EACH: Duration = Duration::from_millis(1);
+const REST_MAX: Duration = Duration::from_millis(100);
 
-#[derive(Clone)]
 struct Supervisor {
     extensions: Arc<Extensions>,
-    /// The seats know of all entries up to this one.
+    /// The seats know the records as of this entry.
     position: u64,
     grants: Arc<GrantTable>,
+    /// The time and the position of the last look at the labels.
+    labelled: Option<(Instant, u64)>,
+    /// Hearers that were woken since the last rest.
+    woken: u32,
 }
 
 pub(crate) async fn run(extensions: Arc<Extensions>) {
-    let mut applied = extensions.realm().applied();
+    let stopping = extensions.stopping.clone();
     let mut supervisor =
-        Supervisor { extensions: Arc::clone(&extensions), position: 0, grants: Arc::default() };
-    while !extensions.stopping.is_cancelled() {
-        let mut is_failing = false;
-        if !extensions.realm().leads() {
-            lock(&extensions.seats).drain().for_each(|(_, seat)| seat.ended.cancel());
-            supervisor.position = 0;
-        } else if *applied.borrow() > supervisor.position
-            && let Err(error) = supervisor.advance().await
-        {
-            tracing::debug!(%error, "the extensions wait for the log");
-            is_failing = true;
-        }
-        // A realm without extensions does not pay for them with each entry.
-        let is_dormant = is_failing || lock(&extensions.seats).is_empty();
-        let wait = async {
-            match is_dormant {
-                true => sleep(LOOK).await,
-                false => drop(
-                    timeout(LOOK, applied.wait_for(|index| *index > supervisor.position)).await,
-                ),
+        Supervisor { extensions, position: 0, grants: Arc::default(), labelled: None, woken: 0 };
+    // A read is not cancelled, because its thread would hold the realm past the stop.
+    while !stopping.is_cancelled() {
+        match supervisor.step().await {
+            Ok(true) => {}
+            Ok(false) => drop(stopping.run_until_cancelled(supervisor.wait()).await),
+            Err(error) => {
+                tracing::debug!(%error, "the extensions wait for the log");
+                stopping.run_until_cancelled(sleep(LOOK)).await;
             }
-        };
-        extensions.stopping.run_until_cancelled(wait).await;
+        }
     }
 }
 
 impl Supervisor {
-    async fn advance(&mut self) -> Result<()> {
-        let (capsules, this) = (Arc::clone(&self.extensions.capsules), self.clone());
-        let entries = match this.seats().is_empty() {
-            true => Ok(Vec::new()),
-            false => {
-                capsules.realm().entries(self.position + 1, ENTRIES_MAX, ENTRIES_BYTES_MAX).await
-            }
+    /// Tells whether more is to be read at once.
+    async fn step(&mut self) -> Result<bool> {
+        let (extensions, applied) = (Arc::clone(&self.extensions), self.applied());
+        let leads = extensions.realm().leads();
+        extensions
+            .standing
+            .send_if_modified(|now| std::mem::replace(&mut now.leads, leads) != leads);
+        if applied > self.position {
+            self.advance(applied).await?;
+        }
+        self.read_labels().await?;
+        Ok(extensions.catch_up(self.position).await? || applied > self.position)
+    }
+
+    fn applied(&self) -> u64 {
+        *self.extensions.realm().applied().borrow()
+    }
+
+    /// A node on which nobody listens does not pay with each entry. The leader is about to start a staged extension.
+    fn follows(&self) -> bool {
+        let Extensions { queues, seats, .. } = &*self.extensions;
+        !queues.is_empty() || (self.extensions.realm().leads() && !lock(seats).is_empty())
+    }
+
+    async fn wait(&mut self) {
+        if self.woken > 0 {
+            sleep(REST_MAX.min(REST_EACH * std::mem::take(&mut self.woken))).await;
+        }
+        let (mut applied, queues) = (self.extensions.realm().applied(), &self.extensions.queues);
+        select! {
+            Ok(_) = applied.wait_for(|index| *index > self.position), if self.follows() => {}
+            () = queues.hungry.notified() => {}
+            () = sleep(LOOK) => {}
+        }
+    }
+
+    async fn advance(&mut self, applied: u64) -> Result<()> {
+        let (extensions, this) = (Arc::clone(&self.extensions), Arc::clone(&self.extensions));
+        let follow = move |view: &View, changes: &[Vec<ChangedKey>]| this.follow(view, changes);
+        let read = match self.position == 0 || !self.follows() {
+            true => None,
+            false => match extensions.read_page(self.position + 1, applied, follow).await {
+                Err(error) if error.kind == Kind::NotFound => None,
+                read => Some(read?),
+            },
         };
-        let position = capsules.look(Freshness::Local, move |_, view| {
-            match entries.and_then(|entries| this.follow(view, &entries)) {
-                Err(error) if error.kind == Kind::NotFound => this.scan(view),
-                followed => followed,
-            }
-        });
-        self.position = position.await?;
-        let (grants, _) = capsules.realm().grants()?;
+        if let Some(read) = read {
+            (self.position, self.woken) = (read.last, self.woken.saturating_add(read.woken));
+        } else {
+            let this = Arc::clone(&extensions);
+            let scan = extensions.capsules.look(Freshness::Local, move |_, view| this.scan(view));
+            self.position = scan.await?;
+        }
+        let (grants, _) = extensions.realm().grants()?;
         if !Arc::ptr_eq(&grants, &self.grants) {
             self.grants = grants;
-            self.extensions.mended.send_replace(());
+            extensions.mended.send_replace(());
         }
         Ok(())
     }
 
-    fn seats(&self) -> Vec<Arc<Seat>> {
-        lock(&self.extensions.seats).values().cloned().collect()
-    }
-
-    /// Gives the new position, or `not-found` if the entries do not tell what changed. Blocks.
-    fn follow(&self, view: &View, entries: &[LogEntry]) -> Result<u64> {
-        let last = entries.last().ok_or_else(|| Error::not_found("entries"))?.index;
-        let mut keys = BTreeSet::new();
-        for entry in entries {
-            keys.extend(changed_keys(entry)?.into_iter().map(|change| change.key));
+    async fn read_labels(&mut self) -> Result<()> {
+        let is_fresh =
+            |(time, position): (Instant, u64)| position == self.position || time.elapsed() < LOOK;
+        if self.labelled.is_some_and(is_fresh) || lock(&self.extensions.seats).is_empty() {
+            return Ok(());
         }
-        for name in keys.iter().filter_map(|key| key.strip_prefix(RECORDS.as_bytes())) {
+        let realm = Arc::clone(self.extensions.realm());
+        let own =
+            blocking(move || Ok(realm.members()?.into_iter().find(|one| one.id == realm.me())));
+        let member = own.await?;
+        let changes =
+            |now: &mut Standing| std::mem::replace(&mut now.member, member.clone()) != member;
+        self.extensions.standing.send_if_modified(changes);
+        self.labelled = Some((Instant::now(), self.position));
+        Ok(())
+    }
+}
+
+impl Extensions {
+    /// Blocks.
+    fn follow(self: &Arc<Self>, view: &View, changes: &[Vec<ChangedKey>]) -> Result<()> {
+        let keys = || changes.iter().flatten().map(|change| &change.key);
+        let names: BTreeSet<_> =
+            keys().filter_map(|key| key.strip_prefix(RECORDS.as_bytes())).collect();
+        for name in names {
             self.refresh(view, &String::from_utf8_lossy(name))?;
         }
-        let has_model = keys.iter().any(|key| is_model(key));
-        if has_model {
-            self.extensions.mended.send_replace(());
+        if keys().any(|key| is_model(key)) {
+            self.mended.send_replace(());
         }
-        let cursors_lag = last / CURSOR_LAG_MAX != self.position / CURSOR_LAG_MAX;
-        for seat in self.seats() {
-            let record = seat.record();
-            let paths = record.events();
-            if !paths.is_empty()
-                && (has_model || cursors_lag || keys.iter().any(|key| concerns(paths, key)))
-            {
-                seat.tell(&(self.position + 1..=last));
-            }
-        }
-        Ok(last)
+        Ok(())
     }
 
-    /// Reads all records, and leaves it to each mailbox to find its events. Gives the new position. Blocks.
-    fn scan(&self, view: &View) -> Result<u64> {
-        let seated = self.seats().into_iter().map(|seat| seat.name.clone());
-        for name in seated.chain(Record::names(view)?).collect::<BTreeSet<_>>() {
-            self.refresh(view, &name)?;
-        }
-        let last = view.applied().index;
-        self.seats().iter().for_each(|seat| seat.tell(&(self.position + 1..=last)));
-        Ok(last)
+    /// Looks at all records. Gives the new position. Blocks.
+    fn scan(self: &Arc<Self>, view: &View) -> Result<u64> {
+        let mut names: BTreeSet<_> = lock(&self.seats).keys().cloned().collect();
+        names.extend(Record::names(view)?);
+        names.iter().try_for_each(|name| self.refresh(view, name))?;
+        Ok(view.applied().index)
     }
 
-    /// Starts, tells or ends the runner of one extension. Blocks.
-    fn refresh(&self, view: &View, name: &str) -> Result<()> {
+    /// Makes, tells or ends the seat of one extension. Blocks.
+    fn refresh(self: &Arc<Self>, view: &View, name: &str) -> Result<()> {
+        let stored = kv::get(view, &format!("{RECORDS}{name}"))?;
+        let known = lock(&self.seats).get(name).map(|seat| seat.record());
+        if stored.as_ref().map(|it| it.modify) == known.as_ref().map(|it| it.revision) {
+            return Ok(());
+        }
         // One damaged record must not stop the other extensions.
         let record = Record::get(view, name)
-            .inspect_err(|error| tracing::warn!(%error, "an extension does not run"));
-        let (progress, extensions) = (Progress::get(view, name)?, &self.extensions);
-        let mut seats = lock(&extensions.seats);
-        match (record.unwrap_or_default(), seats.get(name)) {
-            (None, _) => seats.remove(name).iter().for_each(|seat| seat.ended.cancel()),
-            (Some(record), Some(seat)) => drop(seat.record.send_replace(Arc::new(record))),
+            .inspect_err(|error| tracing::warn!(%error, "an extension does not run"))
+            .unwrap_or_default();
+        let mut seats = lock(&self.seats);
+        // Since the last look, the extension may have been removed, and another one installed under its name.
+        if record.as_ref().map(|it| it.created) != known.map(|it| it.created) {
+            seats.remove(name).iter().for_each(|seat| seat.ended.cancel());
+        }
+        match (record, seats.get(name)) {
+            (None, _) => {}
+            (Some(record), Some(seat)) => seat.tell(record),
             (Some(record), None) => {
-                let progress =
-                    progress.unwrap_or(Progress { cursor: record.revision, ..Progress::default() });
-                let seat = Seat::new(
-                    name.to_owned(),
-                    record,
-                    self.position,
-                    extensions.stopping.child_token(),
-                );
+                let seat = Seat::new(name.to_owned(), record, self.stopping.child_token());
                 seats.insert(name.to_owned(), Arc::clone(&seat));
-                extensions.tasks.spawn(Runner::new(Arc::clone(extensions), seat, progress).run());
+                self.tasks.spawn(tenure::run(Arc::clone(self), seat));
             }
         }
         Ok(())

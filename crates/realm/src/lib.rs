@@ -75,7 +75,7 @@ pub use repair::Repaired;
 pub use show::{
     BytesShown, CallShown, ChangeShown, ChangedKey, DeliveryShown, GrantShown, InstructionShown,
     LogShown, ShownCheckpoint, ShownEntry, ShownEvent, ShownExplanation, ShownInstruction,
-    ShownOutcome, changed_keys, show_entry, show_event, show_outcome,
+    ShownOutcome, all_changes, changed_keys, show_entry, show_event, show_outcome,
 };
 pub use snapshot::{Owner, Restoration, RestoredSnapshot};
 pub use status::{Actors, Guests, Status};

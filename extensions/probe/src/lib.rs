@@ -1,18 +1,23 @@
 //! An extension that does what its settings say. It does without the SDK, which would keep it from misbehaving.
 //!
-//! Each setting is a list of [`Step`]s in JSON. Its name says when they run: `init`, `cleanup`, or the path of an event.
-//! A resync has the empty path.
+//! Each setting is a list of [`Step`]s in JSON. Its name says when they run: `init`, `cleanup`, or the path or topic of an
+//! event. A resync has the empty path. With the setting `quiet`, the probe does nothing at events.
 #![cfg(target_arch = "wasm32")]
 
 use althing::extension::host::{self, Level};
 use exports::althing::extension::{events, start, stop};
 use serde::Deserialize;
 use serde_json::Value;
-use std::{hint::black_box, sync::OnceLock};
+use std::{
+    hint::black_box,
+    sync::{LazyLock, OnceLock},
+};
 
 wit_bindgen::generate!({ path: "../../wit/extension", world: "extension" });
 
 static CONFIG: OnceLock<Value> = OnceLock::new();
+static IS_QUIET: LazyLock<bool> =
+    LazyLock::new(|| CONFIG.get().is_some_and(|config| config["settings"]["quiet"].is_string()));
 
 #[derive(Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -74,8 +79,12 @@ impl stop::Guest for Probe {
 
 impl events::Guest for Probe {
     fn on_event(_: String, payload: String) -> Result<events::Progress, String> {
+        if *IS_QUIET {
+            return Ok(events::Progress::Done);
+        }
         host::log(Level::Debug, &payload);
-        run(parse::<Value>(&payload)?["path"].as_str().unwrap_or_default())
+        let event: Value = parse(&payload)?;
+        run(event["path"].as_str().or(event["topic"].as_str()).unwrap_or_default())
             .map(|()| events::Progress::Done)
     }
 }

@@ -6,6 +6,7 @@ use crate::{
     desk::Question,
     record::{Progress, Record, Version},
 };
+use althing_neighbours::credentials;
 use althing_operations::{Context, Freshness, Operation};
 use althing_protocol::{Error, Kind, Result};
 use schemars::JsonSchema;
@@ -14,7 +15,7 @@ use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::timeout;
 
-/// An action waits this long for the leader's word. After that, it answers with the state `starting`.
+/// An action waits this long for the word of a node. After that, it answers with the state `starting`.
 const SWAP_WAIT: Duration = Duration::from_secs(15);
 /// Digits of an id that name a version.
 const ID_DIGITS_MIN: usize = 8;
@@ -27,12 +28,12 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         extensions.action("action:extension.rollback.v1", "Runs an earlier version. The grants stay as they are.", notes(), rollback),
         extensions.action("action:extension.disable.v1", "Stops an extension. Its events wait in the log.", notes(), |extensions, context, named| switch(extensions, context, named, true)),
         extensions.action("action:extension.enable.v1", "Lets a disabled extension run again.", notes(), |extensions, context, named| switch(extensions, context, named, false)),
-        extensions.action("action:extension.remove.v1", "Deletes a disabled extension, with its versions and grants. Its entries and sidecars stay.", notes(), remove),
+        extensions.action("action:extension.remove.v1", "Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay.", notes(), remove),
     ]
 }
 
 impl Extensions {
-    /// Gives `new` its own run. If an instance may be running, the leader must first start the next one beside it.
+    /// Gives `new` its own run. If an instance may be running, its node must first start the next one beside it.
     async fn try_run(&self, name: &str, old: &Record, new: Record) -> Result<Record> {
         let new = Record { run: rand::random(), ..new };
         if old.running().is_some() && new.running().is_some() {
@@ -43,7 +44,7 @@ impl Extensions {
         Ok(new)
     }
 
-    /// Writes the record, and waits until the leader has drained, swapped and cleaned up.
+    /// Writes the record, and waits until a node has drained, swapped and cleaned up.
     async fn begin_run(
         &self,
         context: &Context,
@@ -53,6 +54,11 @@ impl Extensions {
     ) -> Result<Extension> {
         let mut applied = self.realm().applied();
         self.capsules.commit(context, new.replacing(old, name)).await?;
+        let shown = self.show(name).await?;
+        // No member runs it or can run it, so no word will come.
+        if shown.instances.is_empty() && shown.state != crate::State::Starting {
+            return Ok(shown);
+        }
         let swapped = async {
             while applied.changed().await.is_ok() {
                 let name = name.to_owned();
@@ -229,8 +235,11 @@ async fn remove(
             "extension {name}: is enabled; first run: althing extension disable {name}"
         )));
     }
-    // The grants go first: a later extension of this name has the same key.
+    // The grants go first, so an instance that is still ending can add no job and no credential.
     extensions.retire(&context, &name).await?;
+    extensions.cancel_jobs(&context, &name).await?;
+    credentials::remove_of(&extensions.site, &name).await?;
+    // The record goes last. If a step fails, the owner can repeat the command.
     extensions
         .capsules
         .commit(&context, Record::default().replacing(&old, &name))

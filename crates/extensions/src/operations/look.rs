@@ -1,11 +1,10 @@
 //! Queries about extensions.
 
-use super::Named;
 use crate::{Audit, Extension, Extensions, Logs, desk::Question};
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
-use althing_protocol::{Result, SYS};
+use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -13,24 +12,24 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
     vec![
         Operation::query(
             "query:extension.list.v1",
-            "Lists the extensions, with their states, versions and grants.",
+            "Lists the extensions, with their states, instances, lags, versions and grants.",
             GrantNeeded::new(SYS, "programs"),
             |_: &ListInput| Ok(Need::new(SYS, "programs")),
             with(extensions, list),
         ),
         Operation::query(
             "query:extension.audit.v1",
-            "Gives the last calls of an extension, from the leader's journal.",
+            "Gives the last calls of an extension, from the journal of the node that runs it.",
             GrantNeeded::new(SYS, "log_read"),
-            |_: &Named| Ok(Need::new(SYS, "log_read")),
+            |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
             with(extensions, audit),
         )
         .example(json!({"name": "receipts"})),
         Operation::query(
             "query:extension.logs.v1",
-            "Gives the last lines that an extension logged on the leader.",
+            "Gives the last lines that an extension logged on the node that runs it.",
             GrantNeeded::new(SYS, "log_read"),
-            |_: &Named| Ok(Need::new(SYS, "log_read")),
+            |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
             with(extensions, logs),
         )
         .example(json!({"name": "receipts"})),
@@ -45,6 +44,16 @@ struct ListInput {
     name: Option<String>,
 }
 
+/// An instance of an extension.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct InstanceInput {
+    /// The name of the extension.
+    name: String,
+    /// The id of the member to ask. Default: a member that runs the extension, this node first.
+    member: Option<u64>,
+}
+
 /// Extensions of the realm.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ExtensionList {
@@ -57,15 +66,29 @@ async fn list(
     context: Context,
     input: ListInput,
 ) -> Result<ExtensionList> {
-    Ok(ExtensionList { extensions: extensions.list(context.read, input.name).await? })
+    let mut shown = extensions.list(context.read, input.name).await?;
+    extensions.add_lags(&mut shown).await;
+    Ok(ExtensionList { extensions: shown })
 }
 
-async fn audit(extensions: Arc<Extensions>, _: Context, Named { name }: Named) -> Result<Audit> {
-    extensions.show(&name).await?;
-    extensions.ask(&name, Question::Audit).await
+async fn audit(extensions: Arc<Extensions>, _: Context, input: InstanceInput) -> Result<Audit> {
+    ask(&extensions, input, Question::Audit).await
 }
 
-async fn logs(extensions: Arc<Extensions>, _: Context, Named { name }: Named) -> Result<Logs> {
-    extensions.show(&name).await?;
-    extensions.ask(&name, Question::Logs).await
+async fn logs(extensions: Arc<Extensions>, _: Context, input: InstanceInput) -> Result<Logs> {
+    ask(&extensions, input, Question::Logs).await
+}
+
+async fn ask<T: DeserializeOwned>(
+    extensions: &Extensions,
+    InstanceInput { name, member }: InstanceInput,
+    question: Question,
+) -> Result<T> {
+    let Some(member) = member else { return extensions.ask(&name, question).await };
+    if !extensions.show(&name).await?.instances.iter().any(|instance| instance.member == member) {
+        return Err(Error::not_found(format!(
+            "extension {name}: does not run on member {member}; `althing extension list {name}` shows its members"
+        )));
+    }
+    extensions.ask_at(Some(member), &name, &question).await
 }

@@ -1,10 +1,12 @@
-//! The operations on extensions. Only an owner of the realm changes an extension.
+//! The operations on extensions and events. Only an owner of the realm changes an extension.
 
+mod events;
 mod grants;
 mod life;
 mod look;
 mod stage;
 
+pub use events::{EventLogged, EventPage, SUBSCRIBE};
 pub use look::ExtensionList;
 
 use crate::{Extensions, record::Record};
@@ -18,7 +20,13 @@ use std::sync::Arc;
 
 /// All operations of this crate.
 pub fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
-    let lists = [look::operations, stage::operations, life::operations, grants::operations];
+    let lists = [
+        look::operations,
+        stage::operations,
+        life::operations,
+        grants::operations,
+        events::operations,
+    ];
     lists.into_iter().flat_map(|list| list(extensions)).collect()
 }
 

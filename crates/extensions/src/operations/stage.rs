@@ -79,9 +79,10 @@ async fn stage(
     let received = capsules.uploaded(&context, FOLDER, &upload).await?;
     manifest.check()?;
     // A binary without jobs cannot read such a manifest, and may run until the switch.
-    if manifest.grants.iter().any(|request| !request.job_types.is_empty()) {
+    let has_jobs = manifest.grants.iter().any(|request| !request.job_types.is_empty());
+    if let Some(family) = has_jobs.then_some("jobs").or(manifest.single.then_some("leases")) {
         let realm = extensions.realm();
-        realm.check_switched("jobs", &realm.view(Freshness::Linearizable).await?).await?;
+        realm.check_switched(family, &realm.view(Freshness::Linearizable).await?).await?;
     }
     let asked = permit::resolve(&manifest, extensions.node()?.registry())?;
     let turn = extensions.turn_to_compile().await?;

@@ -1,43 +1,102 @@
-//! The seam for work that only the leader does: each member can ask the leader about that work.
+//! The seam for work that only some members do: each member can ask another about that work.
+//!
+//! A question on the wire is one byte that tells whether only a leader may answer, the topic, a zero, and the body.
 
 use super::{forward::Leader, kind};
 use crate::{Realm, realm::Core};
 use althing_protocol::{Error, Result};
+use arc_swap::ArcSwap;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use std::{
+    collections::HashMap,
     sync::{Arc, Weak},
     time::Duration,
 };
 
-/// Answers questions while this node leads.
+/// Answers the questions of one topic.
 pub trait Desk: Send + Sync {
     /// Answers a member. That member has checked the grants of its caller.
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>>;
 }
 
+/// The desks of this node, by topic. Weak, because a desk holds the realm.
+pub(super) type Desks = ArcSwap<HashMap<&'static str, Weak<dyn Desk>>>;
+
+const FOR_MEMBER: u8 = 0;
+const FOR_LEADER: u8 = 1;
+
 impl Realm {
-    /// Names the desk of this node. Only the first call counts.
-    pub fn open_desk(&self, desk: Weak<dyn Desk>) {
-        self.core.cluster.desk.get_or_init(|| desk);
+    /// Names the desk of this node for `topic`, which is a word like `extensions`.
+    pub fn open_desk(&self, topic: &'static str, desk: Weak<dyn Desk>) {
+        self.core.cluster.desks.rcu(|desks| {
+            let mut desks = HashMap::clone(desks);
+            desks.insert(topic, Weak::clone(&desk));
+            desks
+        });
     }
 
     /// Asks the [`Desk`] of the leader, which may be this node. Another node must answer `within` this time.
     ///
     /// # Errors
     /// `unavailable` when no leader answers, and the errors of the desk.
-    pub async fn ask_leader(&self, question: Bytes, within: Duration) -> Result<Bytes> {
-        match self.core.leader()? {
-            Leader::Here => answer(&self.core, question).await,
-            Leader::At(id) => self.core.cluster.links.ask(id, kind::DESK, question, within).await,
-            Leader::Nowhere => Err(changing()),
-        }
+    pub async fn ask_leader(
+        &self,
+        topic: &str,
+        question: Bytes,
+        within: Duration,
+    ) -> Result<Bytes> {
+        let member = match self.core.leader()? {
+            Leader::Here => self.core.cluster.me,
+            Leader::At(id) => id,
+            Leader::Nowhere => return Err(changing()),
+        };
+        ask(&self.core, member, frame(FOR_LEADER, topic, &question), within).await
+    }
+
+    /// Asks the [`Desk`] of `member`, which may be this node. Another node must answer `within` this time.
+    ///
+    /// # Errors
+    /// `unavailable` when the member does not answer or has no such desk, and the errors of the desk.
+    pub async fn ask_member(
+        &self,
+        member: u64,
+        topic: &str,
+        question: Bytes,
+        within: Duration,
+    ) -> Result<Bytes> {
+        ask(&self.core, member, frame(FOR_MEMBER, topic, &question), within).await
     }
 }
 
-pub(super) async fn answer(core: &Core, question: Bytes) -> Result<Bytes> {
-    let desk = core.cluster.desk.get().and_then(Weak::upgrade).filter(|_| core.cluster.leads());
-    desk.ok_or_else(changing)?.answer(question).await
+fn frame(addressee: u8, topic: &str, question: &[u8]) -> Bytes {
+    [&[addressee], topic.as_bytes(), &[0], question].concat().into()
+}
+
+async fn ask(core: &Core, member: u64, framed: Bytes, within: Duration) -> Result<Bytes> {
+    match member == core.cluster.me {
+        true => answer(core, framed).await,
+        false => core.cluster.links.ask(member, kind::DESK, framed, within).await,
+    }
+}
+
+pub(super) async fn answer(core: &Core, framed: Bytes) -> Result<Bytes> {
+    let unreadable =
+        || Error::invalid("question: cannot be read; run the same version on all nodes");
+    let Some((&addressee @ (FOR_MEMBER | FOR_LEADER), rest)) = framed.split_first() else {
+        return Err(unreadable());
+    };
+    let end = rest.iter().position(|byte| *byte == 0).ok_or_else(unreadable)?;
+    let topic = String::from_utf8_lossy(&rest[..end]);
+    let desk = core.cluster.desks.load().get(&*topic).and_then(Weak::upgrade);
+    let desk = match addressee {
+        FOR_LEADER => desk.filter(|_| core.cluster.leads()).ok_or_else(changing)?,
+        _ => desk.ok_or_else(|| {
+            let member = core.cluster.me;
+            Error::unavailable(format!("member {member}: does not serve {topic} now; try again"))
+        })?,
+    };
+    desk.answer(framed.slice(end + 2..)).await
 }
 
 fn changing() -> Error {

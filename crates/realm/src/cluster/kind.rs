@@ -42,7 +42,7 @@ pub(crate) const MEMBERS: Kind = Kind(16);
 /// A pipe: data that is too large for the log. The realm does not read it.
 pub(crate) const BULK: Kind = Kind(17);
 
-/// A question about work that only the leader does. The realm does not read it.
+/// A question about work that only some members do. The realm does not read it.
 pub(crate) const DESK: Kind = Kind(18);
 
 /// A pipe: the chunks and keys that entries need. The realm does not read it.

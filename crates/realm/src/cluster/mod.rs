@@ -11,7 +11,7 @@
 //!   semantics  whether the members can run a number of the semantics
 //!   ticks      what is due without an instruction
 //!   bulk       pipes for data that is too large for the log
-//!   desk       questions about work that only the leader does
+//!   desk       questions about work that only some members do
 //!   office     what a leader sees to first        clock      whether this node's is that of the others
 //! ```
 
@@ -139,7 +139,7 @@ pub(crate) struct Cluster {
     pub(crate) guide: OnceLock<Guide>,
     /// The keeper of bulk data. Weak, because the keeper holds the realm.
     bulk: OnceLock<Weak<dyn Bulk>>,
-    desk: OnceLock<Weak<dyn Desk>>,
+    desks: desk::Desks,
     /// While the realm runs: the log's own state refers to all this.
     log: ArcSwapOption<RealmLog>,
 }
@@ -172,7 +172,7 @@ impl Cluster {
             ended: watch::Sender::new(None),
             guide: OnceLock::new(),
             bulk: OnceLock::new(),
-            desk: OnceLock::new(),
+            desks: desk::Desks::default(),
             log: ArcSwapOption::empty(),
         })
     }

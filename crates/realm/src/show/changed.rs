@@ -30,6 +30,17 @@ type Write = (Vec<u8>, Option<Vec<u8>>);
 /// # Errors
 /// `not-found` when the entry's result is no longer kept; `internal` when this node's log is malformed.
 pub fn changed_keys(item: &LogEntry) -> Result<Vec<ChangedKey>> {
+    let changes = all_changes(item)?.into_iter().map(|change| (change.key.clone(), change));
+    let mut last = BTreeMap::new();
+    last.extend(changes);
+    Ok(last.into_values().collect())
+}
+
+/// As [`changed_keys`], but in the order of the writes. A key that was written twice comes twice.
+///
+/// # Errors
+/// As [`changed_keys`].
+pub fn all_changes(item: &LogEntry) -> Result<Vec<ChangedKey>> {
     let Some(bytes) = &item.entry else { return Ok(Vec::new()) };
     let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
     let batch = match entry.kind {
@@ -46,7 +57,7 @@ pub fn changed_keys(item: &LogEntry) -> Result<Vec<ChangedKey>> {
         )));
     };
     let outcomes = v1::Result::decode(result.as_slice()).map_err(internal)?.outcomes;
-    let mut changed = BTreeMap::new();
+    let mut changed = Vec::new();
     // A retry has the outcome of the entry in which the instruction ran.
     for (at, outcome) in outcomes.iter().enumerate().filter(|(_, one)| one.index == item.index) {
         let Some(v1::outcome::Result::Output(output)) = &outcome.result else { continue };
@@ -56,20 +67,18 @@ pub fn changed_keys(item: &LogEntry) -> Result<Vec<ChangedKey>> {
             let (holder, key) = holder_and_key(&event.data).ok_or_else(|| {
                 Error::internal(format!("entry {}: {KEY_DELETED} is malformed", item.index))
             })?;
-            changed.insert(key.to_vec(), (None, holder));
+            changed.push(ChangedKey { key: key.to_vec(), value: None, author: holder });
         }
         if let Some(batch) = &batch
             && let Some(instruction) = batch.instructions.get(at)
             && instruction.program_id == SYS
         {
             let writes = writes(instruction, output).map_err(internal)?;
-            changed.extend(writes.into_iter().map(|(key, value)| (key, (value, batch.author))));
+            let change = |(key, value)| ChangedKey { key, value, author: batch.author };
+            changed.extend(writes.into_iter().map(change));
         }
     }
-    Ok(changed
-        .into_iter()
-        .map(|(key, (value, author))| ChangedKey { key, value, author })
-        .collect())
+    Ok(changed)
 }
 
 /// Reads the data of the event [`KEY_DELETED`].

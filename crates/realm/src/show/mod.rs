@@ -11,7 +11,7 @@ mod summary;
 mod sys;
 mod upkeep;
 
-pub use changed::{ChangedKey, changed_keys};
+pub use changed::{ChangedKey, all_changes, changed_keys};
 pub(crate) use explain::show_explanation;
 pub use explain::{
     BytesShown, CallShown, ChangeShown, DeliveryShown, GrantShown, InstructionShown, LogShown,

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //!   lists     single jobs, and pages of jobs
+//!   authors   the open jobs of one key
 //!   overview  the whole queue, for the page, the house and the metrics
 //!   survey    finds out why a queued job waits; `reasons` has the words
 //!   poll      lets a worker wait for work; `pulse` keeps the polls of a node cheap
@@ -9,6 +10,7 @@
 //!
 //! `query:jobs.types.v1` reads capsules, so the node has that query.
 
+mod authors;
 mod lists;
 mod overview;
 mod poll;

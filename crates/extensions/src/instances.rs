@@ -1,0 +1,108 @@
+//! Where an extension runs and how it fares, as the state of the realm tells.
+
+use crate::{
+    Lag, Manifest, State,
+    placement::{Duty, lease_name, suits},
+    record::{Progress, Record},
+};
+use althing_neighbours::{Site, lease};
+use althing_protocol::{Result, v1};
+use althing_realm::View;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// An extension on one member.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct InstanceShown {
+    /// The id of the member.
+    pub member: u64,
+    /// The member's last word about it.
+    pub state: State,
+    /// If it is failing, the reason.
+    pub trouble: Option<String>,
+    /// Events that it has skipped since the last reload.
+    pub skipped: u64,
+    /// Only `query:extension.list.v1` asks the member for this. None if the member does not answer.
+    pub lag: Option<Lag>,
+}
+
+/// All instances of an extension, and their sum.
+pub(crate) struct Instances {
+    pub(crate) state: State,
+    pub(crate) trouble: Option<String>,
+    pub(crate) instances: Vec<InstanceShown>,
+}
+
+impl Instances {
+    /// Blocks.
+    pub(crate) fn of(
+        site: &Site,
+        view: &View,
+        members: &[v1::Member],
+        record: &Record,
+    ) -> Result<Self> {
+        let Some(manifest) = record.active.as_ref().map(|active| &active.manifest) else {
+            return Ok(Self { state: State::Waiting, trouble: None, instances: Vec::new() });
+        };
+        let suitable = Vec::from_iter(members.iter().filter(|it| suits(&manifest.placement, it)));
+        let words = words(view, manifest, &suitable)?.into_iter();
+        let instances =
+            Vec::from_iter(words.map(|(member, word)| InstanceShown::of(record, member, word)));
+        let trouble = instances.iter().find_map(|instance| instance.trouble.clone());
+        let trouble = trouble.or_else(|| obstacle(site, manifest, &suitable));
+        let (state, trouble) = match trouble {
+            _ if record.is_disabled => (State::Disabled, None),
+            Some(_) => (State::Failing, trouble),
+            None if instances.iter().any(|it| it.state == State::Running) => (State::Running, None),
+            None => (State::Starting, None),
+        };
+        Ok(Self { state, trouble, instances })
+    }
+}
+
+/// The members that run the extension, each with its last progress. Blocks.
+fn words(
+    view: &View,
+    manifest: &Manifest,
+    suitable: &[&v1::Member],
+) -> Result<Vec<(u64, Option<Progress>)>> {
+    let name = &manifest.name;
+    let shared = Progress::shared(view, name)?.map(|(_, progress)| progress);
+    Ok(match Duty::of(manifest) {
+        Duty::Leader => Vec::from_iter(shared.map(|progress| (progress.member, Some(progress)))),
+        Duty::Single => {
+            let holder = lease::find(view, &lease_name(name))?.map(|lease| lease.holder);
+            let holder = suitable.iter().find(|member| Some(&member.key) == holder.as_ref());
+            Vec::from_iter(holder.map(|it| (it.id, shared.filter(|word| word.member == it.id))))
+        }
+        Duty::Each => {
+            let mut own = Progress::of_members(view, name)?;
+            suitable.iter().map(|it| (it.id, own.remove(&it.id).map(|(_, word)| word))).collect()
+        }
+    })
+}
+
+/// The reason why no member can start the extension.
+fn obstacle(site: &Site, manifest: &Manifest, suitable: &[&v1::Member]) -> Option<String> {
+    if suitable.is_empty() {
+        return Some("placement: no member has its labels; add them to node.labels in the configuration of a member".into());
+    }
+    let asks = manifest.single && !site.realm.observes();
+    let command =
+        asks.then(|| lease::missing_grant(site, &lease_name(&manifest.name))).flatten()?;
+    Some(format!("a single instance needs a lease, and the nodes may hold none; run: {command}"))
+}
+
+impl InstanceShown {
+    fn of(record: &Record, member: u64, progress: Option<Progress>) -> Self {
+        let progress = progress.filter(|progress| progress.run == record.run);
+        let state = match &progress {
+            None => State::Starting,
+            Some(_) if record.is_disabled => State::Disabled,
+            Some(Progress { trouble: None, .. }) => State::Running,
+            Some(_) => State::Failing,
+        };
+        let Progress { trouble, skipped, .. } = progress.unwrap_or_default();
+        Self { member, state, trouble, skipped, lag: None }
+    }
+}

@@ -1,0 +1,69 @@
+//! The jobs of an extension: the limit of its manifest, and their end when the extension is removed.
+
+use crate::{Extensions, Manifest, signer::Signer};
+use althing_operations::{Context, Freshness};
+use althing_protocol::{Error, Kind, PublicKey, Result, SYS, jobs, limits::BATCH_PAYLOADS_MAX, v1};
+use althing_realm::Realm;
+
+/// A guest at its limit asks again after this time.
+const RETRY_AFTER_MS: u64 = 500;
+
+/// Refuses `instructions` if they would give the extension with `key` more open jobs than its manifest allows.
+pub(crate) async fn check_room(
+    realm: &Realm,
+    manifest: &Manifest,
+    key: &PublicKey,
+    instructions: &[v1::Instruction],
+) -> Result<()> {
+    let opens = |one: &&v1::Instruction| {
+        one.program_id == SYS && matches!(one.method.as_str(), jobs::REQUEST | jobs::RETRY)
+    };
+    let (name, most) = (&manifest.name, u64::from(manifest.limits.jobs_max));
+    let new = instructions.iter().filter(opens).count() as u64;
+    if new == 0 {
+        return Ok(());
+    }
+    if new > most {
+        return Err(Error::invalid(format!(
+            "extension {name}: asks for {new} jobs at once, and limits.jobs_max is {most}; ask for fewer, or raise the limit"
+        )));
+    }
+    let open = realm.open_job_counts().await?.get(key).copied().unwrap_or(0);
+    if open + new <= most {
+        return Ok(());
+    }
+    let full = Error::exhausted(format!(
+        "extension {name}: has {open} open jobs and asks for {new} more, and limits.jobs_max is {most}; `althing job list` says why jobs wait"
+    ));
+    Err(full.retry_after_ms(RETRY_AFTER_MS))
+}
+
+impl Extensions {
+    /// Cancels the open jobs of the extension, also the jobs of its keys from before a rotation.
+    pub(crate) async fn cancel_jobs(&self, context: &Context, name: &str) -> Result<()> {
+        let (mut authors, name) = (self.realm().open_job_counts().await?, name.to_owned());
+        if authors.is_empty() {
+            return Ok(());
+        }
+        let signer = self
+            .capsules
+            .look(Freshness::Linearizable, move |capsules, view| Signer::of(capsules, view, &name))
+            .await?;
+        authors.retain(|author, _| signer.is_own(author));
+        for author in authors.into_keys() {
+            for ids in self.realm().open_jobs_of(author).await?.chunks(BATCH_PAYLOADS_MAX) {
+                let cancels = ids.iter().copied().map(jobs::cancel).collect();
+                let outcomes = context.authority.submit(&context.caller, cancels).await?;
+                outcomes.iter().try_for_each(check_is_ended)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// A worker may have finished the job meanwhile.
+fn check_is_ended(outcome: &v1::Outcome) -> Result<()> {
+    let Some(v1::outcome::Result::Failure(failure)) = &outcome.result else { return Ok(()) };
+    let error = Error::from(failure);
+    if matches!(error.kind, Kind::Conflict | Kind::NotFound) { Ok(()) } else { Err(error) }
+}

@@ -1,0 +1,168 @@
+//! Events, as the reader makes them of entries of the log. All queues share one letter.
+
+use crate::{Manifest, topic};
+use althing_capsules::{Capsules, path::MODELS};
+use althing_neighbours::events::{self, Announcement};
+use althing_protocol::{Need, PublicKey, Result, SYS, decode, is_prefix, v1};
+use althing_realm::{ChangedKey, LogEntry, View};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::{collections::BTreeMap, sync::Arc};
+
+/// An event that was published at a topic.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Published {
+    /// The topic, like `orders/new`.
+    pub topic: String,
+    /// The publisher's JSON.
+    pub payload: Value,
+    /// `node`, `extension:NAME` or `key:HEX`.
+    pub publisher: String,
+    /// Index of the entry of the log. Several events may share an entry.
+    pub index: u64,
+    /// The time of that entry, in microseconds since the Unix epoch.
+    pub time_us: u64,
+}
+
+pub(crate) struct Letter {
+    pub(crate) cause: Cause,
+    pub(crate) payload: String,
+    /// From this cursor on, the next instance would get the letter again.
+    pub(crate) cursor: u64,
+    pub(crate) time_us: u64,
+}
+
+/// A `need` is the grant that a hearer must have. Its path is the path of the entry, or the topic.
+pub(crate) enum Cause {
+    Entry { need: Need, author: PublicKey },
+    Published { need: Need, publisher: String },
+    Resync(Reason),
+}
+
+#[derive(Clone, Copy, PartialEq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Reason {
+    Start,
+    /// With a new model, an extension can do work that it had to put off.
+    Model,
+    Gap,
+}
+
+impl Letter {
+    pub(crate) fn resync(reason: Reason, cursor: u64, time_us: u64) -> Arc<Self> {
+        let payload = json!({"reason": reason}).to_string();
+        Arc::new(Self { cause: Cause::Resync(reason), payload, cursor, time_us })
+    }
+
+    /// The first argument of `on-event`.
+    pub(crate) fn topic(&self) -> &'static str {
+        match self.cause {
+            Cause::Entry { .. } => "entry",
+            Cause::Published { .. } => "published",
+            Cause::Resync(_) => "resync",
+        }
+    }
+
+    /// The event for people.
+    pub(crate) fn subject(&self) -> String {
+        match &self.cause {
+            Cause::Entry { need, .. } | Cause::Published { need, .. } => {
+                format!("event {}", String::from_utf8_lossy(&need.path))
+            }
+            Cause::Resync(_) => "event resync".into(),
+        }
+    }
+}
+
+/// The events that a queue takes.
+#[derive(Default)]
+pub(crate) struct Interests {
+    pub(crate) paths: Vec<String>,
+    pub(crate) topics: Vec<String>,
+}
+
+fn reaches(prefixes: &[String], path: &[u8]) -> bool {
+    prefixes.iter().any(|prefix| is_prefix(prefix.as_bytes(), path))
+}
+
+impl Interests {
+    pub(crate) fn of(manifest: &Manifest) -> Self {
+        Self { paths: manifest.events.clone(), topics: manifest.topics.clone() }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.paths.is_empty() && self.topics.is_empty()
+    }
+
+    pub(crate) fn include(&self, letter: &Letter) -> bool {
+        match &letter.cause {
+            Cause::Entry { need, .. } => reaches(&self.paths, &need.path),
+            Cause::Published { need, .. } => reaches(&self.topics, &need.path),
+            Cause::Resync(Reason::Model) => !self.paths.is_empty(),
+            Cause::Resync(_) => !self.is_empty(),
+        }
+    }
+
+    /// The grants that open these events.
+    pub(crate) fn needs(&self) -> impl Iterator<Item = Need> {
+        let topics = self.topics.iter().map(|name| topic::need(topic::SUBSCRIBE, name));
+        self.paths.iter().map(|path| to_list(path)).chain(topics)
+    }
+}
+
+fn to_list(path: &str) -> Need {
+    Need::new(SYS, "list").at(path)
+}
+
+pub(crate) fn is_model(key: &[u8]) -> bool {
+    is_prefix(MODELS.as_bytes(), key)
+}
+
+/// The letters of one entry, for all the `wanted` interests together. `changes` are all its writes, in order. Blocks.
+pub(crate) fn letters(
+    capsules: &Capsules,
+    view: &View,
+    entry: &LogEntry,
+    mut changes: Vec<ChangedKey>,
+    wanted: &[Arc<Interests>],
+) -> Result<Vec<Arc<Letter>>> {
+    let has_model = changes.iter().any(|change| is_model(&change.key) && change.value.is_some());
+    let announced: Vec<Announcement> = changes
+        .extract_if(.., |change| change.key == events::KEY.as_bytes())
+        // An owner may write rubbish at the key. That is no event.
+        .filter_map(|change| serde_json::from_slice(&change.value?).ok())
+        .collect();
+    changes.retain(|change| wanted.iter().any(|one| reaches(&one.paths, &change.key)));
+    if !has_model && announced.is_empty() && changes.is_empty() {
+        return Ok(Vec::new());
+    }
+    let (index, bytes) = (entry.index, entry.entry.as_deref().unwrap_or_default());
+    let time_us = decode::<v1::Entry>("entry", bytes)?.timestamp_us;
+    let letter = |cause, payload: Value| {
+        Arc::new(Letter { cause, payload: payload.to_string(), cursor: index - 1, time_us })
+    };
+    let mut all =
+        Vec::from_iter(has_model.then(|| Letter::resync(Reason::Model, index - 1, time_us)));
+    for changes in last_by_author(changes).chunk_by(|a, b| a.author == b.author) {
+        for event in althing_vdfs::events(capsules, view, index, changes)? {
+            let cause = Cause::Entry { need: to_list(&event.path), author: changes[0].author };
+            all.push(letter(cause, json!(event)));
+        }
+    }
+    for Announcement { topic, publisher, payload } in announced {
+        let need = topic::need(topic::SUBSCRIBE, &topic);
+        let cause = Cause::Published { need, publisher: publisher.clone() };
+        all.push(letter(cause, json!(Published { topic, payload, publisher, index, time_us })));
+    }
+    Ok(all)
+}
+
+/// The last write of each key. Keys that disappear with leases may have several authors in one entry.
+fn last_by_author(changes: Vec<ChangedKey>) -> Vec<ChangedKey> {
+    let mut last = BTreeMap::new();
+    last.extend(changes.into_iter().map(|change| (change.key.clone(), change)));
+    let mut last = Vec::from_iter(last.into_values());
+    last.sort_by_key(|change| change.author.0);
+    last
+}

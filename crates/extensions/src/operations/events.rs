@@ -1,0 +1,201 @@
+//! Publishing events at topics, and waiting for them.
+
+use crate::{
+    Extensions, Published,
+    fence::NODE,
+    letter::{Cause, Interests},
+    record::{decode, encode},
+    signer, topic,
+};
+use althing_neighbours::events::{Announcement, KEY};
+use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
+use althing_protocol::{EXTENSION_ROLE, Error, Result, sys, v1};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use std::{sync::Arc, time::Duration};
+use tokio::{
+    sync::watch,
+    time::{Instant, timeout, timeout_at},
+};
+
+/// The operation that waits for events. The node admits it as a stream.
+pub const SUBSCRIBE: &str = "query:events.subscribe.v1";
+
+/// A payload as JSON, in bytes.
+const PAYLOAD_BYTES_MAX: usize = 64 << 10;
+/// Lists and objects within each other. Parsers have limits, and one event must not stop each subscriber.
+const PAYLOAD_DEPTH_MAX: usize = 32;
+const WAIT_MS_MAX: u64 = 30_000;
+const EVENTS_MAX: usize = 1_000;
+/// One call searches old entries for this long.
+const SEARCH_MAX: Duration = Duration::from_secs(10);
+
+pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
+    vec![
+        Operation::local_action(
+            "action:events.publish.v1",
+            "Writes an event into the log, for the subscribers of its topic.",
+            GrantNeeded::new(NODE, topic::PUBLISH).at("topic"),
+            |input: &PublishInput| {
+                topic::check(&input.topic).map(|()| topic::need(topic::PUBLISH, &input.topic))
+            },
+            with(extensions, publish),
+        )
+        .example(json!({"topic": "door/opened", "payload": {"room": "hall"}})),
+        Operation::query(
+            SUBSCRIBE,
+            "Gives the next events of a topic and of the topics below it. It can wait for them.",
+            GrantNeeded::new(NODE, topic::SUBSCRIBE).at("topic"),
+            |input: &SubscribeInput| {
+                input.topic.as_deref().map_or(Ok(()), topic::check)?;
+                Ok(topic::need(topic::SUBSCRIBE, input.topic.as_deref().unwrap_or_default()))
+            },
+            with(extensions, subscribe),
+        )
+        .example(json!({"topic": "door"})),
+    ]
+}
+
+/// An event.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct PublishInput {
+    /// The topic: words of `a-z 0-9 - _ .` with `/` between them.
+    topic: String,
+    /// Any JSON of at most 64 KiB.
+    #[serde(default)]
+    payload: Value,
+}
+
+/// The place of an event in the log.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct EventLogged {
+    /// Index of the entry.
+    pub index: u64,
+}
+
+/// A topic, and a place in the log.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SubscribeInput {
+    /// The topic. Default: all topics.
+    topic: Option<String>,
+    /// Only events after this entry of the log: the `next` of the last answer. Default: events from now on.
+    after: Option<u64>,
+    /// If there is no event, the call waits this long for one: 0 to 30,000. Default: 0.
+    #[serde(default)]
+    wait_ms: u64,
+    /// The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000.
+    limit: Option<usize>,
+}
+
+/// The next events of a subscriber.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct EventPage {
+    /// The events, in the order of the log.
+    pub events: Vec<Published>,
+    /// The `after` of the next call, at any member.
+    pub next: u64,
+    /// Whether the log has lost entries between `after` and `next`. They may have held events.
+    pub gap: bool,
+}
+
+/// The node signs, so a publisher needs no grant on the tree, and cannot write another's name.
+async fn publish(
+    extensions: Arc<Extensions>,
+    context: Context,
+    PublishInput { topic, payload }: PublishInput,
+) -> Result<EventLogged> {
+    extensions.check_is_member()?;
+    check_payload(&payload)?;
+    let (realm, key) = (extensions.realm(), context.caller.key);
+    let (grants, _) = realm.grants()?;
+    let extension = grants.roles(&key).find_map(|role| role.strip_prefix(EXTENSION_ROLE));
+    let publisher = extension.map_or_else(|| format!("key:{key}"), signer::writer);
+    let put = sys::put(KEY, Announcement { topic, publisher, payload }.encode()?);
+    let outcome =
+        realm.submit_as(&extensions.site.node, vec![put]).await?.pop().unwrap_or_default();
+    match &outcome.result {
+        Some(v1::outcome::Result::Output(_)) => Ok(EventLogged { index: outcome.index }),
+        Some(v1::outcome::Result::Failure(failure)) => Err(failure.into()),
+        None => Err(Error::internal("event: the instruction has no outcome")),
+    }
+}
+
+fn check_payload(payload: &Value) -> Result<()> {
+    let (bytes, depth) = (encode(payload).len(), depth(payload));
+    let excess = if bytes > PAYLOAD_BYTES_MAX {
+        format!("{bytes} bytes, and the limit is {PAYLOAD_BYTES_MAX}")
+    } else if depth > PAYLOAD_DEPTH_MAX {
+        format!("{depth} levels, and the limit is {PAYLOAD_DEPTH_MAX}")
+    } else {
+        return Ok(());
+    };
+    Err(Error::invalid(format!(
+        "payload: has {excess}; store it as a capsule, and publish its path"
+    )))
+}
+
+fn depth(value: &Value) -> usize {
+    match value {
+        Value::Array(items) => 1 + items.iter().map(depth).max().unwrap_or(0),
+        Value::Object(fields) => 1 + fields.values().map(depth).max().unwrap_or(0),
+        _ => 0,
+    }
+}
+
+/// The subscriber keeps its own place, so the node forgets it with the answer.
+async fn subscribe(
+    extensions: Arc<Extensions>,
+    context: Context,
+    input: SubscribeInput,
+) -> Result<EventPage> {
+    extensions.check_is_member()?;
+    let (topic, limit) = (input.topic.unwrap_or_default(), input.limit.unwrap_or(EVENTS_MAX));
+    if input.wait_ms > WAIT_MS_MAX || !(1..=EVENTS_MAX).contains(&limit) {
+        return Err(Error::invalid(format!(
+            "subscription: use a wait_ms of 0 to {WAIT_MS_MAX}, and a limit of 1 to {EVENTS_MAX}"
+        )));
+    }
+    let ends = Instant::now() + Duration::from_millis(input.wait_ms);
+    let newest = extensions.realm().view(context.read).await?.applied().index;
+    let after = input.after.unwrap_or(newest);
+    if after > newest && context.read == Freshness::Linearizable {
+        return Err(Error::invalid(format!(
+            "after: is {after}, and the log ends at entry {newest}; pass the `next` of an answer"
+        )));
+    }
+    extensions.realm().view(Freshness::AtLeast(after)).await?;
+    let need = topic::need(topic::SUBSCRIBE, &topic);
+    let interests = Interests { paths: Vec::new(), topics: vec![topic] };
+    let queue = extensions.queues.open(watch::channel(Some(Arc::new(interests))).1, after);
+    // If time runs out, `next` still tells how far the search has come.
+    let _ = timeout(SEARCH_MAX, queue.wait(newest)).await;
+    let _ = timeout_at(ends, queue.wait(u64::MAX)).await;
+    context.allow(&need).await?;
+    let (letters, next) = queue.take(limit);
+    let mut page = EventPage { events: Vec::new(), next, gap: false };
+    for letter in letters {
+        match &letter.cause {
+            // An exclusive grant may hide a topic below the subscriber's.
+            Cause::Published { need, .. }
+                if context.authority.allow(&context.caller, need).is_ok() =>
+            {
+                page.events.push(decode("event", letter.payload.as_bytes())?);
+            }
+            Cause::Resync(_) => page.gap = true,
+            _ => {}
+        }
+    }
+    Ok(page)
+}
+
+impl Extensions {
+    fn check_is_member(&self) -> Result<()> {
+        match self.realm().observes() {
+            true => Err(Error::conflict("events: this node only observes the realm; ask a member")),
+            false => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,225 @@
+//! The grants that reach beyond the realm: HTTP, credentials, mail, models and topics.
+//!
+//! A request names the places, and never gets such a grant for all places.
+
+use super::{Permit, lacks};
+use crate::{Request, fence::NODE, topic};
+use althing_capsules::path;
+use althing_neighbours::{
+    credentials,
+    http::place::{self, Allowed, PRIVATE},
+};
+use althing_operations::Descriptor;
+use althing_protocol::{Error, Result, SYS};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::IpAddr,
+};
+
+const HTTP_QUERY: &str = "query:http.request.v1";
+const CREDENTIAL_GET: &str = "query:credentials.get.v1";
+
+/// Whether a pattern that begins with `start` may bring `operation`, whose `permits` these are. A pattern like
+/// `query:*` is older than these grants, and must not ask for more than it did. No pattern asks for a secret.
+pub(super) fn is_meant(start: &str, operation: &str, permits: &[Permit]) -> bool {
+    let family = operation.split_once('.').map_or(operation, |(family, _)| family);
+    let is_new = |permit: &Permit| phrase(permit).is_some() || is_request(permit);
+    operation != CREDENTIAL_GET && (start.starts_with(family) || !permits.iter().any(is_new))
+}
+
+/// The permits for an operation of the extension `name`. None if the operation stays inside the realm.
+pub(super) fn of(
+    operation: &Descriptor,
+    request: &Request,
+    name: &str,
+) -> Option<Result<Vec<Permit>>> {
+    let own = |method| Permit::new(NODE, method, &credentials::own_prefix(name));
+    let on_topics = |method| {
+        request.topics.iter().try_for_each(|name| topic::check(name))?;
+        at_each(method, &request.topics, "topics = [\"orders/new\"]")
+    };
+    Some(match operation.name.as_str() {
+        HTTP_QUERY | "action:http.request.v1" => of_http(operation, request),
+        "action:credentials.store.v1" => Ok(vec![own("credential_store"), own("credential_use")]),
+        "action:credentials.delete.v1" | "query:credentials.list.v1" => {
+            Ok(vec![own("credential_store")])
+        }
+        CREDENTIAL_GET if request.credentials.is_empty() => Err(lacks("credentials = [\"bank\"]")),
+        CREDENTIAL_GET => on_credentials("credential_get", request),
+        "action:mail.fetch.v1" => of_mail(request),
+        "query:ai.classify_text.v1" => {
+            let methods = ["ai_labels"].into_iter().chain(request.prompts.then_some("ai_prompt"));
+            Ok(methods.map(|method| Permit::new(NODE, method, "")).collect())
+        }
+        "query:ai.providers.v1" if !request.prompts => Err(lacks("prompts = true")),
+        "action:events.publish.v1" => on_topics("events_publish"),
+        "query:events.subscribe.v1" => on_topics("events_subscribe"),
+        _ => return None,
+    })
+}
+
+fn at_each(method: &str, places: &[String], line: &str) -> Result<Vec<Permit>> {
+    // An empty prefix would grant all places.
+    if places.is_empty() || places.iter().any(String::is_empty) {
+        return Err(lacks(line));
+    }
+    Ok(places.iter().map(|place| Permit::new(NODE, method, place)).collect())
+}
+
+fn on_credentials(method: &str, request: &Request) -> Result<Vec<Permit>> {
+    let permit = |name: &String| {
+        Ok(Permit::new(NODE, method, &String::from_utf8_lossy(&credentials::use_need(name)?.path)))
+    };
+    request.credentials.iter().map(permit).collect()
+}
+
+fn on_tree<'a>(methods: &'a [&str], place: &'a str) -> impl Iterator<Item = Permit> {
+    methods.iter().map(|method| Permit::new(SYS, method, &path::rooted(place)))
+}
+
+fn of_http(operation: &Descriptor, request: &Request) -> Result<Vec<Permit>> {
+    if request.allowed_domains.is_empty() {
+        return Err(lacks("allowed_domains = [\"api.example.com\"]"));
+    }
+    let mut permits = on_credentials("credential_use", request)?;
+    let is_query = operation.name == HTTP_QUERY;
+    for item in &request.allowed_domains {
+        let Allowed { methods, origin, prefix } = Allowed::parse(item)?;
+        let methods: Vec<_> = match methods.is_empty() {
+            true => operation.grant.methods().map(str::to_owned).collect(),
+            false => methods.iter().map(place::granted_as).collect(),
+        };
+        permits.extend(methods.iter().map(|method| Permit::new(NODE, method, &prefix)));
+        permits.extend(request.private_addresses.then(|| Permit::new(NODE, PRIVATE, &origin)));
+    }
+    // The action can store its answer.
+    let folder = request.path.as_deref().filter(|_| !is_query);
+    permits.extend(folder.into_iter().flat_map(|folder| on_tree(&["put"], folder)));
+    Ok(permits)
+}
+
+fn of_mail(request: &Request) -> Result<Vec<Permit>> {
+    let mut permits = at_each("mail_fetch", &request.accounts, "accounts = [\"shop\"]")?;
+    permits.extend(on_credentials("credential_use", request)?);
+    let folder = request.path.as_deref().ok_or_else(|| lacks("path = \"/receipts/mail\""))?;
+    permits.extend(on_tree(&["get", "put"], folder));
+    Ok(permits)
+}
+
+/// Refuses a line of `request` from which no permit came. Its author expects a grant.
+pub(super) fn check_is_used(request: &Request, permits: &BTreeSet<Permit>) -> Result<()> {
+    let lines = [
+        ("allowed_domains", !request.allowed_domains.is_empty(), "http_", HTTP_QUERY),
+        ("private_addresses", request.private_addresses, PRIVATE, HTTP_QUERY),
+        ("credentials", !request.credentials.is_empty(), "credential_", HTTP_QUERY),
+        ("accounts", !request.accounts.is_empty(), "mail_fetch", "action:mail.fetch.v1"),
+        ("topics", !request.topics.is_empty(), "events_", "action:events.publish.v1"),
+        ("prompts", request.prompts, "ai_prompt", "query:ai.classify_text.v1"),
+    ];
+    // No line asks for the extension's own credentials.
+    let named = || permits.iter().filter(|it| it.program == NODE && owner(&it.prefix).is_none());
+    let has = |start| named().any(|permit| permit.method.starts_with(start));
+    match lines.into_iter().find(|(_, is_given, start, _)| *is_given && !has(*start)) {
+        Some((line, _, _, operation)) => Err(Error::invalid(format!(
+            "manifest: a request has {line}, and no operation that uses this line; add one like {operation}"
+        ))),
+        None => Ok(()),
+    }
+}
+
+/// The extension, if `prefix` stands for all its own credentials.
+fn owner(prefix: &str) -> Option<&str> {
+    let (_, name) = prefix.strip_suffix('/')?.split_once(':')?;
+    (credentials::own_prefix(name) == prefix).then_some(name)
+}
+
+/// Whether `permit` opens requests of HTTP.
+pub(super) fn is_request(permit: &Permit) -> bool {
+    permit.program == NODE && permit.method.starts_with(place::METHODS) && permit.method != PRIVATE
+}
+
+/// The table compares bytes. So a grant at `Example.com` would look right, and open nothing.
+pub(super) fn check_place(permit: &Permit) -> Result<()> {
+    let Permit { method, prefix, .. } = permit;
+    let refused = |right: &str| {
+        Err(Error::invalid(format!(
+            "grant {NODE}/{method} at {prefix:?}: opens nothing; use {right}"
+        )))
+    };
+    if permit.program == NODE && method == PRIVATE {
+        let is_place =
+            prefix.is_empty() || prefix.contains("://") || prefix.parse::<IpAddr>().is_ok();
+        return if is_place {
+            Ok(())
+        } else {
+            refused("a prefix like http://nas:8080, or an IP address")
+        };
+    }
+    if !is_request(permit) {
+        return Ok(());
+    }
+    let granted_as = place::granted_as(&place::method(&method[place::METHODS.len()..])?);
+    if granted_as != *method {
+        return refused(&format!("{NODE}/{granted_as}"));
+    }
+    if prefix.is_empty() {
+        return Ok(());
+    }
+    let host_at = prefix.find("://").map_or(0, |at| at + 3);
+    let (origin, path) =
+        prefix.split_at(prefix[host_at..].find('/').map_or(prefix.len(), |at| host_at + at));
+    match Allowed::parse(origin)?.origin {
+        right if right == origin => Ok(()),
+        right => refused(&format!("the prefix {right}{path}")),
+    }
+}
+
+/// One sentence for each place that `permits` open to requests of HTTP.
+pub(super) fn words_for_requests(permits: &[&Permit]) -> Vec<String> {
+    let mut by_place: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+    for Permit { method, prefix, .. } in permits {
+        let method = method.trim_start_matches(place::METHODS).to_ascii_uppercase();
+        by_place.entry(prefix).or_default().insert(method);
+    }
+    let sentence = |(place, methods): (&str, BTreeSet<String>)| {
+        let place = if place.is_empty() { "every host" } else { place };
+        format!(
+            "send {} to {place}, and so pass on anything that it can read",
+            super::listed(methods)
+        )
+    };
+    by_place.into_iter().map(sentence).collect()
+}
+
+/// The deed and its object, for a permit of `node` that is no request of HTTP.
+pub(super) fn phrase(permit: &Permit) -> Option<(&'static str, String)> {
+    let prefix = Some(permit.prefix.as_str()).filter(|_| permit.program == NODE)?;
+    let named = |thing: &str| match prefix {
+        "" => format!("every {thing}"),
+        _ => format!("the {thing} {prefix}"),
+    };
+    let credential = || match owner(prefix) {
+        Some(extension) => format!("the credentials that the extension {extension} stores"),
+        None => named("credential"),
+    };
+    let topics = || format!("events at {} and below it", named("topic"));
+    Some(match permit.method.as_str() {
+        PRIVATE => {
+            let place = if prefix.is_empty() { "each granted host" } else { prefix };
+            ("reach", format!("{place} on this machine or in its private network"))
+        }
+        "credential_use" => ("use", credential()),
+        "credential_store" => ("change", credential()),
+        "credential_get" => ("see", format!("the secret of {}, and use it anywhere", credential())),
+        "mail_fetch" => ("fetch", format!("the mails of {}, from any server that its credentials name", named("account"))),
+        "mail_parse" => ("use", "the reader of mails".into()),
+        "ai_labels" => ("use", "the realm's own model to label texts".into()),
+        "ai_embed" => ("use", "the realm's own model to make embeddings".into()),
+        "ai_prompt" => {
+            ("send", "texts to the language model that a node's owner has set; the texts may leave the machine".into())
+        }
+        "events_publish" => ("publish", topics()),
+        "events_subscribe" => ("hear", topics()),
+        _ => return None,
+    })
+}

@@ -1,0 +1,60 @@
+//! Which nodes run an extension, and where each of them keeps its progress.
+
+use crate::{Manifest, Placement, record::Record};
+use althing_protocol::v1;
+
+/// The facts about this node by which placements decide.
+#[derive(Default)]
+pub(crate) struct Standing {
+    pub(crate) leads: bool,
+    /// None until the supervisor has read it.
+    pub(crate) member: Option<v1::Member>,
+}
+
+/// The reason why a node runs an extension.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Duty {
+    /// The node leads. The next leader goes on from its progress.
+    Leader,
+    /// The node has the lease. The next holder goes on from its progress.
+    Single,
+    /// The node is one of several. Each has a progress of its own.
+    Each,
+}
+
+impl Duty {
+    pub(crate) fn of(manifest: &Manifest) -> Self {
+        match manifest.placement {
+            _ if manifest.single => Self::Single,
+            Placement::Leader => Self::Leader,
+            Placement::EveryNode | Placement::Labels(_) => Self::Each,
+        }
+    }
+}
+
+/// Whether `member` may run an extension with this placement, if not now then after an election.
+pub(crate) fn suits(placement: &Placement, member: &v1::Member) -> bool {
+    match placement {
+        Placement::Leader | Placement::EveryNode => true,
+        Placement::Labels(wanted) => {
+            let labels = member.labels();
+            wanted.iter().all(|(name, value)| labels.get(name.as_str()) == Some(&value.as_str()))
+        }
+    }
+}
+
+impl Standing {
+    /// None if this node is no place for the extension.
+    pub(crate) fn duty(&self, record: &Record) -> Option<Duty> {
+        let manifest = &record.active.as_ref()?.manifest;
+        let is_placed = match &manifest.placement {
+            Placement::Leader => self.leads,
+            placement => self.member.as_ref().is_some_and(|member| suits(placement, member)),
+        };
+        is_placed.then(|| Duty::of(manifest))
+    }
+}
+
+pub(crate) fn lease_name(extension: &str) -> String {
+    format!("althing/extensions/{extension}")
+}

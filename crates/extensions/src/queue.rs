@@ -1,0 +1,306 @@
+//! The bounded queues between the one reader of a node and its hearers: extensions and subscribers.
+//!
+//! A full queue loses nothing. It stays at its place in the log, and the reader comes back when there is room.
+
+use crate::{
+    extensions::lock,
+    letter::{Interests, Letter, Reason},
+};
+use althing_realm::now_us;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::VecDeque,
+    ops::RangeInclusive,
+    sync::{Arc, Mutex, Weak},
+};
+use tokio::sync::{Notify, watch};
+
+/// Letters of one queue, and their bytes. The letters of one entry stay together, so they may pass these limits.
+const QUEUE_LETTERS_MAX: usize = 4_096;
+const QUEUE_BYTES_MAX: usize = 1 << 20;
+
+/// None while the hearer is disabled: its events then wait in the log.
+pub(crate) type Listening = Option<Arc<Interests>>;
+
+/// How far an instance is behind.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct Lag {
+    /// The events in its queue, with the event under way.
+    pub events: u64,
+    /// The entries of the log that the node has not yet searched for its events.
+    pub entries: u64,
+    /// The time of the oldest event in its queue, in microseconds since the Unix epoch.
+    pub oldest_us: Option<u64>,
+}
+
+/// The letters of some entries in a row.
+pub(crate) struct Page {
+    pub(crate) entries: RangeInclusive<u64>,
+    pub(crate) letters: Vec<Arc<Letter>>,
+}
+
+/// All queues of a node.
+#[derive(Default)]
+pub(crate) struct Queues {
+    all: Mutex<Vec<Weak<Queue>>>,
+    /// Tells the reader of a new queue, and of a queue that has room again.
+    pub(crate) hungry: Arc<Notify>,
+}
+
+impl Queues {
+    /// A queue for the events after the entry `cursor`. The reader fills it until it is dropped.
+    pub(crate) fn open(&self, listening: watch::Receiver<Listening>, cursor: u64) -> Arc<Queue> {
+        let queue = Arc::new(Queue {
+            listening,
+            held: Mutex::new(Held { read_to: cursor, ..Held::default() }),
+            changed: Notify::new(),
+            hungry: Arc::clone(&self.hungry),
+        });
+        lock(&self.all).push(Arc::downgrade(&queue));
+        self.hungry.notify_one();
+        queue
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        lock(&self.all).iter().all(|queue| queue.strong_count() == 0)
+    }
+
+    pub(crate) fn living(&self) -> Vec<Arc<Queue>> {
+        let mut all = lock(&self.all);
+        all.retain(|queue| queue.strong_count() > 0);
+        all.iter().filter_map(Weak::upgrade).collect()
+    }
+}
+
+pub(crate) struct Queue {
+    listening: watch::Receiver<Listening>,
+    held: Mutex<Held>,
+    changed: Notify,
+    hungry: Arc<Notify>,
+}
+
+#[derive(Default)]
+struct Held {
+    letters: VecDeque<Arc<Letter>>,
+    bytes: usize,
+    /// The last entry of the log whose letters were put here.
+    read_to: u64,
+    /// The hearer wants to wake when `read_to` reaches this entry.
+    mark: u64,
+}
+
+impl Held {
+    fn is_full(&self) -> bool {
+        self.letters.len() >= QUEUE_LETTERS_MAX || self.bytes >= QUEUE_BYTES_MAX
+    }
+
+    /// Only half a queue is worth another read of the log.
+    fn is_roomy(&self) -> bool {
+        self.letters.len() <= QUEUE_LETTERS_MAX / 2 && self.bytes <= QUEUE_BYTES_MAX / 2
+    }
+
+    fn push(&mut self, letter: Arc<Letter>) {
+        self.bytes += letter.payload.len();
+        self.letters.push_back(letter);
+    }
+
+    fn cursor(&self) -> u64 {
+        self.letters.front().map_or(self.read_to, |letter| letter.cursor)
+    }
+}
+
+/// The reader's side.
+impl Queue {
+    pub(crate) fn listening(&self) -> Listening {
+        self.listening.borrow().clone()
+    }
+
+    /// The next entry that the queue lacks, unless the queue is full.
+    pub(crate) fn wants(&self) -> Option<u64> {
+        let held = lock(&self.held);
+        (!held.is_full()).then_some(held.read_to + 1)
+    }
+
+    pub(crate) fn is_roomy(&self) -> bool {
+        lock(&self.held).is_roomy()
+    }
+
+    /// Takes the letters that fit, if `page` has the next entry. Tells whether the hearer was woken.
+    pub(crate) fn offer(&self, page: &Page, interests: &Interests) -> bool {
+        let mut held = lock(&self.held);
+        let (before, mut read_to, mut last_taken) = (held.read_to, *page.entries.end(), None);
+        if !page.entries.contains(&(before + 1)) {
+            return false;
+        }
+        let is_meant = |letter: &&Arc<Letter>| letter.cursor >= before && interests.include(letter);
+        for letter in page.letters.iter().filter(is_meant) {
+            if last_taken != Some(letter.cursor) && held.is_full() {
+                read_to = letter.cursor;
+                break;
+            }
+            last_taken = Some(letter.cursor);
+            held.push(Arc::clone(letter));
+        }
+        held.read_to = read_to;
+        let wakes = last_taken.is_some() || (before + 1..=read_to).contains(&held.mark);
+        if wakes {
+            self.changed.notify_one();
+        }
+        wakes
+    }
+
+    /// Says that the log has lost the entries up to `last`.
+    pub(crate) fn lose(&self, last: u64) {
+        let mut held = lock(&self.held);
+        let gap = Letter::resync(Reason::Gap, held.read_to, now_us());
+        held.push(gap);
+        held.read_to = held.read_to.max(last);
+        self.changed.notify_one();
+    }
+
+    /// For a hearer without interests.
+    pub(crate) fn skip(&self, last: u64) {
+        let mut held = lock(&self.held);
+        held.read_to = held.read_to.max(last);
+    }
+}
+
+/// The hearer's side.
+impl Queue {
+    /// All events up to this entry of the log are done.
+    pub(crate) fn cursor(&self) -> u64 {
+        lock(&self.held).cursor()
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        lock(&self.held).letters.is_empty()
+    }
+
+    pub(crate) fn lag(&self, applied: u64) -> Lag {
+        let held = lock(&self.held);
+        Lag {
+            events: held.letters.len() as u64,
+            entries: applied.saturating_sub(held.read_to),
+            oldest_us: held.letters.front().map(|letter| letter.time_us),
+        }
+    }
+
+    /// Waits until there is a letter, or the reader has come to the entry `mark`.
+    pub(crate) async fn wait(&self, mark: u64) {
+        loop {
+            {
+                let mut held = lock(&self.held);
+                if !held.letters.is_empty() || held.read_to >= mark {
+                    return;
+                }
+                held.mark = mark;
+            }
+            self.changed.notified().await;
+        }
+    }
+
+    /// Of the oldest `count_max` letters, gives those that `is_heard` picks, and ends the others.
+    pub(crate) fn sift(
+        &self,
+        count_max: usize,
+        is_heard: impl Fn(&Letter) -> bool,
+    ) -> Vec<Arc<Letter>> {
+        self.shrink(|held| {
+            let count = count_max.min(held.letters.len());
+            let (heard, ended): (Vec<_>, Vec<_>) =
+                held.letters.drain(..count).partition(|letter| is_heard(letter));
+            held.bytes -= bytes(&ended);
+            heard.iter().rev().for_each(|letter| held.letters.push_front(Arc::clone(letter)));
+            heard
+        })
+    }
+
+    /// Ends the oldest `count` letters.
+    pub(crate) fn pop(&self, count: usize) {
+        self.shrink(|held| {
+            let count = count.min(held.letters.len());
+            held.bytes -= held.letters.drain(..count).map(|done| done.payload.len()).sum::<usize>();
+        });
+    }
+
+    /// Takes `count` letters and the rest of the last one's entry. Gives the cursor after them, too.
+    pub(crate) fn take(&self, count: usize) -> (Vec<Arc<Letter>>, u64) {
+        self.shrink(|held| {
+            let last = held.letters.iter().take(count).next_back().map(|letter| letter.cursor);
+            let count = held.letters.partition_point(|letter| Some(letter.cursor) <= last);
+            let taken = Vec::from_iter(held.letters.drain(..count));
+            held.bytes -= bytes(&taken);
+            (taken, held.cursor())
+        })
+    }
+
+    fn shrink<T>(&self, change: impl FnOnce(&mut Held) -> T) -> T {
+        let mut held = lock(&self.held);
+        let (was_roomy, result) = (held.is_roomy(), change(&mut held));
+        if !was_roomy && held.is_roomy() {
+            self.hungry.notify_one();
+        }
+        result
+    }
+}
+
+fn bytes(letters: &[Arc<Letter>]) -> usize {
+    letters.iter().map(|letter| letter.payload.len()).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{letter::Cause, topic};
+    use futures::FutureExt;
+
+    /// Each of the entries 1 to `last` has two letters.
+    fn page(last: u64, bytes: usize) -> Page {
+        let letter = |cursor| {
+            let cause = Cause::Published { need: topic::need("", "a"), publisher: String::new() };
+            Arc::new(Letter { cause, payload: "x".repeat(bytes), cursor, time_us: cursor })
+        };
+        let letters = (0..last).flat_map(|cursor| [letter(cursor), letter(cursor)]).collect();
+        Page { entries: 1..=last, letters }
+    }
+
+    fn open(queues: &Queues) -> (Arc<Queue>, Interests) {
+        let queue = queues.open(watch::channel(None).1, 0);
+        (queue, Interests { paths: Vec::new(), topics: vec!["a".into()] })
+    }
+
+    #[test]
+    fn a_full_queue_stays_at_its_place_and_misses_nothing() {
+        for (bytes, most) in [(1, QUEUE_LETTERS_MAX), (QUEUE_BYTES_MAX / 64, 64)] {
+            let (queues, last) = (Queues::default(), most as u64 * 2);
+            let ((queue, interests), page) = (open(&queues), page(last, bytes));
+            let mut heard = Vec::new();
+            while queue.cursor() < last {
+                assert!(queues.hungry.notified().now_or_never().is_some());
+                assert!(queue.offer(&page, &interests) && queue.wants().is_none());
+                assert!(!queue.offer(&page, &interests));
+                let lag = queue.lag(last);
+                assert_eq!(lag.events, most as u64);
+                assert_eq!(lag.entries, last - (heard.len() + most) as u64 / 2);
+                heard.extend(queue.take(most).0.iter().map(|letter| letter.cursor));
+            }
+            assert!(heard.into_iter().eq(page.letters.iter().map(|letter| letter.cursor)));
+        }
+    }
+
+    #[test]
+    fn the_cursor_never_passes_a_letter_that_is_not_done() {
+        let queues = Queues::default();
+        let (queue, interests) = open(&queues);
+        queue.offer(&page(4, 1), &interests);
+        assert_eq!(queue.sift(6, |letter| letter.cursor != 1).len(), 4);
+        queue.pop(1);
+        assert_eq!(queue.cursor(), 0);
+        queue.pop(1);
+        let (taken, cursor) = queue.take(1);
+        assert_eq!((taken.len(), cursor), (2, 3));
+        drop(queue);
+        assert!(queues.living().is_empty());
+    }
+}

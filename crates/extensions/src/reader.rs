@@ -1,0 +1,104 @@
+//! Reads pages of the log for the queues of a node. Only the supervisor calls this, one page at a time.
+
+use crate::{
+    Extensions,
+    letter::{Interests, letters},
+    queue::{Page, Queue},
+};
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{ChangedKey, Freshness, View, all_changes};
+use std::sync::Arc;
+
+/// Entries of the log that are read at once, and their bytes.
+const ENTRIES_MAX: u64 = 256;
+const ENTRIES_BYTES_MAX: usize = 1 << 20;
+
+/// A queue, and its interests during one read.
+type Hearer = (Arc<Queue>, Arc<Interests>);
+
+/// The end of a page, and the number of hearers that it woke.
+pub(crate) struct Read {
+    pub(crate) last: u64,
+    pub(crate) woken: u32,
+}
+
+impl Extensions {
+    /// Reads from the entry `first` up to `last` at most, and fills each queue that waits within these entries.
+    /// Before that, `inspect` sees all their changes; it may block.
+    ///
+    /// Fails with `not-found` if the log no longer tells what the entries changed.
+    pub(crate) async fn read_page(
+        self: &Arc<Self>,
+        first: u64,
+        last: u64,
+        inspect: impl FnOnce(&View, &[Vec<ChangedKey>]) -> Result<()> + Send + 'static,
+    ) -> Result<Read> {
+        let count = ENTRIES_MAX.min(last + 1 - first);
+        let entries = self.realm().entries(first, count, ENTRIES_BYTES_MAX).await?;
+        // A snapshot has taken the place of these entries.
+        let last = entries.last().ok_or_else(|| Error::not_found("entries"))?.index;
+        let this = Arc::clone(self);
+        let read = self.capsules.look(Freshness::Local, move |capsules, view| {
+            let changes = entries.iter().map(all_changes).collect::<Result<Vec<_>>>()?;
+            inspect(view, &changes)?;
+            // The page has only the letters of these hearers, so no other queue may take it.
+            let mut hearers = this.hearers(last);
+            hearers
+                .retain(|(queue, _)| queue.wants().is_some_and(|at| (first..=last).contains(&at)));
+            if hearers.is_empty() {
+                return Ok(Read { last, woken: 0 });
+            }
+            let wanted = Vec::from_iter(hearers.iter().map(|(_, interests)| Arc::clone(interests)));
+            let mut page = Page { entries: first..=last, letters: Vec::new() };
+            for (entry, changes) in entries.iter().zip(changes) {
+                page.letters.extend(letters(capsules, view, entry, changes, &wanted)?);
+            }
+            let woken = hearers.iter().map(|(queue, interests)| queue.offer(&page, interests));
+            Ok(Read { last, woken: woken.map(u32::from).sum() })
+        });
+        read.await
+    }
+
+    /// The queues that take events now. A queue without interests goes on to the entry `position`.
+    fn hearers(&self, position: u64) -> Vec<Hearer> {
+        let living = self.queues.living().into_iter();
+        let mut all =
+            Vec::from_iter(living.filter_map(|queue| queue.listening().map(|it| (queue, it))));
+        all.extract_if(.., |(_, interests)| interests.is_empty())
+            .for_each(|(queue, _)| queue.skip(position));
+        all
+    }
+
+    /// Reads for the queues that are behind `position` and have room. Tells whether there was such a queue.
+    ///
+    /// The hindmost queue gathers the others on its way. The foremost queue has a turn too, so that it does not wait
+    /// for a long backlog of others.
+    pub(crate) async fn catch_up(self: &Arc<Self>, position: u64) -> Result<bool> {
+        let behind = || {
+            let roomy = self.hearers(position).into_iter().filter(|(queue, _)| queue.is_roomy());
+            roomy.filter_map(|(queue, _)| queue.wants()).filter(|at| *at <= position)
+        };
+        let Some(hindmost) = behind().min() else { return Ok(false) };
+        self.read_again(hindmost, position).await?;
+        if let Some(foremost) = behind().max() {
+            self.read_again(foremost, position).await?;
+        }
+        Ok(true)
+    }
+
+    async fn read_again(self: &Arc<Self>, first: u64, position: u64) -> Result<()> {
+        match self.read_page(first, position, |_, _| Ok(())).await {
+            Err(error) if error.kind == Kind::NotFound => {}
+            read => return read.map(drop),
+        }
+        let kept = self.realm().first_kept()?;
+        for (queue, interests) in self.hearers(position) {
+            if queue.wants() == Some(first) {
+                // A resync stands for all changes of entries. Nothing stands for a published event.
+                let goes_on = first < kept && !interests.topics.is_empty();
+                queue.lose(if goes_on { kept - 1 } else { position });
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,122 @@
+//! The times in which this node runs one extension: while the placement names it, and while it has the lease.
+
+use crate::{
+    Extensions,
+    extensions::lock,
+    placement::{Duty, lease_name},
+    record::{Progress, Record},
+    runner::Runner,
+    seat::Seat,
+};
+use althing_neighbours::lease::{Lease, missing_grant};
+use althing_plugins::Level;
+use althing_protocol::{Error, Result};
+use althing_realm::Freshness;
+use futures::FutureExt;
+use std::{sync::Arc, time::Duration};
+use tokio::{select, time::sleep};
+
+/// If the node of a single instance dies, another node waits at most this long.
+const LEASE_TTL: Duration = Duration::from_secs(10);
+/// Between two tries to get the lease or the progress.
+const PAUSE: Duration = Duration::from_millis(250);
+
+struct Tenure {
+    extensions: Arc<Extensions>,
+    seat: Arc<Seat>,
+}
+
+pub(crate) async fn run(extensions: Arc<Extensions>, seat: Arc<Seat>) {
+    let (ended, tenure) = (seat.ended.clone(), Tenure { extensions, seat });
+    // A disabled extension needs no lease. Its last holder says that it has stopped.
+    let is_called = |duty: Option<Duty>, record: &Record| {
+        duty.filter(|duty| *duty != Duty::Single || record.running().is_some())
+    };
+    while let Some(duty) = ended.run_until_cancelled(tenure.until(is_called)).await {
+        let served = match duty {
+            Duty::Single => Box::pin(tenure.serve_alone()).await,
+            _ => Box::pin(tenure.serve(duty, None)).await,
+        };
+        if let Err(error) = served {
+            tracing::debug!(extension = tenure.seat.name, %error, "an extension does not run here");
+            ended.run_until_cancelled(sleep(PAUSE)).await;
+        }
+    }
+}
+
+impl Tenure {
+    /// Waits until `find` finds something in the duty of this node and the record.
+    async fn until<T>(&self, find: impl Fn(Option<Duty>, &Record) -> Option<T>) -> T {
+        let mut standing = self.extensions.standing.subscribe();
+        let mut records = self.seat.record.subscribe();
+        loop {
+            let record = self.seat.record();
+            let duty = standing.borrow().duty(&record);
+            if let Some(found) = find(duty, &record) {
+                return found;
+            }
+            select! {
+                _ = standing.changed() => {}
+                _ = records.changed() => {}
+            }
+        }
+    }
+
+    /// Returns when this node no longer has `duty`.
+    async fn relieved(&self, duty: Duty) {
+        let moved = self.until(|now, _| (now != Some(duty)).then_some(()));
+        self.seat.ended.run_until_cancelled(moved).await;
+    }
+
+    /// The instance has ended before the lease does.
+    async fn serve_alone(&self) -> Result<()> {
+        let (site, name) = (&self.extensions.site, lease_name(&self.seat.name));
+        if let Some(command) = missing_grant(site, &name) {
+            return Err(Error::denied(command));
+        }
+        let take =
+            Lease::take(site, &name, "the single instance of an extension", LEASE_TTL).boxed();
+        let Some(taken) = self.seat.ended.run_until_cancelled(take).await else { return Ok(()) };
+        let lease = Arc::new(taken?);
+        *lock(&self.seat.lease) = Arc::downgrade(&lease);
+        let served = select! {
+            // A node that wakes from a long sleep must see its deadline first.
+            biased;
+            lost = lease.keep().boxed() => {
+                self.seat.note(Level::Warn, &format!("the instance was ended: {}", lost.message));
+                return Err(lost);
+            }
+            served = self.serve(Duty::Single, Some(Arc::clone(&lease))) => served,
+        };
+        *lock(&self.seat.lease) = std::sync::Weak::new();
+        if let Some(lease) = Arc::into_inner(lease) {
+            lease.release().boxed().await;
+        }
+        served
+    }
+
+    async fn serve(&self, duty: Duty, lease: Option<Arc<Lease>>) -> Result<()> {
+        let progress = select! {
+            progress = self.resume(duty).boxed() => progress?,
+            () = self.relieved(duty) => return Ok(()),
+        };
+        let runner = Runner::new(&self.extensions, &self.seat, duty, lease, progress);
+        runner.run(self.relieved(duty)).boxed().await;
+        Ok(())
+    }
+
+    /// The progress from which this node goes on. The last holder of the duty may have been another node.
+    async fn resume(&self, duty: Duty) -> Result<Progress> {
+        let own = (duty == Duty::Each).then(|| self.extensions.realm().me());
+        let name = self.seat.name.clone();
+        let both = self.extensions.capsules.look(Freshness::Linearizable, move |_, view| {
+            Ok((Record::require(view, &name)?, Progress::resumed(view, &name, own)?))
+        });
+        let (newest, progress) = both.await?;
+        // A node that was away must not start a version that the owner has disabled meanwhile.
+        self.until(|_, known| (known.revision >= newest.revision).then_some(())).await;
+        // A slow member may have written for an earlier extension of this name.
+        let progress = progress.filter(|progress| progress.cursor >= newest.created);
+        Ok(progress.unwrap_or(Progress { cursor: newest.revision, ..Progress::default() }))
+    }
+}

@@ -1,0 +1,44 @@
+//! The topics of published events, and the grants at them.
+
+use crate::fence::NODE;
+use althing_operations::text::on_one_line;
+use althing_protocol::{Error, Need, Result};
+
+/// A topic, in bytes.
+pub(crate) const TOPIC_BYTES_MAX: usize = 200;
+pub(crate) const PUBLISH: &str = "events_publish";
+pub(crate) const SUBSCRIBE: &str = "events_subscribe";
+
+/// A grant and a subscription reach all topics below their own, so a topic has one spelling.
+pub(crate) fn check(topic: &str) -> Result<()> {
+    let fits = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');
+    let is_word = |word: &str| !word.is_empty() && word.bytes().all(fits);
+    if topic.len() <= TOPIC_BYTES_MAX && topic.split('/').all(is_word) {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "topic {:?}: is malformed; use words of a-z 0-9 - _ . with / between them, like orders/new, \
+         and at most {TOPIC_BYTES_MAX} bytes",
+        on_one_line(topic, 60)
+    )))
+}
+
+pub(crate) fn need(method: &str, topic: &str) -> Need {
+    Need::new(NODE, method).at(topic)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_topic_is_words_between_slashes() {
+        let longest = "a".repeat(TOPIC_BYTES_MAX);
+        for good in ["a", "orders/new", "v1.2/a-b_c", &longest] {
+            assert!(check(good).is_ok(), "{good}");
+        }
+        for bad in ["", "/a", "a/", "a//b", "a/*", "A", "a b", "ä", &(longest + "a")] {
+            assert!(check(bad).is_err(), "{bad}");
+        }
+    }
+}

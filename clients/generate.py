@@ -1,9 +1,11 @@
-"""Makes the typed operations of both clients from the OpenAPI document of a running node.
+"""Makes the typed operations of the clients and SDKs from the OpenAPI document of a running node.
 
     generate.py [--check]
 
 The node is the one whose data directory is $ALTHING_DATA. With --check, nothing is written, and a file that is no
 longer what the document gives is an error.
+
+The SDKs for Python and JavaScript have links to the types of the clients.
 """
 
 import json
@@ -35,6 +37,23 @@ class Call(Protocol):
 
     def __call__(self, operation: str, input: Any = None, read: Read = ...) -> Any: ...
 '''
+#: An extension names no freshness. Its component loads no types, because they would only cost memory.
+EXTENSION = f'''"""Every operation as a typed method. {NOTE}"""
+# mypy: disable-error-code="no-any-return"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Protocol
+
+if TYPE_CHECKING:
+    from . import types
+
+
+class Call(Protocol):
+    """Runs an operation by its name."""
+
+    def __call__(self, operation: str, input: Any = None) -> Any: ...
+'''
 KIND = '''
 
 class {name}:
@@ -59,30 +78,31 @@ def operations_of(document: Any) -> list[Any]:
     return [each for each in described if "x-althing-operation" in each]
 
 
-def methods(document: Any) -> str:
+def methods(document: Any, *, has_read: bool) -> str:
     """A class for queries and one for actions, with a method for each operation."""
-    text = PYTHON
+    text = PYTHON if has_read else EXTENSION
     for kind, name, about in [
         ("query", "Queries", "Operations that read."),
         ("action", "Actions", "Operations that change the realm or the node."),
     ]:
         text += KIND.format(name=name, about=about)
         described = operations_of(document)
-        text += "".join(method(each) for each in described if kind in each["tags"])
+        text += "".join(method(each, has_read) for each in described if kind in each["tags"])
     return text
 
 
-def method(described: Any) -> str:
+def method(described: Any, has_read: bool) -> str:
     """`query:kv.get.v1` becomes `kv_get`, a second version `kv_get_v2`."""
     id, operation = described["operationId"], described["x-althing-operation"]
     name = operation.partition(":")[2].removesuffix(".v1").replace(".", "_").replace("-", "_")
-    needs_input, is_query = described["requestBody"]["required"], "query" in described["tags"]
+    needs_input = described["requestBody"]["required"]
+    takes_read = has_read and "query" in described["tags"]
     input = f"input: types.{id}Input" + ("" if needs_input else " | None = None")
-    read = ', read: Read = "linearizable"' if is_query else ""
+    read = ', read: Read = "linearizable"' if takes_read else ""
     return f'''
     def {name}(self, {input}{read}) -> types.{id}Output:
         """{described["summary"]} {described["description"]}"""
-        return self._call("{operation}", input{", read" if is_query else ""})
+        return self._call("{operation}", input{", read" if takes_read else ""})
 '''
 
 
@@ -140,23 +160,26 @@ def typescript(document: Any) -> str:
         source, types = Path(made, "openapi.json"), Path(made, "document.ts")
         source.write_text(json.dumps(wanted))
         program = CLIENTS / "typescript/node_modules/.bin/openapi-typescript"
-        subprocess.run([program, source, "--output", types], check=True, capture_output=True)
+        # A caller may leave out a field that has a default.
+        options = ["--default-non-nullable=false", "--output", str(types)]
+        subprocess.run([program, source, *options], check=True, capture_output=True)
         return f"{text}}}\n\n{types.read_text()}"
 
 
 def main() -> None:
     described = document()
     files = {
-        "python/althing_client/operations.py": methods(described),
-        "python/althing_client/types.py": types(described),
-        "typescript/src/document.ts": typescript(described),
+        "clients/python/althing_client/operations.py": methods(described, has_read=True),
+        "clients/python/althing_client/types.py": types(described),
+        "clients/typescript/src/document.ts": typescript(described),
+        "sdk/python/althing/extension/operations.py": methods(described, has_read=False),
     }
     for name, text in files.items():
-        file = CLIENTS / name
+        file = CLIENTS.parent / name
         if "--check" not in sys.argv:
             file.write_text(text)
         elif not file.is_file() or file.read_text() != text:
-            sys.exit(f"clients/{name}: is no longer what the document gives; {REPAIR}")
+            sys.exit(f"{name}: is no longer what the document gives; {REPAIR}")
 
 
 if __name__ == "__main__":

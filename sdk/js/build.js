@@ -1,13 +1,13 @@
 // Makes a component of `app.js` of a directory: `node build.js APP_DIR WIT_DIR TOOLS OUT_DIR`.
 //
-// `app.js` says what it is: its default is a contract, or it exports `poll` and is a driver. `OUT_DIR`
-// gets `component.wasm`, and the file `world` with the name of its world. For a contract it gets the file
-// `description` as well: what the contract can do, as JSON.
+// `app.js` says what it is: its default is a contract or an extension, or it exports `poll` and is a driver.
+// `OUT_DIR` gets `component.wasm`, and the file `world` with the name of its world. For a contract it gets
+// the file `description` as well: what the contract can do, as JSON.
 //
 // `TOOLS` is a `node_modules` with esbuild, which makes one file of `app.js` and all that it
 // imports, and componentize-qjs, which puts that file and an interpreter into a component.
 
-import { cp, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { cp, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -21,13 +21,21 @@ const { componentize } = require("componentize-qjs");
 
 /** The world of a driver that exports `state`. No world of the host requires the export `memory`. */
 const STATEFUL = "stateful-driver-plugin";
+/** The world of extensions, with a clock to wait for. */
+const WAITING = "waiting-extension";
 
-/** A copy of the worlds of drivers, with the world `STATEFUL` among them. */
-async function statefulWorlds() {
+/** The text of each world that only this SDK has. */
+const OWN_WORLDS = {
+  [STATEFUL]: async () => `world ${STATEFUL} { include driver-plugin; export memory; }`,
+  [WAITING]: () => readFile(join(sdk, "src/extension/waiting.wit")),
+};
+
+/** The directory that has `world`. For a world of this SDK, it is a copy of `folder` with that world added. */
+async function worlds(folder, world) {
+  if (!(world in OWN_WORLDS)) return join(wit, folder);
   const dir = join(out, "wit");
-  await cp(join(wit, "driver"), dir, { recursive: true, dereference: true });
-  const world = `world ${STATEFUL} { include driver-plugin; export memory; }`;
-  await writeFile(join(dir, "stateful.wit"), world);
+  await cp(join(wit, folder), dir, { recursive: true, dereference: true });
+  await writeFile(join(dir, "own.wit"), await OWN_WORLDS[world]());
   return dir;
 }
 
@@ -38,6 +46,7 @@ async function bundled(text, options) {
     absWorkingDir: app,
     alias: {
       "althing/capsules": join(sdk, "src/capsules.js"),
+      "althing/extension": join(sdk, "src/extension/index.js"),
       "althing/plugin": join(sdk, "src/plugin/index.js"),
       althing: join(sdk, "src/index.js"),
     },
@@ -58,11 +67,12 @@ async function checked() {
   const text = `import * as app from "./app.js";
     import { kindOf } from ${source("contract.js")};
     import { descriptionOf } from ${source("description.js")};
+    import { isExtension } from ${source("extension/life.js")};
     import { wanted } from ${source("host.js")};
     import { save } from ${source("plugin/state.js")};
     const { default: contract, poll, state } = app;
-    const kind = kindOf(contract);
-    const hasState = !kind.isContract && state !== undefined;
+    const kind = { ...kindOf(contract), isExtension: isExtension(contract) };
+    const hasState = !kind.isContract && !kind.isExtension && state !== undefined;
     if (hasState) save(state);
     const description = kind.isContract ? descriptionOf(contract) : null;
     const isDriver = typeof poll === "function";
@@ -78,7 +88,7 @@ async function checked() {
 }
 
 /** The world of `app.js`, the folder that has it, and the text that exports what it wants. */
-function target({ isContract, migrates, isDriver, hasState, usesCapsules }) {
+function target({ isContract, migrates, isExtension, isDriver, hasState, usesCapsules }) {
   if (isContract) {
     const guest = JSON.stringify(join(sdk, "src/guest.js"));
     const exports = migrates ? "apply, query, migration" : "apply, query";
@@ -91,9 +101,16 @@ function target({ isContract, migrates, isDriver, hasState, usesCapsules }) {
     const world = `${migrates ? "migrating-" : ""}${usesCapsules ? "capsule-" : ""}contract`;
     return { folder: "contract", world, text };
   }
+  if (isExtension) {
+    const guest = JSON.stringify(join(sdk, "src/extension/guest.js"));
+    const text = `import kind from "./app.js"; import { exported } from ${guest};
+      export const { start, events, stop } = exported(kind);`;
+    return { folder: "extension", world: WAITING, text };
+  }
   if (!isDriver) {
     throw new Error(
-      "app.js: wants `export default contract({ ... })`, or `export function poll()` in a driver",
+      "app.js: wants `export default contract({ ... })`, or `export function poll()` in a driver, " +
+        "or `export default class extends Extension`",
     );
   }
   const guest = JSON.stringify(join(sdk, "src/plugin/guest.js"));
@@ -108,10 +125,10 @@ async function main() {
   const source = await bundled(text, {
     platform: "neutral",
     mainFields: ["module", "main"],
-    external: ["althing:*"],
+    external: ["althing:*", "wasi:*"],
   });
   const { component } = await componentize({
-    witPath: world === STATEFUL ? await statefulWorlds() : join(wit, folder),
+    witPath: await worlds(folder, world),
     world,
     jsSource: source,
     // Without the component model's own asynchrony, which the hosts have not.

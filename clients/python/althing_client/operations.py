@@ -61,9 +61,21 @@ class Queries:
         """Shows how many actors a program has, and how far their upgrade is. Needs the grant sys/programs."""
         return self._call("query:actor.upgrade.v1", input, read)
 
+    def ai_classify_text(self, input: types.QueryAiClassifyTextV1Input, read: Read = "linearizable") -> types.QueryAiClassifyTextV1Output:
+        """Chooses a label for a text, or has a language model answer a prompt about it in JSON. Needs the grant node/ai_labels or ai_prompt."""
+        return self._call("query:ai.classify_text.v1", input, read)
+
+    def ai_generate_embedding(self, input: types.QueryAiGenerateEmbeddingV1Input, read: Read = "linearizable") -> types.QueryAiGenerateEmbeddingV1Output:
+        """Turns a text into numbers. Texts of similar meaning get similar numbers. Needs the grant node/ai_embed."""
+        return self._call("query:ai.generate_embedding.v1", input, read)
+
     def ai_ocr(self, input: types.QueryAiOcrV1Input | None = None, read: Read = "linearizable") -> types.QueryAiOcrV1Output:
         """Reads the text of a picture or PDF, in rows as printed. Needs the grant node/ocr."""
         return self._call("query:ai.ocr.v1", input, read)
+
+    def ai_providers(self, input: types.QueryAiProvidersV1Input | None = None, read: Read = "linearizable") -> types.QueryAiProvidersV1Output:
+        """Says where a text with a prompt would go. Sends nothing to the endpoint. Needs the grant node/ai_prompt."""
+        return self._call("query:ai.providers.v1", input, read)
 
     def alarm_list(self, input: types.QueryAlarmListV1Input | None = None, read: Read = "linearizable") -> types.QueryAlarmListV1Output:
         """Lists the alarms on the series that the caller may see. Needs the grant sys/status."""
@@ -113,24 +125,32 @@ class Queries:
         """Tells the result of a command, to each caller that may send such a command. Needs the grant sys/put."""
         return self._call("query:command.show.v1", input, read)
 
+    def credentials_get(self, input: types.QueryCredentialsGetV1Input, read: Read = "linearizable") -> types.QueryCredentialsGetV1Output:
+        """Gives the secret of a credential. An access token near its end is refreshed first. Needs the grant node/credential_get at NAME."""
+        return self._call("query:credentials.get.v1", input, read)
+
     def credentials_list(self, input: types.QueryCredentialsListV1Input | None = None, read: Read = "linearizable") -> types.QueryCredentialsListV1Output:
-        """Lists the names and kinds of the credentials, without their secrets. Needs the grant sys/list at /.althing/credentials."""
+        """Lists the names, kinds and states of the credentials, without their secrets. Needs the grant sys/list at /.althing/credentials, or node/credential_store at ext:EXTENSION/NAME."""
         return self._call("query:credentials.list.v1", input, read)
 
     def device_list(self, input: types.QueryDeviceListV1Input | None = None, read: Read = "linearizable") -> types.QueryDeviceListV1Output:
         """Shows the board of the machine that answers, its devices and its plugins. Needs the grant sys/status."""
         return self._call("query:device.list.v1", input, read)
 
+    def events_subscribe(self, input: types.QueryEventsSubscribeV1Input | None = None, read: Read = "linearizable") -> types.QueryEventsSubscribeV1Output:
+        """Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path in topic."""
+        return self._call("query:events.subscribe.v1", input, read)
+
     def extension_audit(self, input: types.QueryExtensionAuditV1Input, read: Read = "linearizable") -> types.QueryExtensionAuditV1Output:
-        """Gives the last calls of an extension, from the leader's journal. Needs the grant sys/log_read."""
+        """Gives the last calls of an extension, from the journal of the node that runs it. Needs the grant sys/log_read."""
         return self._call("query:extension.audit.v1", input, read)
 
     def extension_list(self, input: types.QueryExtensionListV1Input | None = None, read: Read = "linearizable") -> types.QueryExtensionListV1Output:
-        """Lists the extensions, with their states, versions and grants. Needs the grant sys/programs."""
+        """Lists the extensions, with their states, instances, lags, versions and grants. Needs the grant sys/programs."""
         return self._call("query:extension.list.v1", input, read)
 
     def extension_logs(self, input: types.QueryExtensionLogsV1Input, read: Read = "linearizable") -> types.QueryExtensionLogsV1Output:
-        """Gives the last lines that an extension logged on the leader. Needs the grant sys/log_read."""
+        """Gives the last lines that an extension logged on the node that runs it. Needs the grant sys/log_read."""
         return self._call("query:extension.logs.v1", input, read)
 
     def genesis_show(self, input: types.QueryGenesisShowV1Input | None = None, read: Read = "linearizable") -> types.QueryGenesisShowV1Output:
@@ -144,6 +164,10 @@ class Queries:
     def house_show(self, input: types.QueryHouseShowV1Input | None = None, read: Read = "linearizable") -> types.QueryHouseShowV1Output:
         """Says in words whether anything needs a person, and how the machines are. Needs the grant sys/status."""
         return self._call("query:house.show.v1", input, read)
+
+    def http_request(self, input: types.QueryHttpRequestV1Input, read: Read = "linearizable") -> types.QueryHttpRequestV1Output:
+        """Sends GET or HEAD to a web server. Needs the grant node/http_get at the path in url."""
+        return self._call("query:http.request.v1", input, read)
 
     def image_status(self, input: types.QueryImageStatusV1Input, read: Read = "linearizable") -> types.QueryImageStatusV1Output:
         """Shows the state of an image on this node: absent, present, compiling, ready or refused. Needs the grant sys/programs."""
@@ -212,6 +236,18 @@ class Queries:
     def log_verify(self, input: types.QueryLogVerifyV1Input | None = None, read: Read = "linearizable") -> types.QueryLogVerifyV1Output:
         """Recomputes the chains of the log, its signatures and the state hash, and compares. Needs the grant sys/log_read."""
         return self._call("query:log.verify.v1", input, read)
+
+    def mail_accounts(self, input: types.QueryMailAccountsV1Input | None = None, read: Read = "linearizable") -> types.QueryMailAccountsV1Output:
+        """Lists the mail accounts, with their states and the time when mail was last seen. Needs the grant sys/list at /.althing/mail."""
+        return self._call("query:mail.accounts.v1", input, read)
+
+    def mail_parse(self, input: types.QueryMailParseV1Input | None = None, read: Read = "linearizable") -> types.QueryMailParseV1Output:
+        """Gives the headers, the text and the attachments of a mail. Needs the grant node/mail_parse."""
+        return self._call("query:mail.parse.v1", input, read)
+
+    def mcp_tools(self, input: types.QueryMcpToolsV1Input | None = None, read: Read = "linearizable") -> types.QueryMcpToolsV1Output:
+        """Lists the tools for assistants that the owner has picked and the caller's grants reach. Needs no grant."""
+        return self._call("query:mcp.tools.v1", input, read)
 
     def member_list(self, input: types.QueryMemberListV1Input | None = None, read: Read = "linearizable") -> types.QueryMemberListV1Output:
         """Lists the members of the realm, how they are, and the invitations that are open. Needs the grant sys/members."""
@@ -332,6 +368,10 @@ class Queries:
     def vdfs_search(self, input: types.QueryVdfsSearchV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsSearchV1Output:
         """Finds entries below a folder by text, type and metadata, a page at a time. Needs the grant sys/list at the path in path."""
         return self._call("query:vdfs.search.v1", input, read)
+
+    def vdfs_search_similar(self, input: types.QueryVdfsSearchSimilarV1Input | None = None, read: Read = "linearizable") -> types.QueryVdfsSearchSimilarV1Output:
+        """Finds the indexed entries below a folder that are nearest in meaning to a text. Needs the grant sys/get and list at the path in path."""
+        return self._call("query:vdfs.search_similar.v1", input, read)
 
 
 class Actions:
@@ -460,13 +500,21 @@ class Actions:
         """Sets one LED of a machine. Needs the grant sys/put."""
         return self._call("action:command.led.v1", input)
 
+    def credentials_connect(self, input: types.ActionCredentialsConnectV1Input) -> types.ActionCredentialsConnectV1Output:
+        """Exchanges an authorization code of OAuth 2 for tokens, and keeps the tokens as a credential. Needs the grant node/credential_connect at NAME, and sys/put at /.althing/credentials/NAME."""
+        return self._call("action:credentials.connect.v1", input)
+
     def credentials_delete(self, input: types.ActionCredentialsDeleteV1Input) -> types.ActionCredentialsDeleteV1Output:
-        """Deletes a credential. Needs the grant sys/delete at /.althing/credentials/NAME."""
+        """Deletes a credential. Needs the grant sys/delete at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME."""
         return self._call("action:credentials.delete.v1", input)
 
     def credentials_store(self, input: types.ActionCredentialsStoreV1Input) -> types.ActionCredentialsStoreV1Output:
-        """Keeps the address of a webhook, or a password, encrypted with the realm keys. Needs the grant sys/put at /.althing/credentials/NAME."""
+        """Keeps the address of a webhook, a password or an API key, encrypted with the realm keys. Needs the grant sys/put at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME."""
         return self._call("action:credentials.store.v1", input)
+
+    def events_publish(self, input: types.ActionEventsPublishV1Input) -> types.ActionEventsPublishV1Output:
+        """Writes an event into the log, for the subscribers of its topic. Needs the grant node/events_publish at the path in topic."""
+        return self._call("action:events.publish.v1", input)
 
     def extension_activate(self, input: types.ActionExtensionActivateV1Input) -> types.ActionExtensionActivateV1Output:
         """Runs the staged version. If it does not start, the active version stays. Needs the grant sys/put at /.althing."""
@@ -497,7 +545,7 @@ class Actions:
         return self._call("action:extension.reload.v1", input)
 
     def extension_remove(self, input: types.ActionExtensionRemoveV1Input) -> types.ActionExtensionRemoveV1Output:
-        """Deletes a disabled extension, with its versions and grants. Its entries and sidecars stay. Needs the grant sys/put at /.althing."""
+        """Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay. Needs the grant sys/put at /.althing."""
         return self._call("action:extension.remove.v1", input)
 
     def extension_revoke(self, input: types.ActionExtensionRevokeV1Input) -> types.ActionExtensionRevokeV1Output:
@@ -519,6 +567,10 @@ class Actions:
     def grant_revoke(self, input: types.ActionGrantRevokeV1Input) -> types.ActionGrantRevokeV1Output:
         """Removes a grant. Needs the grant sys/revoke."""
         return self._call("action:grant.revoke.v1", input)
+
+    def http_request(self, input: types.ActionHttpRequestV1Input) -> types.ActionHttpRequestV1Output:
+        """Sends a request with any method to a web server. The answer can become a capsule. Needs the grant node/http_get, http_post, http_put, http_patch, http_delete at the path in url."""
+        return self._call("action:http.request.v1", input)
 
     def image_prepare(self, input: types.ActionImagePrepareV1Input) -> types.ActionImagePrepareV1Output:
         """Compiles an uploaded image on this node, in the background; returns at once. Needs the grant sys/stage."""
@@ -607,6 +659,22 @@ class Actions:
     def leases_renew(self, input: types.ActionLeasesRenewV1Input) -> types.ActionLeasesRenewV1Output:
         """Moves the end of a lease ahead. If the lease has ended, fails with a conflict. Needs the grant sys/leases.hold at the path in name."""
         return self._call("action:leases.renew.v1", input)
+
+    def mail_connect(self, input: types.ActionMailConnectV1Input) -> types.ActionMailConnectV1Output:
+        """Lets one node follow an IMAP mailbox from now on. Replaces an account of that name. Needs the grant sys/put at /.althing/mail/ACCOUNT."""
+        return self._call("action:mail.connect.v1", input)
+
+    def mail_disconnect(self, input: types.ActionMailDisconnectV1Input) -> types.ActionMailDisconnectV1Output:
+        """Forgets a mail account. Its messages and its credential stay. Needs the grant sys/delete at /.althing/mail/ACCOUNT."""
+        return self._call("action:mail.disconnect.v1", input)
+
+    def mail_fetch(self, input: types.ActionMailFetchV1Input) -> types.ActionMailFetchV1Output:
+        """Stores the new messages of an IMAP mailbox as capsules, each once. Needs the grant node/mail_fetch."""
+        return self._call("action:mail.fetch.v1", input)
+
+    def mcp_pick(self, input: types.ActionMcpPickV1Input | None = None) -> types.ActionMcpPickV1Output:
+        """Picks the tools that the realm offers to assistants. Replaces the earlier picks. Needs the grant sys/put at /.althing/mcp/picks."""
+        return self._call("action:mcp.pick.v1", input)
 
     def member_invite(self, input: types.ActionMemberInviteV1Input) -> types.ActionMemberInviteV1Output:
         """Lets one machine join the realm: the machine that has the secret half of a key. Needs the grant sys/member_invite."""
@@ -756,9 +824,17 @@ class Actions:
         """Deletes an entry, with its metadata and its sidecars. Needs the grant sys/get and delete at the path in entry."""
         return self._call("action:vdfs.delete_entry.v1", input)
 
+    def vdfs_index_entries(self, input: types.ActionVdfsIndexEntriesV1Input | None = None) -> types.ActionVdfsIndexEntriesV1Output:
+        """Gives new and changed files below a folder their embeddings, a page at a time. Needs the grant sys/get, list and put at the path in path."""
+        return self._call("action:vdfs.index_entries.v1", input)
+
     def vdfs_move_entry(self, input: types.ActionVdfsMoveEntryV1Input) -> types.ActionVdfsMoveEntryV1Output:
         """Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path in entry and to."""
         return self._call("action:vdfs.move_entry.v1", input)
+
+    def vdfs_set_embeddings(self, input: types.ActionVdfsSetEmbeddingsV1Input) -> types.ActionVdfsSetEmbeddingsV1Output:
+        """Gives entries the embeddings of texts that the caller chooses. Needs the grant sys/get and put at the path in entries."""
+        return self._call("action:vdfs.set_embeddings.v1", input)
 
     def vdfs_update_metadata(self, input: types.ActionVdfsUpdateMetadataV1Input) -> types.ActionVdfsUpdateMetadataV1Output:
         """Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path in entry."""

@@ -1134,6 +1134,64 @@ class ActionCommandLedV1Output(TypedDict):
     """The index of its entry. `query:command.show.v1` tells the result."""
 
 
+class ActionCredentialsConnectV1InputClient(TypedDict):
+    """The registered program."""
+
+    auth_url: str
+    """The provider's authorization endpoint, which the browser opens."""
+    client_id: str
+    """The id that the provider gave."""
+    port: NotRequired[int | None]
+    """The port on loopback, if the provider takes the browser back only to a registered port."""
+    scopes: NotRequired[list[str]]
+    """The permissions to ask for."""
+    token_url: str
+    """The provider's token endpoint, which the nodes ask."""
+
+
+class ActionCredentialsConnectV1Input(TypedDict):
+    """The answer that a provider gave to a browser, and the settings of the account."""
+
+    client: ActionCredentialsConnectV1InputClient
+    """The registered program."""
+    client_secret: NotRequired[str | None]
+    """Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint."""
+    code: str
+    """The authorization code."""
+    name: str
+    """1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced."""
+    receivers: list[str]
+    """The only addresses that may receive the access token, such as `imaps://imap.example.com`."""
+    redirect_uri: str
+    """The address to which the provider sent the code."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    user: NotRequired[str | None]
+    """The user that goes with the token. IMAP needs the user."""
+    verifier: str
+    """The verifier of PKCE."""
+
+
+class ActionCredentialsConnectV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionCredentialsConnectV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionCredentialsConnectV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
 class ActionCredentialsDeleteV1Input(TypedDict):
     """A credential."""
 
@@ -1164,16 +1222,24 @@ class ActionCredentialsDeleteV1Output(TypedDict):
 
 
 class ActionCredentialsStoreV1Input(TypedDict):
-    """A secret, and the place that may receive it."""
+    """A secret, and the places that may receive it."""
 
+    api_key: NotRequired[bool]
+    """The secret is an API key, which a request carries as `Authorization: Bearer KEY`."""
+    header: NotRequired[str | None]
+    """The secret is an API key, which a request carries bare in this header."""
     name: str
-    """1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced."""
+    """1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced."""
     receiver: NotRequired[str | None]
-    """The only address that may receive the password, such as `mqtts://nas:8883`."""
+    """One more of the `receivers`."""
+    receivers: NotRequired[list[str]]
+    """The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`."""
     secret: str
-    """With `receiver`, a password. Without it, the address of a webhook."""
+    """With receivers, a password or an API key. Without receivers, the address of a webhook."""
     sign: NotRequired[bool]
     """Return the transaction for the client's own signature."""
+    user: NotRequired[str | None]
+    """The user that goes with the password."""
 
 
 class ActionCredentialsStoreV1OutputUnsigned(TypedDict):
@@ -1194,6 +1260,22 @@ class ActionCredentialsStoreV1Output(TypedDict):
     """Index of the entry that made the change."""
     unsigned: NotRequired[ActionCredentialsStoreV1OutputUnsigned | None]
     """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionEventsPublishV1Input(TypedDict):
+    """An event."""
+
+    payload: NotRequired[Any]
+    """Any JSON of at most 64 KiB."""
+    topic: str
+    """The topic: words of `a-z 0-9 - _ .` with `/` between them."""
+
+
+class ActionEventsPublishV1Output(TypedDict):
+    """The place of an event in the log."""
+
+    index: int
+    """Index of the entry."""
 
 
 class ActionExtensionActivateV1InputGrant(TypedDict):
@@ -1227,6 +1309,8 @@ class ActionExtensionActivateV1OutputActiveLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1235,6 +1319,12 @@ class ActionExtensionActivateV1OutputActiveLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionActivateV1OutputActivePlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionActivateV1OutputActiveRequestGrant(TypedDict):
@@ -1274,10 +1364,20 @@ class ActionExtensionActivateV1OutputActive(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionActivateV1OutputActiveLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionActivateV1OutputActivePlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionActivateV1OutputActiveRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -1289,6 +1389,8 @@ class ActionExtensionActivateV1OutputEarlierItemLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1297,6 +1399,12 @@ class ActionExtensionActivateV1OutputEarlierItemLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionActivateV1OutputEarlierItemPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionActivateV1OutputEarlierItemRequestGrant(TypedDict):
@@ -1336,10 +1444,20 @@ class ActionExtensionActivateV1OutputEarlierItem(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionActivateV1OutputEarlierItemLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionActivateV1OutputEarlierItemPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionActivateV1OutputEarlierItemRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -1364,6 +1482,32 @@ class ActionExtensionActivateV1OutputGrant(TypedDict):
     """The grant in words."""
 
 
+class ActionExtensionActivateV1OutputInstanceLag(TypedDict):
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class ActionExtensionActivateV1OutputInstance(TypedDict):
+    """An extension on one member."""
+
+    lag: ActionExtensionActivateV1OutputInstanceLag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
 class ActionExtensionActivateV1OutputStagedLimits(TypedDict):
     """Its limits."""
 
@@ -1371,6 +1515,8 @@ class ActionExtensionActivateV1OutputStagedLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1379,6 +1525,12 @@ class ActionExtensionActivateV1OutputStagedLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionActivateV1OutputStagedPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionActivateV1OutputStagedRequestGrant(TypedDict):
@@ -1418,10 +1570,20 @@ class ActionExtensionActivateV1OutputStaged(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionActivateV1OutputStagedLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionActivateV1OutputStagedPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionActivateV1OutputStagedRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -1437,6 +1599,8 @@ class ActionExtensionActivateV1Output(TypedDict):
     """The versions for a rollback. The version that was active last comes first."""
     grants: list[ActionExtensionActivateV1OutputGrant]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[ActionExtensionActivateV1OutputInstance]
+    """The members that run it, or are to run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -1450,7 +1614,7 @@ class ActionExtensionActivateV1Output(TypedDict):
     staged: ActionExtensionActivateV1OutputStaged | None
     """The version that waits to be activated."""
     state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The leader's last word about it."""
+    """The last word of its nodes. If one instance is failing, the extension is."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
@@ -1471,6 +1635,8 @@ class ActionExtensionDisableV1OutputActiveLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1479,6 +1645,12 @@ class ActionExtensionDisableV1OutputActiveLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionDisableV1OutputActivePlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionDisableV1OutputActiveRequestGrant(TypedDict):
@@ -1518,10 +1690,20 @@ class ActionExtensionDisableV1OutputActive(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionDisableV1OutputActiveLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionDisableV1OutputActivePlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionDisableV1OutputActiveRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -1533,6 +1715,8 @@ class ActionExtensionDisableV1OutputEarlierItemLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1541,6 +1725,12 @@ class ActionExtensionDisableV1OutputEarlierItemLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionDisableV1OutputEarlierItemPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionDisableV1OutputEarlierItemRequestGrant(TypedDict):
@@ -1580,10 +1770,20 @@ class ActionExtensionDisableV1OutputEarlierItem(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionDisableV1OutputEarlierItemLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionDisableV1OutputEarlierItemPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionDisableV1OutputEarlierItemRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -1608,6 +1808,32 @@ class ActionExtensionDisableV1OutputGrant(TypedDict):
     """The grant in words."""
 
 
+class ActionExtensionDisableV1OutputInstanceLag(TypedDict):
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class ActionExtensionDisableV1OutputInstance(TypedDict):
+    """An extension on one member."""
+
+    lag: ActionExtensionDisableV1OutputInstanceLag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
 class ActionExtensionDisableV1OutputStagedLimits(TypedDict):
     """Its limits."""
 
@@ -1615,6 +1841,8 @@ class ActionExtensionDisableV1OutputStagedLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1623,6 +1851,12 @@ class ActionExtensionDisableV1OutputStagedLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionDisableV1OutputStagedPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionDisableV1OutputStagedRequestGrant(TypedDict):
@@ -1662,10 +1896,20 @@ class ActionExtensionDisableV1OutputStaged(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionDisableV1OutputStagedLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionDisableV1OutputStagedPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionDisableV1OutputStagedRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -1681,6 +1925,8 @@ class ActionExtensionDisableV1Output(TypedDict):
     """The versions for a rollback. The version that was active last comes first."""
     grants: list[ActionExtensionDisableV1OutputGrant]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[ActionExtensionDisableV1OutputInstance]
+    """The members that run it, or are to run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -1694,7 +1940,7 @@ class ActionExtensionDisableV1Output(TypedDict):
     staged: ActionExtensionDisableV1OutputStaged | None
     """The version that waits to be activated."""
     state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The leader's last word about it."""
+    """The last word of its nodes. If one instance is failing, the extension is."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
@@ -1726,6 +1972,8 @@ class ActionExtensionEnableV1OutputActiveLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1734,6 +1982,12 @@ class ActionExtensionEnableV1OutputActiveLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionEnableV1OutputActivePlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionEnableV1OutputActiveRequestGrant(TypedDict):
@@ -1773,10 +2027,20 @@ class ActionExtensionEnableV1OutputActive(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionEnableV1OutputActiveLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionEnableV1OutputActivePlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionEnableV1OutputActiveRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -1788,6 +2052,8 @@ class ActionExtensionEnableV1OutputEarlierItemLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1796,6 +2062,12 @@ class ActionExtensionEnableV1OutputEarlierItemLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionEnableV1OutputEarlierItemPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionEnableV1OutputEarlierItemRequestGrant(TypedDict):
@@ -1835,10 +2107,20 @@ class ActionExtensionEnableV1OutputEarlierItem(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionEnableV1OutputEarlierItemLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionEnableV1OutputEarlierItemPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionEnableV1OutputEarlierItemRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -1863,6 +2145,32 @@ class ActionExtensionEnableV1OutputGrant(TypedDict):
     """The grant in words."""
 
 
+class ActionExtensionEnableV1OutputInstanceLag(TypedDict):
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class ActionExtensionEnableV1OutputInstance(TypedDict):
+    """An extension on one member."""
+
+    lag: ActionExtensionEnableV1OutputInstanceLag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
 class ActionExtensionEnableV1OutputStagedLimits(TypedDict):
     """Its limits."""
 
@@ -1870,6 +2178,8 @@ class ActionExtensionEnableV1OutputStagedLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1878,6 +2188,12 @@ class ActionExtensionEnableV1OutputStagedLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionEnableV1OutputStagedPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionEnableV1OutputStagedRequestGrant(TypedDict):
@@ -1917,10 +2233,20 @@ class ActionExtensionEnableV1OutputStaged(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionEnableV1OutputStagedLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionEnableV1OutputStagedPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionEnableV1OutputStagedRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -1936,6 +2262,8 @@ class ActionExtensionEnableV1Output(TypedDict):
     """The versions for a rollback. The version that was active last comes first."""
     grants: list[ActionExtensionEnableV1OutputGrant]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[ActionExtensionEnableV1OutputInstance]
+    """The members that run it, or are to run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -1949,7 +2277,7 @@ class ActionExtensionEnableV1Output(TypedDict):
     staged: ActionExtensionEnableV1OutputStaged | None
     """The version that waits to be activated."""
     state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The leader's last word about it."""
+    """The last word of its nodes. If one instance is failing, the extension is."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
@@ -1983,6 +2311,8 @@ class ActionExtensionGrantV1OutputActiveLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -1991,6 +2321,12 @@ class ActionExtensionGrantV1OutputActiveLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionGrantV1OutputActivePlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionGrantV1OutputActiveRequestGrant(TypedDict):
@@ -2030,10 +2366,20 @@ class ActionExtensionGrantV1OutputActive(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionGrantV1OutputActiveLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionGrantV1OutputActivePlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionGrantV1OutputActiveRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2045,6 +2391,8 @@ class ActionExtensionGrantV1OutputEarlierItemLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2053,6 +2401,12 @@ class ActionExtensionGrantV1OutputEarlierItemLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionGrantV1OutputEarlierItemPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionGrantV1OutputEarlierItemRequestGrant(TypedDict):
@@ -2092,10 +2446,20 @@ class ActionExtensionGrantV1OutputEarlierItem(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionGrantV1OutputEarlierItemLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionGrantV1OutputEarlierItemPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionGrantV1OutputEarlierItemRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2120,6 +2484,32 @@ class ActionExtensionGrantV1OutputGrant(TypedDict):
     """The grant in words."""
 
 
+class ActionExtensionGrantV1OutputInstanceLag(TypedDict):
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class ActionExtensionGrantV1OutputInstance(TypedDict):
+    """An extension on one member."""
+
+    lag: ActionExtensionGrantV1OutputInstanceLag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
 class ActionExtensionGrantV1OutputStagedLimits(TypedDict):
     """Its limits."""
 
@@ -2127,6 +2517,8 @@ class ActionExtensionGrantV1OutputStagedLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2135,6 +2527,12 @@ class ActionExtensionGrantV1OutputStagedLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionGrantV1OutputStagedPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionGrantV1OutputStagedRequestGrant(TypedDict):
@@ -2174,10 +2572,20 @@ class ActionExtensionGrantV1OutputStaged(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionGrantV1OutputStagedLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionGrantV1OutputStagedPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionGrantV1OutputStagedRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2193,6 +2601,8 @@ class ActionExtensionGrantV1Output(TypedDict):
     """The versions for a rollback. The version that was active last comes first."""
     grants: list[ActionExtensionGrantV1OutputGrant]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[ActionExtensionGrantV1OutputInstance]
+    """The members that run it, or are to run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -2206,7 +2616,7 @@ class ActionExtensionGrantV1Output(TypedDict):
     staged: ActionExtensionGrantV1OutputStaged | None
     """The version that waits to be activated."""
     state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The leader's last word about it."""
+    """The last word of its nodes. If one instance is failing, the extension is."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
@@ -2237,6 +2647,8 @@ class ActionExtensionReloadV1OutputActiveLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2245,6 +2657,12 @@ class ActionExtensionReloadV1OutputActiveLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionReloadV1OutputActivePlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionReloadV1OutputActiveRequestGrant(TypedDict):
@@ -2284,10 +2702,20 @@ class ActionExtensionReloadV1OutputActive(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionReloadV1OutputActiveLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionReloadV1OutputActivePlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionReloadV1OutputActiveRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2299,6 +2727,8 @@ class ActionExtensionReloadV1OutputEarlierItemLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2307,6 +2737,12 @@ class ActionExtensionReloadV1OutputEarlierItemLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionReloadV1OutputEarlierItemPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionReloadV1OutputEarlierItemRequestGrant(TypedDict):
@@ -2346,10 +2782,20 @@ class ActionExtensionReloadV1OutputEarlierItem(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionReloadV1OutputEarlierItemLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionReloadV1OutputEarlierItemPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionReloadV1OutputEarlierItemRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2374,6 +2820,32 @@ class ActionExtensionReloadV1OutputGrant(TypedDict):
     """The grant in words."""
 
 
+class ActionExtensionReloadV1OutputInstanceLag(TypedDict):
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class ActionExtensionReloadV1OutputInstance(TypedDict):
+    """An extension on one member."""
+
+    lag: ActionExtensionReloadV1OutputInstanceLag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
 class ActionExtensionReloadV1OutputStagedLimits(TypedDict):
     """Its limits."""
 
@@ -2381,6 +2853,8 @@ class ActionExtensionReloadV1OutputStagedLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2389,6 +2863,12 @@ class ActionExtensionReloadV1OutputStagedLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionReloadV1OutputStagedPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionReloadV1OutputStagedRequestGrant(TypedDict):
@@ -2428,10 +2908,20 @@ class ActionExtensionReloadV1OutputStaged(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionReloadV1OutputStagedLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionReloadV1OutputStagedPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionReloadV1OutputStagedRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2447,6 +2937,8 @@ class ActionExtensionReloadV1Output(TypedDict):
     """The versions for a rollback. The version that was active last comes first."""
     grants: list[ActionExtensionReloadV1OutputGrant]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[ActionExtensionReloadV1OutputInstance]
+    """The members that run it, or are to run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -2460,7 +2952,7 @@ class ActionExtensionReloadV1Output(TypedDict):
     staged: ActionExtensionReloadV1OutputStaged | None
     """The version that waits to be activated."""
     state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The leader's last word about it."""
+    """The last word of its nodes. If one instance is failing, the extension is."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
@@ -2505,6 +2997,8 @@ class ActionExtensionRevokeV1OutputActiveLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2513,6 +3007,12 @@ class ActionExtensionRevokeV1OutputActiveLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRevokeV1OutputActivePlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionRevokeV1OutputActiveRequestGrant(TypedDict):
@@ -2552,10 +3052,20 @@ class ActionExtensionRevokeV1OutputActive(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionRevokeV1OutputActiveLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionRevokeV1OutputActivePlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionRevokeV1OutputActiveRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2567,6 +3077,8 @@ class ActionExtensionRevokeV1OutputEarlierItemLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2575,6 +3087,12 @@ class ActionExtensionRevokeV1OutputEarlierItemLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRevokeV1OutputEarlierItemPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionRevokeV1OutputEarlierItemRequestGrant(TypedDict):
@@ -2614,10 +3132,20 @@ class ActionExtensionRevokeV1OutputEarlierItem(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionRevokeV1OutputEarlierItemLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionRevokeV1OutputEarlierItemPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionRevokeV1OutputEarlierItemRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2642,6 +3170,32 @@ class ActionExtensionRevokeV1OutputGrant(TypedDict):
     """The grant in words."""
 
 
+class ActionExtensionRevokeV1OutputInstanceLag(TypedDict):
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class ActionExtensionRevokeV1OutputInstance(TypedDict):
+    """An extension on one member."""
+
+    lag: ActionExtensionRevokeV1OutputInstanceLag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
 class ActionExtensionRevokeV1OutputStagedLimits(TypedDict):
     """Its limits."""
 
@@ -2649,6 +3203,8 @@ class ActionExtensionRevokeV1OutputStagedLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2657,6 +3213,12 @@ class ActionExtensionRevokeV1OutputStagedLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRevokeV1OutputStagedPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionRevokeV1OutputStagedRequestGrant(TypedDict):
@@ -2696,10 +3258,20 @@ class ActionExtensionRevokeV1OutputStaged(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionRevokeV1OutputStagedLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionRevokeV1OutputStagedPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionRevokeV1OutputStagedRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2715,6 +3287,8 @@ class ActionExtensionRevokeV1Output(TypedDict):
     """The versions for a rollback. The version that was active last comes first."""
     grants: list[ActionExtensionRevokeV1OutputGrant]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[ActionExtensionRevokeV1OutputInstance]
+    """The members that run it, or are to run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -2728,7 +3302,7 @@ class ActionExtensionRevokeV1Output(TypedDict):
     staged: ActionExtensionRevokeV1OutputStaged | None
     """The version that waits to be activated."""
     state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The leader's last word about it."""
+    """The last word of its nodes. If one instance is failing, the extension is."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
@@ -2751,6 +3325,8 @@ class ActionExtensionRollbackV1OutputActiveLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2759,6 +3335,12 @@ class ActionExtensionRollbackV1OutputActiveLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRollbackV1OutputActivePlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionRollbackV1OutputActiveRequestGrant(TypedDict):
@@ -2798,10 +3380,20 @@ class ActionExtensionRollbackV1OutputActive(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionRollbackV1OutputActiveLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionRollbackV1OutputActivePlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionRollbackV1OutputActiveRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2813,6 +3405,8 @@ class ActionExtensionRollbackV1OutputEarlierItemLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2821,6 +3415,12 @@ class ActionExtensionRollbackV1OutputEarlierItemLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRollbackV1OutputEarlierItemPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionRollbackV1OutputEarlierItemRequestGrant(TypedDict):
@@ -2860,10 +3460,20 @@ class ActionExtensionRollbackV1OutputEarlierItem(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionRollbackV1OutputEarlierItemLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionRollbackV1OutputEarlierItemPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionRollbackV1OutputEarlierItemRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2888,6 +3498,32 @@ class ActionExtensionRollbackV1OutputGrant(TypedDict):
     """The grant in words."""
 
 
+class ActionExtensionRollbackV1OutputInstanceLag(TypedDict):
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class ActionExtensionRollbackV1OutputInstance(TypedDict):
+    """An extension on one member."""
+
+    lag: ActionExtensionRollbackV1OutputInstanceLag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
 class ActionExtensionRollbackV1OutputStagedLimits(TypedDict):
     """Its limits."""
 
@@ -2895,6 +3531,8 @@ class ActionExtensionRollbackV1OutputStagedLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -2903,6 +3541,12 @@ class ActionExtensionRollbackV1OutputStagedLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionRollbackV1OutputStagedPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionRollbackV1OutputStagedRequestGrant(TypedDict):
@@ -2942,10 +3586,20 @@ class ActionExtensionRollbackV1OutputStaged(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionRollbackV1OutputStagedLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionRollbackV1OutputStagedPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionRollbackV1OutputStagedRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -2961,6 +3615,8 @@ class ActionExtensionRollbackV1Output(TypedDict):
     """The versions for a rollback. The version that was active last comes first."""
     grants: list[ActionExtensionRollbackV1OutputGrant]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[ActionExtensionRollbackV1OutputInstance]
+    """The members that run it, or are to run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -2974,7 +3630,7 @@ class ActionExtensionRollbackV1Output(TypedDict):
     staged: ActionExtensionRollbackV1OutputStaged | None
     """The version that waits to be activated."""
     state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The leader's last word about it."""
+    """The last word of its nodes. If one instance is failing, the extension is."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
@@ -2984,6 +3640,12 @@ class ActionExtensionRollbackV1Output(TypedDict):
 class ActionExtensionStageV1InputManifestGrant(TypedDict):
     """One question to the owner."""
 
+    accounts: NotRequired[list[str]]
+    """The names of the mail accounts, for operations that fetch mail."""
+    allowed_domains: NotRequired[list[str]]
+    """The places that HTTP requests may reach, like `api.example.com` or `GET https://*.example.com:8443/v1`."""
+    credentials: NotRequired[list[str]]
+    """The names of the credentials that the operations may use."""
     job_types: NotRequired[list[str]]
     """The job types, for operations that dispatch jobs. `path` is then the place for their results."""
     method: NotRequired[str | None]
@@ -2991,11 +3653,17 @@ class ActionExtensionStageV1InputManifestGrant(TypedDict):
     operations: list[str]
     """Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`."""
     path: NotRequired[str | None]
-    """The folder, or the id of an actor. Operations on the tree need a path."""
+    """The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched mails go there."""
+    private_addresses: NotRequired[bool]
+    """These places may have loopback, private or link-local addresses."""
     program: NotRequired[str | None]
     """The program, for operations that call one."""
+    prompts: NotRequired[bool]
+    """Prompts may go to a language model, which may run on another machine."""
     reason: str
     """The purpose, in the author's words."""
+    topics: NotRequired[list[str]]
+    """The topics, for operations that publish events or subscribe to them."""
 
 
 class ActionExtensionStageV1InputManifestLimits(TypedDict):
@@ -3005,6 +3673,8 @@ class ActionExtensionStageV1InputManifestLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: NotRequired[int]
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: NotRequired[int]
     """Linear memory."""
     payload_bytes_max: NotRequired[int]
@@ -3013,6 +3683,12 @@ class ActionExtensionStageV1InputManifestLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: NotRequired[int]
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionStageV1InputManifestPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionStageV1InputManifest(TypedDict):
@@ -3028,8 +3704,18 @@ class ActionExtensionStageV1InputManifest(TypedDict):
     """Its limits."""
     name: str
     """Small letters, digits, `-` and `_`, a letter first."""
+    placement: NotRequired[
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionStageV1InputManifestPlacement
+    ]
+    """The nodes on which it may run. Default: the leader."""
     settings: NotRequired[dict[str, str]]
     """The settings that the owner may change, with their defaults."""
+    single: NotRequired[bool]
+    """Exactly one instance lives, on one of the nodes that `placement` names."""
+    topics: NotRequired[list[str]]
+    """The extension hears the events that are published at these topics and below them."""
     version: NotRequired[str]
     """For people."""
 
@@ -3070,6 +3756,8 @@ class ActionExtensionStageV1OutputActiveLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -3078,6 +3766,12 @@ class ActionExtensionStageV1OutputActiveLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionStageV1OutputActivePlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionStageV1OutputActiveRequestGrant(TypedDict):
@@ -3117,10 +3811,20 @@ class ActionExtensionStageV1OutputActive(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionStageV1OutputActiveLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionStageV1OutputActivePlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionStageV1OutputActiveRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -3132,6 +3836,8 @@ class ActionExtensionStageV1OutputEarlierItemLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -3140,6 +3846,12 @@ class ActionExtensionStageV1OutputEarlierItemLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionStageV1OutputEarlierItemPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionStageV1OutputEarlierItemRequestGrant(TypedDict):
@@ -3179,10 +3891,20 @@ class ActionExtensionStageV1OutputEarlierItem(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionStageV1OutputEarlierItemLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionStageV1OutputEarlierItemPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionStageV1OutputEarlierItemRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -3207,6 +3929,32 @@ class ActionExtensionStageV1OutputGrant(TypedDict):
     """The grant in words."""
 
 
+class ActionExtensionStageV1OutputInstanceLag(TypedDict):
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class ActionExtensionStageV1OutputInstance(TypedDict):
+    """An extension on one member."""
+
+    lag: ActionExtensionStageV1OutputInstanceLag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
 class ActionExtensionStageV1OutputStagedLimits(TypedDict):
     """Its limits."""
 
@@ -3214,6 +3962,8 @@ class ActionExtensionStageV1OutputStagedLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -3222,6 +3972,12 @@ class ActionExtensionStageV1OutputStagedLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class ActionExtensionStageV1OutputStagedPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class ActionExtensionStageV1OutputStagedRequestGrant(TypedDict):
@@ -3261,10 +4017,20 @@ class ActionExtensionStageV1OutputStaged(TypedDict):
     """BLAKE3 of the component."""
     limits: ActionExtensionStageV1OutputStagedLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | ActionExtensionStageV1OutputStagedPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[ActionExtensionStageV1OutputStagedRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -3280,6 +4046,8 @@ class ActionExtensionStageV1Output(TypedDict):
     """The versions for a rollback. The version that was active last comes first."""
     grants: list[ActionExtensionStageV1OutputGrant]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[ActionExtensionStageV1OutputInstance]
+    """The members that run it, or are to run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -3293,7 +4061,7 @@ class ActionExtensionStageV1Output(TypedDict):
     staged: ActionExtensionStageV1OutputStaged | None
     """The version that waits to be activated."""
     state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The leader's last word about it."""
+    """The last word of its nodes. If one instance is failing, the extension is."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
@@ -3343,6 +4111,49 @@ class ActionGrantRevokeV1Output(TypedDict):
 
     index: int
     """Index of the log entry. A read with the freshness `at-least` this index sees the change."""
+
+
+class ActionHttpRequestV1Input(TypedDict):
+    """A request to a web server."""
+
+    body: NotRequired[str | None]
+    """The body, as text."""
+    body_base64: NotRequired[str | None]
+    """The body, in base64."""
+    capsule: NotRequired[str | None]
+    """Only for the action: if the status is 2xx, the body becomes the capsule at this path."""
+    credential: NotRequired[str | None]
+    """The name of a credential. The node adds its header, and the caller never sees the secret."""
+    follow_redirects: NotRequired[bool | None]
+    """With `false`, a redirect is the answer. Default: `true`."""
+    headers: NotRequired[dict[str, str]]
+    """Names and values of headers."""
+    method: NotRequired[str | None]
+    """Default: `GET`. The query takes only `GET` and `HEAD`."""
+    timeout_ms: NotRequired[int | None]
+    """The time for all hops and the whole body. Default: 30,000. At most 300,000."""
+    url: str
+    """The address, like `https://api.example.com/v1/rates?of=EUR`."""
+
+
+class ActionHttpRequestV1Output(TypedDict):
+    """The answer of a web server, whatever its status."""
+
+    body: NotRequired[str | None]
+    """The body, if it is UTF-8."""
+    body_base64: NotRequired[str | None]
+    """Any other body, in base64."""
+    capsule: NotRequired[str | None]
+    """The path of the capsule, if the body is there."""
+    headers: dict[str, str]
+    """
+    The headers, with names in small letters. The values of one name have `, ` between them; those of
+    `set-cookie` have a line end.
+    """
+    status: int
+    """The status, like 200."""
+    url: str
+    """The address that answered, after all redirects."""
 
 
 class ActionImagePrepareV1Input(TypedDict):
@@ -4325,6 +5136,169 @@ class ActionLeasesRenewV1Output(TypedDict):
     """The time that the lease lasts without a renewal, in microseconds."""
 
 
+class ActionMailConnectV1InputSource(TypedDict):
+    """The mailbox, and the folder of the capsules."""
+
+    address: str
+    """`imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS."""
+    ca: NotRequired[str | None]
+    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
+    credential: str
+    """The credential with the password, or with the OAuth grant. It must be stored for `address`."""
+    folders: NotRequired[list[str]]
+    """The folders on the server. The server announces new mail of the first one only."""
+    mark_read: NotRequired[bool]
+    """Mark the fetched messages as read. Otherwise, nothing changes in the mailbox."""
+    path: NotRequired[str]
+    """The folder of the capsules. Default: `/receipts/mail/ACCOUNT`."""
+    since: NotRequired[str | None]
+    """Pass over messages that arrived before this day: `YYYY-MM-DD`."""
+    timeout_s: NotRequired[int]
+    """If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300."""
+
+
+class ActionMailConnectV1Input(TypedDict):
+    """A mailbox to follow. `role:node` needs `sys/get` and `sys/put` at the path."""
+
+    account: str
+    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`."""
+    lease_s: NotRequired[int | None]
+    """If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300."""
+    poll_s: NotRequired[int | None]
+    """Seconds between two looks at all folders, which also test the connection: 1 to 1500. Default: 60."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    source: ActionMailConnectV1InputSource
+    """The mailbox, and the folder of the capsules."""
+
+
+class ActionMailConnectV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionMailConnectV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionMailConnectV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionMailDisconnectV1Input(TypedDict):
+    """The account to forget."""
+
+    account: str
+    """The name of the account."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionMailDisconnectV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionMailDisconnectV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionMailDisconnectV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionMailFetchV1InputSource(TypedDict):
+    """The mailbox, and the folder of the capsules."""
+
+    address: str
+    """`imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS."""
+    ca: NotRequired[str | None]
+    """The certificates of the issuers to trust, in PEM. Default: those of each machine."""
+    credential: str
+    """The credential with the password, or with the OAuth grant. It must be stored for `address`."""
+    folders: NotRequired[list[str]]
+    """The folders on the server. The server announces new mail of the first one only."""
+    mark_read: NotRequired[bool]
+    """Mark the fetched messages as read. Otherwise, nothing changes in the mailbox."""
+    path: NotRequired[str]
+    """The folder of the capsules. Default: `/receipts/mail/ACCOUNT`."""
+    since: NotRequired[str | None]
+    """Pass over messages that arrived before this day: `YYYY-MM-DD`."""
+    timeout_s: NotRequired[int]
+    """If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300."""
+
+
+class ActionMailFetchV1Input(TypedDict):
+    """A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path."""
+
+    account: str
+    """A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended."""
+    limit: NotRequired[int | None]
+    """Look at this many new messages at most: 1 to 1000. Default: 1000."""
+    source: ActionMailFetchV1InputSource
+    """The mailbox, and the folder of the capsules."""
+    wait_s: NotRequired[int]
+    """If no message is new, wait this many seconds for one: 0 to 300."""
+
+
+class ActionMailFetchV1Output(TypedDict):
+    """The result of a fetch."""
+
+    known: int
+    """Messages with a new UID that the folder of the capsules has had before."""
+    more: bool
+    """Whether the fetch has stopped at its limit. The next fetch goes on."""
+    stored: list[str]
+    """The paths of the new capsules."""
+    too_large: int
+    """Messages that were passed over for their size."""
+
+
+class ActionMcpPickV1Input(TypedDict):
+    """The owner's picks."""
+
+    read_only: NotRequired[bool]
+    """Of these tools, offer only the reading ones."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    tools: NotRequired[list[str] | None]
+    """Names of tools. `vdfs_*` stands for all names that begin so. Default: the tools of a new realm."""
+
+
+class ActionMcpPickV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionMcpPickV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionMcpPickV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
 class ActionMemberInviteV1Input(TypedDict):
     """An invitation."""
 
@@ -4415,7 +5389,7 @@ class ActionModelsInstallV1Input(TypedDict):
     """A model and its files."""
 
     name: str
-    """The name of the model: `ocr`."""
+    """The name of the model: `ocr` or `embeddings`."""
     sign: NotRequired[bool]
     """Return the transaction for the client's own signature."""
     uploads: list[ActionModelsInstallV1InputUpload]
@@ -4446,7 +5420,7 @@ class ActionModelsRemoveV1Input(TypedDict):
     """A model of the realm."""
 
     name: str
-    """The name of the model: `ocr`."""
+    """The name of the model: `ocr` or `embeddings`."""
     sign: NotRequired[bool]
     """Return the transaction for the client's own signature."""
 
@@ -5513,6 +6487,39 @@ class ActionVdfsDeleteEntryV1Output(TypedDict):
     """The path. With `on_conflict`, it may have a number."""
 
 
+class ActionVdfsIndexEntriesV1Input(TypedDict):
+    """A page of a folder."""
+
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    path: NotRequired[str]
+    """The folder, with all folders in it. Default: `/`."""
+    values: NotRequired[bool]
+    """Index plain values too, and not only files."""
+
+
+class ActionVdfsIndexEntriesV1OutputUnreadItem(TypedDict):
+    """An entry whose content was not read. If the caller may write the entry, its name and metadata are indexed."""
+
+    path: str
+    """The path."""
+    reason: str
+    """The reason, with the remedy."""
+
+
+class ActionVdfsIndexEntriesV1Output(TypedDict):
+    """One page of indexing."""
+
+    indexed: int
+    """Entries that got a new embedding."""
+    next: NotRequired[str | None]
+    """If there is another page, its `after`."""
+    unchanged: int
+    """Entries whose embedding was up to date."""
+    unread: list[ActionVdfsIndexEntriesV1OutputUnreadItem]
+    """Entries whose content was not read."""
+
+
 class ActionVdfsMoveEntryV1Input(TypedDict):
     """An entry, and its new path."""
 
@@ -5533,6 +6540,31 @@ class ActionVdfsMoveEntryV1Output(TypedDict):
     """Index of the log entry that made the change."""
     path: str
     """The path. With `on_conflict`, it may have a number."""
+
+
+class ActionVdfsSetEmbeddingsV1InputEntry(TypedDict):
+    """An entry, with either `text` or `embedding`. Indexing keeps this embedding until the content changes."""
+
+    embedding: NotRequired[list[float] | None]
+    """The numbers that `query:ai.generate_embedding.v1` gave."""
+    entry: str
+    """The UUID or the path of the entry."""
+    text: NotRequired[str | None]
+    """The words by which a search finds the entry."""
+
+
+class ActionVdfsSetEmbeddingsV1Input(TypedDict):
+    """Entries with their embeddings. All of them change, or none."""
+
+    entries: list[ActionVdfsSetEmbeddingsV1InputEntry]
+    """1 to 64 entries."""
+
+
+class ActionVdfsSetEmbeddingsV1Output(TypedDict):
+    """The effect of new embeddings."""
+
+    changed: int
+    """Entries that had no embedding or another one."""
 
 
 class ActionVdfsUpdateMetadataV1Input(TypedDict):
@@ -6626,6 +7658,56 @@ class QueryActorUpgradeV1Output(TypedDict):
     """The upgrade in progress."""
 
 
+class QueryAiClassifyTextV1Input(TypedDict):
+    """A text, with either `labels` or a `prompt`."""
+
+    labels: NotRequired[list[str] | None]
+    """2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`."""
+    may_leave: NotRequired[bool | None]
+    """If false, the call fails rather than send the text to an endpoint on another machine. Default: true."""
+    prompt: NotRequired[str | None]
+    """The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`."""
+    schema: NotRequired[Any]
+    """With a prompt: the JSON schema that the answer must match."""
+    text: str
+    """The text, up to 256 KiB."""
+
+
+class QueryAiClassifyTextV1Output(TypedDict):
+    """The answer about a text."""
+
+    member: int
+    """The member that ran the model, or that asked the endpoint."""
+    model: str
+    """The name of the model."""
+    provider: str
+    """`local`, or scheme, host and port of the endpoint."""
+    result: Any
+    """With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model."""
+
+
+class QueryAiGenerateEmbeddingV1Input(TypedDict):
+    """A text."""
+
+    text: str
+    """The text, up to 256 KiB. The model reads the first 256 tokens, which are about 190 English words."""
+
+
+class QueryAiGenerateEmbeddingV1Output(TypedDict):
+    """The embedding of a text."""
+
+    embedding: list[float]
+    """384 numbers. Their squares add up to 1, so the dot product of two embeddings is their cosine similarity."""
+    member: int
+    """The member that ran the model."""
+    model: str
+    """The name of the model."""
+    provider: str
+    """`local`."""
+    truncated: bool
+    """Whether the model has read only the beginning of the text."""
+
+
 class QueryAiOcrV1InputPages(TypedDict):
     """The pages to read, at most 50. Default: all pages."""
 
@@ -6726,6 +7808,32 @@ class QueryAiOcrV1Output(TypedDict):
     """`local`: the node read the file itself."""
     text: str
     """The rows as printed. One space joins the lines of a row. An empty row parts two pages."""
+
+
+class QueryAiProvidersV1Input(TypedDict):
+    pass
+
+
+class QueryAiProvidersV1OutputPrompts(TypedDict):
+    """The endpoint that would get the text now."""
+
+    leaves: bool
+    """Whether the endpoint is on another machine than that member."""
+    member: int
+    """The member whose owner has set the endpoint."""
+    model: str
+    """The name of the language model."""
+    provider: str
+    """Scheme, host and port of the endpoint."""
+
+
+class QueryAiProvidersV1Output(TypedDict):
+    """The way of a text with a prompt."""
+
+    member: int
+    """The node that was asked."""
+    prompts: QueryAiProvidersV1OutputPrompts
+    """The endpoint that would get the text now."""
 
 
 class QueryAlarmListV1Input(TypedDict):
@@ -7643,19 +8751,75 @@ class QueryCommandShowV1Output(TypedDict):
     """`waiting` and `taken` pass. `done`, `failed`, `late`, `replaced` and `unknown` are results."""
 
 
+class QueryCredentialsGetV1Input(TypedDict):
+    """A password, an API key or an account with OAuth."""
+
+    name: str
+    """The name of the credential."""
+
+
+class QueryCredentialsGetV1Output(TypedDict):
+    """The secret of a credential. It has no `Debug`, so no log can show it."""
+
+    expires_us: NotRequired[int | None]
+    """The end of the access token, in microseconds since the Unix epoch."""
+    header: NotRequired[str | None]
+    """The header that takes the API key, unless the key is a bearer token."""
+    kind: Literal['webhook', 'password', 'api-key', 'oauth', 'unreadable']
+    """`password`, `api-key` or `oauth`."""
+    name: str
+    """The name of the credential."""
+    secret: str
+    """The password, the key or the access token. No operation gives a refresh token."""
+    user: NotRequired[str | None]
+    """The user that goes with the password or the token."""
+
+
 class QueryCredentialsListV1Input(TypedDict):
-    pass
+    extension: NotRequired[str | None]
+    """List only the credentials that this extension has stored."""
+
+
+class QueryCredentialsListV1OutputCredentialClient(TypedDict):
+    """For `oauth`: the settings with which the account was connected."""
+
+    auth_url: str
+    """The provider's authorization endpoint, which the browser opens."""
+    client_id: str
+    """The id that the provider gave."""
+    port: NotRequired[int | None]
+    """The port on loopback, if the provider takes the browser back only to a registered port."""
+    scopes: list[str]
+    """The permissions to ask for."""
+    token_url: str
+    """The provider's token endpoint, which the nodes ask."""
 
 
 class QueryCredentialsListV1OutputCredential(TypedDict):
     """A credential without its secret."""
 
-    kind: Literal['webhook', 'password', 'unreadable']
-    """`webhook`, `password`, or `unreadable` if the seal is not valid."""
+    client: NotRequired[QueryCredentialsListV1OutputCredentialClient | None]
+    """For `oauth`: the settings with which the account was connected."""
+    command: NotRequired[str | None]
+    """In the state `reconnect`: the command that connects the account again."""
+    expires_us: NotRequired[int | None]
+    """The end of the access token, in microseconds since the Unix epoch."""
+    kind: Literal['webhook', 'password', 'api-key', 'oauth', 'unreadable']
+    """`webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid."""
     name: str
-    """Its name."""
+    """Its name, which is its handle too. An extension has stored a credential named `EXTENSION/NAME`."""
+    reason: NotRequired[str | None]
+    """Why the last refresh failed."""
     receiver: NotRequired[str | None]
-    """The only address that may receive the password."""
+    """The first of the `receivers`."""
+    receivers: NotRequired[list[str]]
+    """The only addresses that may receive the secret."""
+    since_us: NotRequired[int | None]
+    """The last refresh if `connected`, else the beginning of the state. In microseconds since the Unix epoch."""
+    state: NotRequired[Literal['connected', 'failing', 'reconnect'] | None]
+    """For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again."""
+    user: NotRequired[str | None]
+    """The user that goes with the password or the token."""
 
 
 class QueryCredentialsListV1Output(TypedDict):
@@ -7766,11 +8930,52 @@ class QueryDeviceListV1Output(TypedDict):
     """Whether the board has a picture to show: GET /v1/board/screen.png."""
 
 
-class QueryExtensionAuditV1Input(TypedDict):
-    """An extension."""
+class QueryEventsSubscribeV1Input(TypedDict):
+    """A topic, and a place in the log."""
 
+    after: NotRequired[int | None]
+    """Only events after this entry of the log: the `next` of the last answer. Default: events from now on."""
+    limit: NotRequired[int | None]
+    """The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000."""
+    topic: NotRequired[str | None]
+    """The topic. Default: all topics."""
+    wait_ms: NotRequired[int]
+    """If there is no event, the call waits this long for one: 0 to 30,000. Default: 0."""
+
+
+class QueryEventsSubscribeV1OutputEvent(TypedDict):
+    """An event that was published at a topic."""
+
+    index: int
+    """Index of the entry of the log. Several events may share an entry."""
+    payload: Any
+    """The publisher's JSON."""
+    publisher: str
+    """`node`, `extension:NAME` or `key:HEX`."""
+    time_us: int
+    """The time of that entry, in microseconds since the Unix epoch."""
+    topic: str
+    """The topic, like `orders/new`."""
+
+
+class QueryEventsSubscribeV1Output(TypedDict):
+    """The next events of a subscriber."""
+
+    events: list[QueryEventsSubscribeV1OutputEvent]
+    """The events, in the order of the log."""
+    gap: bool
+    """Whether the log has lost entries between `after` and `next`. They may have held events."""
+    next: int
+    """The `after` of the next call, at any member."""
+
+
+class QueryExtensionAuditV1Input(TypedDict):
+    """An instance of an extension."""
+
+    member: NotRequired[int | None]
+    """The id of the member to ask. Default: a member that runs the extension, this node first."""
     name: str
-    """Its name."""
+    """The name of the extension."""
 
 
 class QueryExtensionAuditV1OutputCall(TypedDict):
@@ -7791,7 +8996,7 @@ class QueryExtensionAuditV1OutputCall(TypedDict):
 
 
 class QueryExtensionAuditV1Output(TypedDict):
-    """The last calls of an extension since its node began to lead."""
+    """The last calls of an extension on one node, since that node started."""
 
     calls: list[QueryExtensionAuditV1OutputCall]
     """The calls, the oldest first."""
@@ -7811,6 +9016,8 @@ class QueryExtensionListV1OutputExtensionActiveLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -7819,6 +9026,12 @@ class QueryExtensionListV1OutputExtensionActiveLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class QueryExtensionListV1OutputExtensionActivePlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class QueryExtensionListV1OutputExtensionActiveRequestGrant(TypedDict):
@@ -7858,10 +9071,20 @@ class QueryExtensionListV1OutputExtensionActive(TypedDict):
     """BLAKE3 of the component."""
     limits: QueryExtensionListV1OutputExtensionActiveLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | QueryExtensionListV1OutputExtensionActivePlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[QueryExtensionListV1OutputExtensionActiveRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -7873,6 +9096,8 @@ class QueryExtensionListV1OutputExtensionEarlierItemLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -7881,6 +9106,12 @@ class QueryExtensionListV1OutputExtensionEarlierItemLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class QueryExtensionListV1OutputExtensionEarlierItemPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class QueryExtensionListV1OutputExtensionEarlierItemRequestGrant(TypedDict):
@@ -7920,10 +9151,20 @@ class QueryExtensionListV1OutputExtensionEarlierItem(TypedDict):
     """BLAKE3 of the component."""
     limits: QueryExtensionListV1OutputExtensionEarlierItemLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | QueryExtensionListV1OutputExtensionEarlierItemPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[QueryExtensionListV1OutputExtensionEarlierItemRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -7948,6 +9189,32 @@ class QueryExtensionListV1OutputExtensionGrant(TypedDict):
     """The grant in words."""
 
 
+class QueryExtensionListV1OutputExtensionInstanceLag(TypedDict):
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+
+    entries: int
+    """The entries of the log that the node has not yet searched for its events."""
+    events: int
+    """The events in its queue, with the event under way."""
+    oldest_us: int | None
+    """The time of the oldest event in its queue, in microseconds since the Unix epoch."""
+
+
+class QueryExtensionListV1OutputExtensionInstance(TypedDict):
+    """An extension on one member."""
+
+    lag: QueryExtensionListV1OutputExtensionInstanceLag | None
+    """Only `query:extension.list.v1` asks the member for this. None if the member does not answer."""
+    member: int
+    """The id of the member."""
+    skipped: int
+    """Events that it has skipped since the last reload."""
+    state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
+    """The member's last word about it."""
+    trouble: str | None
+    """If it is failing, the reason."""
+
+
 class QueryExtensionListV1OutputExtensionStagedLimits(TypedDict):
     """Its limits."""
 
@@ -7955,6 +9222,8 @@ class QueryExtensionListV1OutputExtensionStagedLimits(TypedDict):
     """Calls of operations in a minute. They may all come at once."""
     cpu_ms_max: int
     """Time on the processor for one call of an export."""
+    jobs_max: NotRequired[int]
+    """Jobs of the extension that wait or run at one time."""
     memory_bytes_max: int
     """Linear memory."""
     payload_bytes_max: int
@@ -7963,6 +9232,12 @@ class QueryExtensionListV1OutputExtensionStagedLimits(TypedDict):
     """The output of an operation."""
     wall_ms_max: int
     """Time on the clock for one call of an export, with all waiting."""
+
+
+class QueryExtensionListV1OutputExtensionStagedPlacement(TypedDict):
+    """Each member that has all these labels."""
+
+    labels: dict[str, str]
 
 
 class QueryExtensionListV1OutputExtensionStagedRequestGrant(TypedDict):
@@ -8002,10 +9277,20 @@ class QueryExtensionListV1OutputExtensionStaged(TypedDict):
     """BLAKE3 of the component."""
     limits: QueryExtensionListV1OutputExtensionStagedLimits
     """Its limits."""
+    placement: (
+        Literal['leader']
+        | Literal['every-node']
+        | QueryExtensionListV1OutputExtensionStagedPlacement
+    )
+    """The nodes on which it may run."""
     publisher: str | None
     """The public key that signed the component."""
     requests: list[QueryExtensionListV1OutputExtensionStagedRequest]
     """The grants that it asks for."""
+    single: bool
+    """Whether a lease keeps it to one instance."""
+    topics: list[str]
+    """The topics to which it subscribes."""
     version: str
     """The version in the manifest."""
 
@@ -8021,6 +9306,8 @@ class QueryExtensionListV1OutputExtension(TypedDict):
     """The versions for a rollback. The version that was active last comes first."""
     grants: list[QueryExtensionListV1OutputExtensionGrant]
     """The grants of its key. Grants for `any` and for roles count too, and are not listed."""
+    instances: list[QueryExtensionListV1OutputExtensionInstance]
+    """The members that run it, or are to run it."""
     key: str
     """The public key with which it signs."""
     name: str
@@ -8034,7 +9321,7 @@ class QueryExtensionListV1OutputExtension(TypedDict):
     staged: QueryExtensionListV1OutputExtensionStaged | None
     """The version that waits to be activated."""
     state: Literal['waiting', 'starting', 'running', 'failing', 'disabled']
-    """The leader's last word about it."""
+    """The last word of its nodes. If one instance is failing, the extension is."""
     trouble: str | None
     """If it is failing, the reason."""
     waits_for: list[str]
@@ -8049,10 +9336,12 @@ class QueryExtensionListV1Output(TypedDict):
 
 
 class QueryExtensionLogsV1Input(TypedDict):
-    """An extension."""
+    """An instance of an extension."""
 
+    member: NotRequired[int | None]
+    """The id of the member to ask. Default: a member that runs the extension, this node first."""
     name: str
-    """Its name."""
+    """The name of the extension."""
 
 
 class QueryExtensionLogsV1OutputLine(TypedDict):
@@ -8067,7 +9356,7 @@ class QueryExtensionLogsV1OutputLine(TypedDict):
 
 
 class QueryExtensionLogsV1Output(TypedDict):
-    """The last lines of an extension since its node began to lead."""
+    """The last lines of an extension on one node, since that node started."""
 
     lines: list[QueryExtensionLogsV1OutputLine]
     """The lines, the oldest first."""
@@ -8208,6 +9497,49 @@ class QueryHouseShowV1Output(TypedDict):
     """Voters that may still fail before nothing can be written."""
     voters: int
     """Machines that vote."""
+
+
+class QueryHttpRequestV1Input(TypedDict):
+    """A request to a web server."""
+
+    body: NotRequired[str | None]
+    """The body, as text."""
+    body_base64: NotRequired[str | None]
+    """The body, in base64."""
+    capsule: NotRequired[str | None]
+    """Only for the action: if the status is 2xx, the body becomes the capsule at this path."""
+    credential: NotRequired[str | None]
+    """The name of a credential. The node adds its header, and the caller never sees the secret."""
+    follow_redirects: NotRequired[bool | None]
+    """With `false`, a redirect is the answer. Default: `true`."""
+    headers: NotRequired[dict[str, str]]
+    """Names and values of headers."""
+    method: NotRequired[str | None]
+    """Default: `GET`. The query takes only `GET` and `HEAD`."""
+    timeout_ms: NotRequired[int | None]
+    """The time for all hops and the whole body. Default: 30,000. At most 300,000."""
+    url: str
+    """The address, like `https://api.example.com/v1/rates?of=EUR`."""
+
+
+class QueryHttpRequestV1Output(TypedDict):
+    """The answer of a web server, whatever its status."""
+
+    body: NotRequired[str | None]
+    """The body, if it is UTF-8."""
+    body_base64: NotRequired[str | None]
+    """Any other body, in base64."""
+    capsule: NotRequired[str | None]
+    """The path of the capsule, if the body is there."""
+    headers: dict[str, str]
+    """
+    The headers, with names in small letters. The values of one name have `, ` between them; those of
+    `set-cookie` have a line end.
+    """
+    status: int
+    """The status, like 200."""
+    url: str
+    """The address that answered, after all redirects."""
 
 
 class QueryImageStatusV1Input(TypedDict):
@@ -9750,6 +11082,238 @@ QueryLogVerifyV1Output = TypedDict(
 )
 
 
+class QueryMailAccountsV1Input(TypedDict):
+    pass
+
+
+class QueryMailAccountsV1OutputAccount(TypedDict):
+    """A mailbox from which the realm gets mail."""
+
+    address: str
+    """The server."""
+    credential: str
+    """The name of the credential."""
+    folders: list[str]
+    """The folders on the server."""
+    is_followed: bool
+    """Whether a node follows the account. Otherwise, mail comes only by `action:mail.fetch.v1`."""
+    is_pushed: bool
+    """Whether the server announces new mail (IDLE). Otherwise, the node polls."""
+    last_mail_us: NotRequired[int | None]
+    """When a node last stored a new message, in microseconds since the Unix epoch."""
+    mails: int
+    """Messages that were stored."""
+    may_pass: bool
+    """Whether the fault may end without a person, as when the server restarts."""
+    member: NotRequired[int | None]
+    """The number of the member that made the last connection."""
+    name: str
+    """The name of the account."""
+    path: str
+    """The folder of the capsules."""
+    since_us: NotRequired[int | None]
+    """The beginning of this state, in microseconds since the Unix epoch."""
+    state: Literal['connecting', 'connected', 'failing', 'reconnect', 'fetched']
+    """`connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well)."""
+    too_large: int
+    """Messages that were passed over for their size."""
+    trouble: NotRequired[str | None]
+    """If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy."""
+
+
+class QueryMailAccountsV1Output(TypedDict):
+    """The mail accounts of the realm."""
+
+    accounts: list[QueryMailAccountsV1OutputAccount]
+    """By name."""
+
+
+class QueryMailParseV1InputPiece(TypedDict):
+    """Asks for bytes of one attachment. The answer then has only that attachment, and no text."""
+
+    length: NotRequired[int | None]
+    """Most bytes to return, up to 8 MiB, which is the default."""
+    number: int
+    """The number of the attachment."""
+    offset: NotRequired[int]
+    """The first byte. Default: 0."""
+
+
+class QueryMailParseV1InputUpload(TypedDict):
+    """Bytes that the caller has sent for the path `/.althing/scratch`."""
+
+    name: str
+    """The name that the caller gave the upload."""
+    size: int
+    """The number of bytes that were sent."""
+
+
+class QueryMailParseV1Input(TypedDict):
+    """A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`."""
+
+    attachments_to: NotRequired[str | None]
+    """
+    The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
+    The call replaces no capsule, so a repeated call changes nothing.
+    """
+    data_base64: NotRequired[str | None]
+    """The bytes, in base64."""
+    only: NotRequired[list[int] | None]
+    """Only the attachments with these numbers become capsules. Default: all."""
+    path: NotRequired[str | None]
+    """The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first."""
+    piece: NotRequired[QueryMailParseV1InputPiece | None]
+    """Asks for bytes of one attachment. The answer then has only that attachment, and no text."""
+    upload: NotRequired[QueryMailParseV1InputUpload | None]
+    """Bytes that the caller has sent for the path `/.althing/scratch`."""
+
+
+class QueryMailParseV1OutputAttachment(TypedDict):
+    """A file in a mail."""
+
+    content_id: NotRequired[str | None]
+    """The name by which HTML refers to the file, after `cid:`."""
+    content_type: str
+    """The media type. For PDF, JPEG, PNG and WebP, the bytes decide."""
+    data_base64: NotRequired[str | None]
+    """With `piece`: the bytes, in base64."""
+    inline: bool
+    """Whether the mail shows the file inside its text."""
+    name: str
+    """The file name, without folders."""
+    number: int
+    """The place among the attachments, from 1."""
+    path: NotRequired[str | None]
+    """With `attachments_to`: the path of the capsule."""
+    size: int
+    """The number of bytes."""
+
+
+class QueryMailParseV1OutputCcItem(TypedDict):
+    """A sender or a receiver."""
+
+    address: str | None
+    """The address."""
+    name: str | None
+    """The name for people."""
+
+
+class QueryMailParseV1OutputFromItem(TypedDict):
+    """A sender or a receiver."""
+
+    address: str | None
+    """The address."""
+    name: str | None
+    """The name for people."""
+
+
+class QueryMailParseV1OutputHeader(TypedDict):
+    """A header."""
+
+    name: str
+    """The name."""
+    value: str
+    """The value."""
+
+
+class QueryMailParseV1OutputToItem(TypedDict):
+    """A sender or a receiver."""
+
+    address: str | None
+    """The address."""
+    name: str | None
+    """The name for people."""
+
+
+QueryMailParseV1Output = TypedDict(
+    'QueryMailParseV1Output',
+    {
+        'attachments': list[QueryMailParseV1OutputAttachment],
+        'cc': list[QueryMailParseV1OutputCcItem],
+        'date': str | None,
+        'faults': list[str],
+        'from': list[QueryMailParseV1OutputFromItem],
+        'headers': list[QueryMailParseV1OutputHeader],
+        'message_id': str | None,
+        'subject': str | None,
+        'text': str,
+        'to': list[QueryMailParseV1OutputToItem],
+    },
+)
+
+
+class QueryMcpToolsV1Input(TypedDict):
+    """A choice among the tools."""
+
+    all: NotRequired[bool]
+    """Also list the tools that the owner has not picked."""
+    name: NotRequired[str | None]
+    """Only this tool, whatever the caller's grants are. If the tool is not picked, the answer is `not-found`."""
+
+
+class QueryMcpToolsV1OutputPicks(TypedDict):
+    """The picks in force."""
+
+    read_only: bool
+    """Of these tools, the realm offers only the reading ones."""
+    tools: list[str]
+    """Names of tools. A name that ends with `*` stands for all names that begin so."""
+
+
+class QueryMcpToolsV1OutputToolOperationGrant(TypedDict):
+    """The grant that the caller needs."""
+
+    method: str
+    """The method."""
+    path: NotRequired[str | None]
+    """The field of the input that holds the path."""
+    program: str
+    """The program, as `sys` or `{program}`; empty when no grant is needed."""
+
+
+class QueryMcpToolsV1OutputToolOperation(TypedDict):
+    """The operation that the tool calls."""
+
+    example: NotRequired[Any]
+    """An input that works."""
+    grant: QueryMcpToolsV1OutputToolOperationGrant
+    """The grant that the caller needs."""
+    input: dict[str, Any] | bool
+    """JSON schema of the input."""
+    kind: Literal['query', 'action']
+    """Whether it reads or changes."""
+    name: str
+    """`query:` or `action:`, a dotted name, a version."""
+    output: dict[str, Any] | bool
+    """JSON schema of the output."""
+    replicated: bool
+    """Whether it becomes instructions in the log."""
+    summary: str
+    """One sentence."""
+
+
+class QueryMcpToolsV1OutputTool(TypedDict):
+    """An operation as a tool."""
+
+    is_picked: bool
+    """Whether the realm offers the tool."""
+    name: str
+    """The name, like `kv_get`."""
+    only_reads: bool
+    """Whether the tool changes nothing."""
+    operation: QueryMcpToolsV1OutputToolOperation
+    """The operation that the tool calls."""
+
+
+class QueryMcpToolsV1Output(TypedDict):
+    """The tools of one caller."""
+
+    picks: QueryMcpToolsV1OutputPicks
+    """The picks in force."""
+    tools: list[QueryMcpToolsV1OutputTool]
+    """The tools, by name."""
+
+
 class QueryMemberListV1Input(TypedDict):
     """Which members."""
 
@@ -11187,6 +12751,64 @@ class QueryVdfsReadSidecarV1Output(TypedDict):
     """Names all bytes. If two pieces differ here, a writer came between them."""
     next: NotRequired[int | None]
     """If more bytes follow, their `offset`."""
+
+
+class QueryVdfsSearchSimilarV1Input(TypedDict):
+    """A search. Give one of `text`, `embedding` and `like`."""
+
+    embedding: NotRequired[list[float] | None]
+    """The numbers that `query:ai.generate_embedding.v1` gave."""
+    like: NotRequired[str | None]
+    """The UUID or the path of an indexed entry. That entry is not among the results."""
+    limit: NotRequired[int | None]
+    """Most entries to return, up to 100. Default: 10."""
+    path: NotRequired[str]
+    """The folder, with all folders in it. Default: `/`."""
+    text: NotRequired[str | None]
+    """Words that describe the wanted entries."""
+
+
+class QueryVdfsSearchSimilarV1OutputResultEntry(TypedDict):
+    """The entry."""
+
+    content_type: NotRequired[str | None]
+    """The media type of a capsule. Absent for plain bytes."""
+    entry_type: str
+    """The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes."""
+    hash: str
+    """Names the bytes that a read gives."""
+    id: str
+    """The UUID. New content and `move_entry` keep it."""
+    metadata: dict[str, dict[str, Any]]
+    """Fields by namespace."""
+    modified_us: NotRequired[int | None]
+    """The time at which a capsule was put, in microseconds since the Unix epoch."""
+    name: str
+    """The name for people. Default: the last part of the path."""
+    path: str
+    """The path."""
+    revision: int
+    """Index of the log entry that wrote the content."""
+    size: int
+    """Bytes of the content."""
+
+
+class QueryVdfsSearchSimilarV1OutputResult(TypedDict):
+    """An entry that a search has found."""
+
+    entry: QueryVdfsSearchSimilarV1OutputResultEntry
+    """The entry."""
+    score: float
+    """The cosine similarity, from -1 to 1. Unrelated texts are near 0."""
+
+
+class QueryVdfsSearchSimilarV1Output(TypedDict):
+    """The entries that are nearest in meaning."""
+
+    outdated: int
+    """Entries that would be among the results, but whose content changed after they got their embeddings."""
+    results: list[QueryVdfsSearchSimilarV1OutputResult]
+    """The entries that the caller may read, the nearest first."""
 
 
 class QueryVdfsSearchV1Input(TypedDict):

@@ -152,15 +152,25 @@ export interface Operations {
     input: components["schemas"]["ActionCommandLedV1Input"];
     output: components["schemas"]["ActionCommandLedV1Output"];
   };
-  /** Deletes a credential. Needs the grant sys/delete at /.althing/credentials/NAME. */
+  /** Exchanges an authorization code of OAuth 2 for tokens, and keeps the tokens as a credential. Needs the grant node/credential_connect at NAME, and sys/put at /.althing/credentials/NAME. */
+  "action:credentials.connect.v1": {
+    input: components["schemas"]["ActionCredentialsConnectV1Input"];
+    output: components["schemas"]["ActionCredentialsConnectV1Output"];
+  };
+  /** Deletes a credential. Needs the grant sys/delete at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME. */
   "action:credentials.delete.v1": {
     input: components["schemas"]["ActionCredentialsDeleteV1Input"];
     output: components["schemas"]["ActionCredentialsDeleteV1Output"];
   };
-  /** Keeps the address of a webhook, or a password, encrypted with the realm keys. Needs the grant sys/put at /.althing/credentials/NAME. */
+  /** Keeps the address of a webhook, a password or an API key, encrypted with the realm keys. Needs the grant sys/put at /.althing/credentials/NAME, or node/credential_store at ext:EXTENSION/NAME. */
   "action:credentials.store.v1": {
     input: components["schemas"]["ActionCredentialsStoreV1Input"];
     output: components["schemas"]["ActionCredentialsStoreV1Output"];
+  };
+  /** Writes an event into the log, for the subscribers of its topic. Needs the grant node/events_publish at the path in topic. */
+  "action:events.publish.v1": {
+    input: components["schemas"]["ActionEventsPublishV1Input"];
+    output: components["schemas"]["ActionEventsPublishV1Output"];
   };
   /** Runs the staged version. If it does not start, the active version stays. Needs the grant sys/put at /.althing. */
   "action:extension.activate.v1": {
@@ -197,7 +207,7 @@ export interface Operations {
     input: components["schemas"]["ActionExtensionReloadV1Input"];
     output: components["schemas"]["ActionExtensionReloadV1Output"];
   };
-  /** Deletes a disabled extension, with its versions and grants. Its entries and sidecars stay. Needs the grant sys/put at /.althing. */
+  /** Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay. Needs the grant sys/put at /.althing. */
   "action:extension.remove.v1": {
     input: components["schemas"]["ActionExtensionRemoveV1Input"];
     output: components["schemas"]["ActionExtensionRemoveV1Output"];
@@ -226,6 +236,11 @@ export interface Operations {
   "action:grant.revoke.v1": {
     input: components["schemas"]["ActionGrantRevokeV1Input"];
     output: components["schemas"]["ActionGrantRevokeV1Output"];
+  };
+  /** Sends a request with any method to a web server. The answer can become a capsule. Needs the grant node/http_get, http_post, http_put, http_patch, http_delete at the path in url. */
+  "action:http.request.v1": {
+    input: components["schemas"]["ActionHttpRequestV1Input"];
+    output: components["schemas"]["ActionHttpRequestV1Output"];
   };
   /** Compiles an uploaded image on this node, in the background; returns at once. Needs the grant sys/stage. */
   "action:image.prepare.v1": {
@@ -336,6 +351,26 @@ export interface Operations {
   "action:leases.renew.v1": {
     input: components["schemas"]["ActionLeasesRenewV1Input"];
     output: components["schemas"]["ActionLeasesRenewV1Output"];
+  };
+  /** Lets one node follow an IMAP mailbox from now on. Replaces an account of that name. Needs the grant sys/put at /.althing/mail/ACCOUNT. */
+  "action:mail.connect.v1": {
+    input: components["schemas"]["ActionMailConnectV1Input"];
+    output: components["schemas"]["ActionMailConnectV1Output"];
+  };
+  /** Forgets a mail account. Its messages and its credential stay. Needs the grant sys/delete at /.althing/mail/ACCOUNT. */
+  "action:mail.disconnect.v1": {
+    input: components["schemas"]["ActionMailDisconnectV1Input"];
+    output: components["schemas"]["ActionMailDisconnectV1Output"];
+  };
+  /** Stores the new messages of an IMAP mailbox as capsules, each once. Needs the grant node/mail_fetch. */
+  "action:mail.fetch.v1": {
+    input: components["schemas"]["ActionMailFetchV1Input"];
+    output: components["schemas"]["ActionMailFetchV1Output"];
+  };
+  /** Picks the tools that the realm offers to assistants. Replaces the earlier picks. Needs the grant sys/put at /.althing/mcp/picks. */
+  "action:mcp.pick.v1": {
+    input: components["schemas"]["ActionMcpPickV1Input"];
+    output: components["schemas"]["ActionMcpPickV1Output"];
   };
   /** Lets one machine join the realm: the machine that has the secret half of a key. Needs the grant sys/member_invite. */
   "action:member.invite.v1": {
@@ -522,10 +557,20 @@ export interface Operations {
     input: components["schemas"]["ActionVdfsDeleteEntryV1Input"];
     output: components["schemas"]["ActionVdfsDeleteEntryV1Output"];
   };
+  /** Gives new and changed files below a folder their embeddings, a page at a time. Needs the grant sys/get, list and put at the path in path. */
+  "action:vdfs.index_entries.v1": {
+    input: components["schemas"]["ActionVdfsIndexEntriesV1Input"];
+    output: components["schemas"]["ActionVdfsIndexEntriesV1Output"];
+  };
   /** Moves an entry to a free path, with its UUID, its metadata and its sidecars. Needs the grant sys/get, put and delete at the path in entry and to. */
   "action:vdfs.move_entry.v1": {
     input: components["schemas"]["ActionVdfsMoveEntryV1Input"];
     output: components["schemas"]["ActionVdfsMoveEntryV1Output"];
+  };
+  /** Gives entries the embeddings of texts that the caller chooses. Needs the grant sys/get and put at the path in entries. */
+  "action:vdfs.set_embeddings.v1": {
+    input: components["schemas"]["ActionVdfsSetEmbeddingsV1Input"];
+    output: components["schemas"]["ActionVdfsSetEmbeddingsV1Output"];
   };
   /** Sets and removes fields in one namespace of an entry's metadata. Needs the grant sys/get and put at the path in entry. */
   "action:vdfs.update_metadata.v1": {
@@ -587,10 +632,25 @@ export interface Operations {
     input: components["schemas"]["QueryActorUpgradeV1Input"];
     output: components["schemas"]["QueryActorUpgradeV1Output"];
   };
+  /** Chooses a label for a text, or has a language model answer a prompt about it in JSON. Needs the grant node/ai_labels or ai_prompt. */
+  "query:ai.classify_text.v1": {
+    input: components["schemas"]["QueryAiClassifyTextV1Input"];
+    output: components["schemas"]["QueryAiClassifyTextV1Output"];
+  };
+  /** Turns a text into numbers. Texts of similar meaning get similar numbers. Needs the grant node/ai_embed. */
+  "query:ai.generate_embedding.v1": {
+    input: components["schemas"]["QueryAiGenerateEmbeddingV1Input"];
+    output: components["schemas"]["QueryAiGenerateEmbeddingV1Output"];
+  };
   /** Reads the text of a picture or PDF, in rows as printed. Needs the grant node/ocr. */
   "query:ai.ocr.v1": {
     input: components["schemas"]["QueryAiOcrV1Input"];
     output: components["schemas"]["QueryAiOcrV1Output"];
+  };
+  /** Says where a text with a prompt would go. Sends nothing to the endpoint. Needs the grant node/ai_prompt. */
+  "query:ai.providers.v1": {
+    input: components["schemas"]["QueryAiProvidersV1Input"];
+    output: components["schemas"]["QueryAiProvidersV1Output"];
   };
   /** Lists the alarms on the series that the caller may see. Needs the grant sys/status. */
   "query:alarm.list.v1": {
@@ -652,7 +712,12 @@ export interface Operations {
     input: components["schemas"]["QueryCommandShowV1Input"];
     output: components["schemas"]["QueryCommandShowV1Output"];
   };
-  /** Lists the names and kinds of the credentials, without their secrets. Needs the grant sys/list at /.althing/credentials. */
+  /** Gives the secret of a credential. An access token near its end is refreshed first. Needs the grant node/credential_get at NAME. */
+  "query:credentials.get.v1": {
+    input: components["schemas"]["QueryCredentialsGetV1Input"];
+    output: components["schemas"]["QueryCredentialsGetV1Output"];
+  };
+  /** Lists the names, kinds and states of the credentials, without their secrets. Needs the grant sys/list at /.althing/credentials, or node/credential_store at ext:EXTENSION/NAME. */
   "query:credentials.list.v1": {
     input: components["schemas"]["QueryCredentialsListV1Input"];
     output: components["schemas"]["QueryCredentialsListV1Output"];
@@ -662,17 +727,22 @@ export interface Operations {
     input: components["schemas"]["QueryDeviceListV1Input"];
     output: components["schemas"]["QueryDeviceListV1Output"];
   };
-  /** Gives the last calls of an extension, from the leader's journal. Needs the grant sys/log_read. */
+  /** Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path in topic. */
+  "query:events.subscribe.v1": {
+    input: components["schemas"]["QueryEventsSubscribeV1Input"];
+    output: components["schemas"]["QueryEventsSubscribeV1Output"];
+  };
+  /** Gives the last calls of an extension, from the journal of the node that runs it. Needs the grant sys/log_read. */
   "query:extension.audit.v1": {
     input: components["schemas"]["QueryExtensionAuditV1Input"];
     output: components["schemas"]["QueryExtensionAuditV1Output"];
   };
-  /** Lists the extensions, with their states, versions and grants. Needs the grant sys/programs. */
+  /** Lists the extensions, with their states, instances, lags, versions and grants. Needs the grant sys/programs. */
   "query:extension.list.v1": {
     input: components["schemas"]["QueryExtensionListV1Input"];
     output: components["schemas"]["QueryExtensionListV1Output"];
   };
-  /** Gives the last lines that an extension logged on the leader. Needs the grant sys/log_read. */
+  /** Gives the last lines that an extension logged on the node that runs it. Needs the grant sys/log_read. */
   "query:extension.logs.v1": {
     input: components["schemas"]["QueryExtensionLogsV1Input"];
     output: components["schemas"]["QueryExtensionLogsV1Output"];
@@ -691,6 +761,11 @@ export interface Operations {
   "query:house.show.v1": {
     input: components["schemas"]["QueryHouseShowV1Input"];
     output: components["schemas"]["QueryHouseShowV1Output"];
+  };
+  /** Sends GET or HEAD to a web server. Needs the grant node/http_get at the path in url. */
+  "query:http.request.v1": {
+    input: components["schemas"]["QueryHttpRequestV1Input"];
+    output: components["schemas"]["QueryHttpRequestV1Output"];
   };
   /** Shows the state of an image on this node: absent, present, compiling, ready or refused. Needs the grant sys/programs. */
   "query:image.status.v1": {
@@ -776,6 +851,21 @@ export interface Operations {
   "query:log.verify.v1": {
     input: components["schemas"]["QueryLogVerifyV1Input"];
     output: components["schemas"]["QueryLogVerifyV1Output"];
+  };
+  /** Lists the mail accounts, with their states and the time when mail was last seen. Needs the grant sys/list at /.althing/mail. */
+  "query:mail.accounts.v1": {
+    input: components["schemas"]["QueryMailAccountsV1Input"];
+    output: components["schemas"]["QueryMailAccountsV1Output"];
+  };
+  /** Gives the headers, the text and the attachments of a mail. Needs the grant node/mail_parse. */
+  "query:mail.parse.v1": {
+    input: components["schemas"]["QueryMailParseV1Input"];
+    output: components["schemas"]["QueryMailParseV1Output"];
+  };
+  /** Lists the tools for assistants that the owner has picked and the caller's grants reach. Needs no grant. */
+  "query:mcp.tools.v1": {
+    input: components["schemas"]["QueryMcpToolsV1Input"];
+    output: components["schemas"]["QueryMcpToolsV1Output"];
   };
   /** Lists the members of the realm, how they are, and the invitations that are open. Needs the grant sys/members. */
   "query:member.list.v1": {
@@ -927,6 +1017,11 @@ export interface Operations {
     input: components["schemas"]["QueryVdfsSearchV1Input"];
     output: components["schemas"]["QueryVdfsSearchV1Output"];
   };
+  /** Finds the indexed entries below a folder that are nearest in meaning to a text. Needs the grant sys/get and list at the path in path. */
+  "query:vdfs.search_similar.v1": {
+    input: components["schemas"]["QueryVdfsSearchSimilarV1Input"];
+    output: components["schemas"]["QueryVdfsSearchSimilarV1Output"];
+  };
 }
 
 /**
@@ -1075,7 +1170,7 @@ export interface components {
              *     hash in the history.
              * @default null
              */
-            state: unknown;
+            state?: unknown;
             /**
              * Format: uint64
              * @description The step whose state to restore.
@@ -1452,12 +1547,12 @@ export interface components {
              * @description Trouble must last so long before the alarm comes on. Default: 0.
              * @default 0
              */
-            for_seconds: number;
+            for_seconds?: number;
             /**
              * @description Whether to publish the alarm at the realm's MQTT broker.
              * @default false
              */
-            mqtt: boolean;
+            mqtt?: boolean;
             /** @description The alarm's name: 1 to 64 of `a-z 0-9 - _`. */
             name: string;
             /** @description The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. */
@@ -1466,12 +1561,12 @@ export interface components {
              * @description Whether a series without values is trouble.
              * @default false
              */
-            silent: boolean;
+            silent?: boolean;
             /**
              * @description Names of up to four credentials, each with the address of a webhook.
              * @default []
              */
-            webhooks: string[];
+            webhooks?: string[];
         };
         /**
          * AlarmShown
@@ -1624,7 +1719,7 @@ export interface components {
              * @description The number of bytes that were sent before. 0, the default, begins the upload anew.
              * @default 0
              */
-            offset: number;
+            offset?: number;
             /** @description The path for which the bytes are sent. */
             path: string;
             /** @description A name of the caller's choice. */
@@ -1667,7 +1762,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /** @description The new path. A value that is there is replaced. */
             to: string;
         };
@@ -1898,7 +1993,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /** @description The new path. A value that is there is replaced. */
             to: string;
         };
@@ -1938,7 +2033,7 @@ export interface components {
              * @description Names and values to keep with the capsule.
              * @default {}
              */
-            metadata: {
+            metadata?: {
                 [key: string]: string;
             };
             /** @description The path for which the bytes were sent. */
@@ -1947,7 +2042,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /**
              * Format: uint64
              * @description The number of bytes that were sent. If the node has another number, nothing is written.
@@ -1992,7 +2087,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -2023,7 +2118,7 @@ export interface components {
              * @description A capsule or a folder. Default: all capsules.
              * @default
              */
-            prefix: string;
+            prefix?: string;
         };
         /**
          * CheckedAnswers
@@ -2323,6 +2418,70 @@ export interface components {
             id: number;
         };
         /**
+         * ConnectInput
+         * @description The answer that a provider gave to a browser, and the settings of the account.
+         */
+        ActionCredentialsConnectV1Input: {
+            /** @description The registered program. */
+            client: {
+                /** @description The provider's authorization endpoint, which the browser opens. */
+                auth_url: string;
+                /** @description The id that the provider gave. */
+                client_id: string;
+                /**
+                 * Format: uint16
+                 * @description The port on loopback, if the provider takes the browser back only to a registered port.
+                 */
+                port?: number | null;
+                /**
+                 * @description The permissions to ask for.
+                 * @default []
+                 */
+                scopes?: string[];
+                /** @description The provider's token endpoint, which the nodes ask. */
+                token_url: string;
+            };
+            /** @description Its secret, if it has one. The default is the secret that this credential has for the same id and token endpoint. */
+            client_secret?: string | null;
+            /** @description The authorization code. */
+            code: string;
+            /** @description 1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced. */
+            name: string;
+            /** @description The only addresses that may receive the access token, such as `imaps://imap.example.com`. */
+            receivers: string[];
+            /** @description The address to which the provider sent the code. */
+            redirect_uri: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign?: boolean;
+            /** @description The user that goes with the token. IMAP needs the user. */
+            user?: string | null;
+            /** @description The verifier of PKCE. */
+            verifier: string;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionCredentialsConnectV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
          * DeleteInput
          * @description A credential.
          */
@@ -2333,7 +2492,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -2357,20 +2516,34 @@ export interface components {
         };
         /**
          * StoreInput
-         * @description A secret, and the place that may receive it.
+         * @description A secret, and the places that may receive it.
          */
         ActionCredentialsStoreV1Input: {
-            /** @description 1 to 64 of `a-z 0-9 - _`. A credential of this name is replaced. */
+            /**
+             * @description The secret is an API key, which a request carries as `Authorization: Bearer KEY`.
+             * @default false
+             */
+            api_key?: boolean;
+            /** @description The secret is an API key, which a request carries bare in this header. */
+            header?: string | null;
+            /** @description 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced. */
             name: string;
-            /** @description The only address that may receive the password, such as `mqtts://nas:8883`. */
+            /** @description One more of the `receivers`. */
             receiver?: string | null;
-            /** @description With `receiver`, a password. Without it, the address of a webhook. */
+            /**
+             * @description The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
+             * @default []
+             */
+            receivers?: string[];
+            /** @description With receivers, a password or an API key. Without receivers, the address of a webhook. */
             secret: string;
             /**
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
+            /** @description The user that goes with the password. */
+            user?: string | null;
         };
         /**
          * Concluded
@@ -2393,6 +2566,30 @@ export interface components {
             } | null;
         };
         /**
+         * PublishInput
+         * @description An event.
+         */
+        ActionEventsPublishV1Input: {
+            /**
+             * @description Any JSON of at most 64 KiB.
+             * @default null
+             */
+            payload?: unknown;
+            /** @description The topic: words of `a-z 0-9 - _ .` with `/` between them. */
+            topic: string;
+        };
+        /**
+         * EventLogged
+         * @description The place of an event in the log.
+         */
+        ActionEventsPublishV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry.
+             */
+            index: number;
+        };
+        /**
          * ActivateInput
          * @description The owner's answer to a staged version.
          */
@@ -2403,14 +2600,14 @@ export interface components {
              * @description The grants to add, from the `requests` of the version.
              * @default []
              */
-            grants: {
+            grants?: {
                 /** @description The method, like `put`. Several have `|` between them. */
                 method: string;
                 /**
                  * @description The grant holds at this path and below it. Default: everywhere.
                  * @default
                  */
-                prefix: string;
+                prefix?: string;
                 /** @description The program, like `sys`. */
                 program: string;
             }[];
@@ -2420,7 +2617,7 @@ export interface components {
              * @description The settings to change. `null` brings a default back.
              * @default {}
              */
-            settings: {
+            settings?: {
                 [key: string]: string | null;
             };
         };
@@ -2455,6 +2652,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -2477,6 +2679,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -2501,6 +2712,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
@@ -2532,6 +2753,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -2554,6 +2780,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -2578,6 +2813,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             }[];
@@ -2597,6 +2842,44 @@ export interface components {
                 };
                 /** @description The grant in words. */
                 words: string;
+            }[];
+            /**
+             * @description The members that run it, or are to run it.
+             * @default []
+             */
+            instances: {
+                /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+                lag: {
+                    /**
+                     * Format: uint64
+                     * @description The entries of the log that the node has not yet searched for its events.
+                     */
+                    entries: number;
+                    /**
+                     * Format: uint64
+                     * @description The events in its queue, with the event under way.
+                     */
+                    events: number;
+                    /**
+                     * Format: uint64
+                     * @description The time of the oldest event in its queue, in microseconds since the Unix epoch.
+                     */
+                    oldest_us: number | null;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description The id of the member.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Events that it has skipped since the last reload.
+                 */
+                skipped: number;
+                /** @description The member's last word about it. */
+                state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                /** @description If it is failing, the reason. */
+                trouble: string | null;
             }[];
             /** @description The public key with which it signs. */
             key: string;
@@ -2639,6 +2922,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -2661,6 +2949,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -2685,10 +2982,20 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
-            /** @description The leader's last word about it. */
+            /** @description The last word of its nodes. If one instance is failing, the extension is. */
             state: "waiting" | "starting" | "running" | "failing" | "disabled";
             /** @description If it is failing, the reason. */
             trouble: string | null;
@@ -2734,6 +3041,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -2756,6 +3068,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -2780,6 +3101,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
@@ -2811,6 +3142,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -2833,6 +3169,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -2857,6 +3202,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             }[];
@@ -2876,6 +3231,44 @@ export interface components {
                 };
                 /** @description The grant in words. */
                 words: string;
+            }[];
+            /**
+             * @description The members that run it, or are to run it.
+             * @default []
+             */
+            instances: {
+                /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+                lag: {
+                    /**
+                     * Format: uint64
+                     * @description The entries of the log that the node has not yet searched for its events.
+                     */
+                    entries: number;
+                    /**
+                     * Format: uint64
+                     * @description The events in its queue, with the event under way.
+                     */
+                    events: number;
+                    /**
+                     * Format: uint64
+                     * @description The time of the oldest event in its queue, in microseconds since the Unix epoch.
+                     */
+                    oldest_us: number | null;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description The id of the member.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Events that it has skipped since the last reload.
+                 */
+                skipped: number;
+                /** @description The member's last word about it. */
+                state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                /** @description If it is failing, the reason. */
+                trouble: string | null;
             }[];
             /** @description The public key with which it signs. */
             key: string;
@@ -2918,6 +3311,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -2940,6 +3338,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -2964,10 +3371,20 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
-            /** @description The leader's last word about it. */
+            /** @description The last word of its nodes. If one instance is failing, the extension is. */
             state: "waiting" | "starting" | "running" | "failing" | "disabled";
             /** @description If it is failing, the reason. */
             trouble: string | null;
@@ -3023,6 +3440,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3045,6 +3467,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3069,6 +3500,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
@@ -3100,6 +3541,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3122,6 +3568,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3146,6 +3601,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             }[];
@@ -3165,6 +3630,44 @@ export interface components {
                 };
                 /** @description The grant in words. */
                 words: string;
+            }[];
+            /**
+             * @description The members that run it, or are to run it.
+             * @default []
+             */
+            instances: {
+                /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+                lag: {
+                    /**
+                     * Format: uint64
+                     * @description The entries of the log that the node has not yet searched for its events.
+                     */
+                    entries: number;
+                    /**
+                     * Format: uint64
+                     * @description The events in its queue, with the event under way.
+                     */
+                    events: number;
+                    /**
+                     * Format: uint64
+                     * @description The time of the oldest event in its queue, in microseconds since the Unix epoch.
+                     */
+                    oldest_us: number | null;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description The id of the member.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Events that it has skipped since the last reload.
+                 */
+                skipped: number;
+                /** @description The member's last word about it. */
+                state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                /** @description If it is failing, the reason. */
+                trouble: string | null;
             }[];
             /** @description The public key with which it signs. */
             key: string;
@@ -3207,6 +3710,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3229,6 +3737,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3253,10 +3770,20 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
-            /** @description The leader's last word about it. */
+            /** @description The last word of its nodes. If one instance is failing, the extension is. */
             state: "waiting" | "starting" | "running" | "failing" | "disabled";
             /** @description If it is failing, the reason. */
             trouble: string | null;
@@ -3276,7 +3803,7 @@ export interface components {
                  * @description The grant holds at this path and below it. Default: everywhere.
                  * @default
                  */
-                prefix: string;
+                prefix?: string;
                 /** @description The program, like `sys`. */
                 program: string;
             }[];
@@ -3314,6 +3841,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3336,6 +3868,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3360,6 +3901,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
@@ -3391,6 +3942,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3413,6 +3969,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3437,6 +4002,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             }[];
@@ -3456,6 +4031,44 @@ export interface components {
                 };
                 /** @description The grant in words. */
                 words: string;
+            }[];
+            /**
+             * @description The members that run it, or are to run it.
+             * @default []
+             */
+            instances: {
+                /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+                lag: {
+                    /**
+                     * Format: uint64
+                     * @description The entries of the log that the node has not yet searched for its events.
+                     */
+                    entries: number;
+                    /**
+                     * Format: uint64
+                     * @description The events in its queue, with the event under way.
+                     */
+                    events: number;
+                    /**
+                     * Format: uint64
+                     * @description The time of the oldest event in its queue, in microseconds since the Unix epoch.
+                     */
+                    oldest_us: number | null;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description The id of the member.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Events that it has skipped since the last reload.
+                 */
+                skipped: number;
+                /** @description The member's last word about it. */
+                state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                /** @description If it is failing, the reason. */
+                trouble: string | null;
             }[];
             /** @description The public key with which it signs. */
             key: string;
@@ -3498,6 +4111,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3520,6 +4138,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3544,10 +4171,20 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
-            /** @description The leader's last word about it. */
+            /** @description The last word of its nodes. If one instance is failing, the extension is. */
             state: "waiting" | "starting" | "running" | "failing" | "disabled";
             /** @description If it is failing, the reason. */
             trouble: string | null;
@@ -3569,7 +4206,7 @@ export interface components {
              * @description The settings to change. `null` brings a default back.
              * @default {}
              */
-            settings: {
+            settings?: {
                 [key: string]: string | null;
             };
         };
@@ -3604,6 +4241,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3626,6 +4268,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3650,6 +4301,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
@@ -3681,6 +4342,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3703,6 +4369,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3727,6 +4402,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             }[];
@@ -3746,6 +4431,44 @@ export interface components {
                 };
                 /** @description The grant in words. */
                 words: string;
+            }[];
+            /**
+             * @description The members that run it, or are to run it.
+             * @default []
+             */
+            instances: {
+                /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+                lag: {
+                    /**
+                     * Format: uint64
+                     * @description The entries of the log that the node has not yet searched for its events.
+                     */
+                    entries: number;
+                    /**
+                     * Format: uint64
+                     * @description The events in its queue, with the event under way.
+                     */
+                    events: number;
+                    /**
+                     * Format: uint64
+                     * @description The time of the oldest event in its queue, in microseconds since the Unix epoch.
+                     */
+                    oldest_us: number | null;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description The id of the member.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Events that it has skipped since the last reload.
+                 */
+                skipped: number;
+                /** @description The member's last word about it. */
+                state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                /** @description If it is failing, the reason. */
+                trouble: string | null;
             }[];
             /** @description The public key with which it signs. */
             key: string;
@@ -3788,6 +4511,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3810,6 +4538,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3834,10 +4571,20 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
-            /** @description The leader's last word about it. */
+            /** @description The last word of its nodes. If one instance is failing, the extension is. */
             state: "waiting" | "starting" | "running" | "failing" | "disabled";
             /** @description If it is failing, the reason. */
             trouble: string | null;
@@ -3867,7 +4614,7 @@ export interface components {
                  * @description The grant holds at this path and below it. Default: everywhere.
                  * @default
                  */
-                prefix: string;
+                prefix?: string;
                 /** @description The program, like `sys`. */
                 program: string;
             }[];
@@ -3905,6 +4652,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -3927,6 +4679,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -3951,6 +4712,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
@@ -3982,6 +4753,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -4004,6 +4780,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -4028,6 +4813,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             }[];
@@ -4047,6 +4842,44 @@ export interface components {
                 };
                 /** @description The grant in words. */
                 words: string;
+            }[];
+            /**
+             * @description The members that run it, or are to run it.
+             * @default []
+             */
+            instances: {
+                /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+                lag: {
+                    /**
+                     * Format: uint64
+                     * @description The entries of the log that the node has not yet searched for its events.
+                     */
+                    entries: number;
+                    /**
+                     * Format: uint64
+                     * @description The events in its queue, with the event under way.
+                     */
+                    events: number;
+                    /**
+                     * Format: uint64
+                     * @description The time of the oldest event in its queue, in microseconds since the Unix epoch.
+                     */
+                    oldest_us: number | null;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description The id of the member.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Events that it has skipped since the last reload.
+                 */
+                skipped: number;
+                /** @description The member's last word about it. */
+                state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                /** @description If it is failing, the reason. */
+                trouble: string | null;
             }[];
             /** @description The public key with which it signs. */
             key: string;
@@ -4089,6 +4922,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -4111,6 +4949,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -4135,10 +4982,20 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
-            /** @description The leader's last word about it. */
+            /** @description The last word of its nodes. If one instance is failing, the extension is. */
             state: "waiting" | "starting" | "running" | "failing" | "disabled";
             /** @description If it is failing, the reason. */
             trouble: string | null;
@@ -4186,6 +5043,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -4208,6 +5070,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -4232,6 +5103,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
@@ -4263,6 +5144,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -4285,6 +5171,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -4309,6 +5204,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             }[];
@@ -4328,6 +5233,44 @@ export interface components {
                 };
                 /** @description The grant in words. */
                 words: string;
+            }[];
+            /**
+             * @description The members that run it, or are to run it.
+             * @default []
+             */
+            instances: {
+                /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+                lag: {
+                    /**
+                     * Format: uint64
+                     * @description The entries of the log that the node has not yet searched for its events.
+                     */
+                    entries: number;
+                    /**
+                     * Format: uint64
+                     * @description The events in its queue, with the event under way.
+                     */
+                    events: number;
+                    /**
+                     * Format: uint64
+                     * @description The time of the oldest event in its queue, in microseconds since the Unix epoch.
+                     */
+                    oldest_us: number | null;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description The id of the member.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Events that it has skipped since the last reload.
+                 */
+                skipped: number;
+                /** @description The member's last word about it. */
+                state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                /** @description If it is failing, the reason. */
+                trouble: string | null;
             }[];
             /** @description The public key with which it signs. */
             key: string;
@@ -4370,6 +5313,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -4392,6 +5340,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -4416,10 +5373,20 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
-            /** @description The leader's last word about it. */
+            /** @description The last word of its nodes. If one instance is failing, the extension is. */
             state: "waiting" | "starting" | "running" | "failing" | "disabled";
             /** @description If it is failing, the reason. */
             trouble: string | null;
@@ -4437,29 +5404,41 @@ export interface components {
                  * @description For people.
                  * @default
                  */
-                description: string;
+                description?: string;
                 /**
                  * @description The extension hears of changes at these paths and below them. It needs `sys/list` there.
                  * @default []
                  */
-                events: string[];
+                events?: string[];
                 /**
                  * @description The grants that it asks for.
                  * @default []
                  */
-                grants: {
+                grants?: {
+                    /** @description The names of the mail accounts, for operations that fetch mail. */
+                    accounts?: string[];
+                    /** @description The places that HTTP requests may reach, like `api.example.com` or `GET https://*.example.com:8443/v1`. */
+                    allowed_domains?: string[];
+                    /** @description The names of the credentials that the operations may use. */
+                    credentials?: string[];
                     /** @description The job types, for operations that dispatch jobs. `path` is then the place for their results. */
                     job_types?: string[];
                     /** @description The method of that program. Default: all. */
                     method?: string | null;
                     /** @description Names of operations. A name that ends with `*` stands for all names that begin so: `query:vdfs.*`. */
                     operations: string[];
-                    /** @description The folder, or the id of an actor. Operations on the tree need a path. */
+                    /** @description The folder, or the id of an actor. Operations on the tree need a path. Downloads and fetched mails go there. */
                     path?: string | null;
+                    /** @description These places may have loopback, private or link-local addresses. */
+                    private_addresses?: boolean;
                     /** @description The program, for operations that call one. */
                     program?: string | null;
+                    /** @description Prompts may go to a language model, which may run on another machine. */
+                    prompts?: boolean;
                     /** @description The purpose, in the author's words. */
                     reason: string;
+                    /** @description The topics, for operations that publish events or subscribe to them. */
+                    topics?: string[];
                 }[];
                 /**
                  * @description Its limits.
@@ -4472,58 +5451,73 @@ export interface components {
                  *       "wall_ms_max": 300000
                  *     }
                  */
-                limits: {
+                limits?: {
                     /**
                      * Format: uint32
                      * @description Calls of operations in a minute. They may all come at once.
                      * @default 6000
                      */
-                    calls_per_minute: number;
+                    calls_per_minute?: number;
                     /**
                      * Format: uint32
                      * @description Time on the processor for one call of an export.
                      * @default 5000
                      */
-                    cpu_ms_max: number;
+                    cpu_ms_max?: number;
+                    /**
+                     * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
                     /**
                      * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
-                    memory_bytes_max: number;
+                    memory_bytes_max?: number;
                     /**
                      * Format: uint32
                      * @description The input of an operation.
                      * @default 1048576
                      */
-                    payload_bytes_max: number;
+                    payload_bytes_max?: number;
                     /**
                      * Format: uint32
                      * @description The output of an operation.
                      * @default 4194304
                      */
-                    reply_bytes_max: number;
+                    reply_bytes_max?: number;
                     /**
                      * Format: uint32
                      * @description Time on the clock for one call of an export, with all waiting.
                      * @default 300000
                      */
-                    wall_ms_max: number;
+                    wall_ms_max?: number;
                 };
                 /** @description Small letters, digits, `-` and `_`, a letter first. */
                 name: string;
+                /** @description The nodes on which it may run. Default: the leader. */
+                placement?: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
+                };
                 /**
                  * @description The settings that the owner may change, with their defaults.
                  * @default {}
                  */
-                settings: {
+                settings?: {
                     [key: string]: string;
                 };
+                /** @description Exactly one instance lives, on one of the nodes that `placement` names. */
+                single?: boolean;
+                /** @description The extension hears the events that are published at these topics and below them. */
+                topics?: string[];
                 /**
                  * @description For people.
                  * @default
                  */
-                version: string;
+                version?: string;
             };
             /** @description The output of `althing sign`. */
             signature?: {
@@ -4574,6 +5568,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -4596,6 +5595,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -4620,6 +5628,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
@@ -4651,6 +5669,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -4673,6 +5696,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -4697,6 +5729,16 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             }[];
@@ -4716,6 +5758,44 @@ export interface components {
                 };
                 /** @description The grant in words. */
                 words: string;
+            }[];
+            /**
+             * @description The members that run it, or are to run it.
+             * @default []
+             */
+            instances: {
+                /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+                lag: {
+                    /**
+                     * Format: uint64
+                     * @description The entries of the log that the node has not yet searched for its events.
+                     */
+                    entries: number;
+                    /**
+                     * Format: uint64
+                     * @description The events in its queue, with the event under way.
+                     */
+                    events: number;
+                    /**
+                     * Format: uint64
+                     * @description The time of the oldest event in its queue, in microseconds since the Unix epoch.
+                     */
+                    oldest_us: number | null;
+                } | null;
+                /**
+                 * Format: uint64
+                 * @description The id of the member.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Events that it has skipped since the last reload.
+                 */
+                skipped: number;
+                /** @description The member's last word about it. */
+                state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                /** @description If it is failing, the reason. */
+                trouble: string | null;
             }[];
             /** @description The public key with which it signs. */
             key: string;
@@ -4758,6 +5838,11 @@ export interface components {
                     cpu_ms_max: number;
                     /**
                      * Format: uint32
+                     * @description Jobs of the extension that wait or run at one time.
+                     */
+                    jobs_max?: number;
+                    /**
+                     * Format: uint32
                      * @description Linear memory.
                      * @default 67108864
                      */
@@ -4780,6 +5865,15 @@ export interface components {
                      * @default 300000
                      */
                     wall_ms_max: number;
+                };
+                /**
+                 * @description The nodes on which it may run.
+                 * @default leader
+                 */
+                placement: "leader" | "every-node" | {
+                    labels: {
+                        [key: string]: string;
+                    };
                 };
                 /** @description The public key that signed the component. */
                 publisher: string | null;
@@ -4804,10 +5898,20 @@ export interface components {
                     /** @description The grants in the node's words, like "read and write everything under /notes". */
                     words: string[];
                 }[];
+                /**
+                 * @description Whether a lease keeps it to one instance.
+                 * @default false
+                 */
+                single: boolean;
+                /**
+                 * @description The topics to which it subscribes.
+                 * @default []
+                 */
+                topics: string[];
                 /** @description The version in the manifest. */
                 version: string;
             } | null;
-            /** @description The leader's last word about it. */
+            /** @description The last word of its nodes. If one instance is failing, the extension is. */
             state: "waiting" | "starting" | "running" | "failing" | "disabled";
             /** @description If it is failing, the reason. */
             trouble: string | null;
@@ -4823,13 +5927,13 @@ export interface components {
              * @description Reserves this path: grants for shorter prefixes no longer apply here.
              * @default false
              */
-            exclusive: boolean;
+            exclusive?: boolean;
             /**
              * Format: uint64
              * @description When the grant ends, in microseconds since the Unix epoch. 0: never.
              * @default 0
              */
-            expires_us: number;
+            expires_us?: number;
             /** @description A method, or `*`. Queries are methods too. */
             method: string;
             /**
@@ -4883,6 +5987,64 @@ export interface components {
             index: number;
         };
         /**
+         * HttpRequest
+         * @description A request to a web server.
+         */
+        ActionHttpRequestV1Input: {
+            /** @description The body, as text. */
+            body?: string | null;
+            /** @description The body, in base64. */
+            body_base64?: string | null;
+            /** @description Only for the action: if the status is 2xx, the body becomes the capsule at this path. */
+            capsule?: string | null;
+            /** @description The name of a credential. The node adds its header, and the caller never sees the secret. */
+            credential?: string | null;
+            /** @description With `false`, a redirect is the answer. Default: `true`. */
+            follow_redirects?: boolean | null;
+            /**
+             * @description Names and values of headers.
+             * @default {}
+             */
+            headers?: {
+                [key: string]: string;
+            };
+            /** @description Default: `GET`. The query takes only `GET` and `HEAD`. */
+            method?: string | null;
+            /**
+             * Format: uint64
+             * @description The time for all hops and the whole body. Default: 30,000. At most 300,000.
+             */
+            timeout_ms?: number | null;
+            /** @description The address, like `https://api.example.com/v1/rates?of=EUR`. */
+            url: string;
+        };
+        /**
+         * HttpAnswer
+         * @description The answer of a web server, whatever its status.
+         */
+        ActionHttpRequestV1Output: {
+            /** @description The body, if it is UTF-8. */
+            body?: string | null;
+            /** @description Any other body, in base64. */
+            body_base64?: string | null;
+            /** @description The path of the capsule, if the body is there. */
+            capsule?: string | null;
+            /**
+             * @description The headers, with names in small letters. The values of one name have `, ` between them; those of
+             *     `set-cookie` have a line end.
+             */
+            headers: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint16
+             * @description The status, like 200.
+             */
+            status: number;
+            /** @description The address that answered, after all redirects. */
+            url: string;
+        };
+        /**
          * ImageInput
          * @description An image.
          */
@@ -4921,7 +6083,7 @@ export interface components {
                  * @description The args, in base64, in the encoding that the program reads.
                  * @default
                  */
-                args_base64: string;
+                args_base64?: string;
                 /** @description The method. */
                 method: string;
                 /** @description The program's id. */
@@ -5034,41 +6196,41 @@ export interface components {
              * @description This number of jobs stays in each of the states done, dead and cancelled.
              * @default null
              */
-            keep_jobs: number | null;
+            keep_jobs?: number | null;
             /**
              * Format: uint64
              * @description A job that has ended stays for this time, in microseconds.
              * @default null
              */
-            keep_us: number | null;
+            keep_us?: number | null;
             /**
              * @description The most jobs that run at once, by selector.
              * @default {}
              */
-            limit: {
+            limit?: {
                 [key: string]: number;
             };
             /**
              * @description Selectors whose jobs no worker may claim.
              * @default []
              */
-            pause: string[];
+            pause?: string[];
             /**
              * Format: uint64
              * @description The most open jobs of one author.
              * @default null
              */
-            queue_jobs: number | null;
+            queue_jobs?: number | null;
             /**
              * @description Selectors whose pause ends.
              * @default []
              */
-            resume: string[];
+            resume?: string[];
             /**
              * @description Selectors whose limit ends.
              * @default []
              */
-            unlimit: string[];
+            unlimit?: string[];
         };
         /**
          * JobRules
@@ -5111,12 +6273,12 @@ export interface components {
                  * @description The job waits until these jobs are done.
                  * @default []
                  */
-                after: number[];
+                after?: number[];
                 /**
                  * @description The arguments, as the schema of the type describes them.
                  * @default {}
                  */
-                arguments: {
+                arguments?: {
                     [key: string]: unknown;
                 };
                 /**
@@ -5150,12 +6312,12 @@ export interface components {
                  * @description Paths of the capsules that the job reads.
                  * @default []
                  */
-                inputs: string[];
+                inputs?: string[];
                 /**
                  * @description The result may write at and below these paths only. Files go to the first place.
                  * @default []
                  */
-                places: string[];
+                places?: string[];
                 /**
                  * Format: int32
                  * @description Higher numbers run first. Default: 0.
@@ -5165,7 +6327,7 @@ export interface components {
                  * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
                  * @default []
                  */
-                requires: string[];
+                requires?: string[];
                 /**
                  * Format: uint64
                  * @description The job waits until this time, in microseconds since the Unix epoch.
@@ -5224,12 +6386,12 @@ export interface components {
              * @description The job waits until these jobs are done.
              * @default []
              */
-            after: number[];
+            after?: number[];
             /**
              * @description The arguments, as the schema of the type describes them.
              * @default {}
              */
-            arguments: {
+            arguments?: {
                 [key: string]: unknown;
             };
             /**
@@ -5263,12 +6425,12 @@ export interface components {
              * @description Paths of the capsules that the job reads.
              * @default []
              */
-            inputs: string[];
+            inputs?: string[];
             /**
              * @description The result may write at and below these paths only. Files go to the first place.
              * @default []
              */
-            places: string[];
+            places?: string[];
             /**
              * Format: int32
              * @description Higher numbers run first. Default: 0.
@@ -5278,7 +6440,7 @@ export interface components {
              * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
              * @default []
              */
-            requires: string[];
+            requires?: string[];
             /**
              * Format: uint64
              * @description The job waits until this time, in microseconds since the Unix epoch.
@@ -5395,7 +6557,7 @@ export interface components {
              * @description The arguments, as the schema of the type describes them.
              * @default {}
              */
-            arguments: {
+            arguments?: {
                 [key: string]: unknown;
             };
             /**
@@ -5427,24 +6589,24 @@ export interface components {
              * @description Paths of the capsules that the job reads.
              * @default []
              */
-            inputs: string[];
+            inputs?: string[];
             /**
              * @description Default: `one`.
              * @default one
              */
-            missed: "one" | "all" | "none";
+            missed?: "one" | "all" | "none";
             /** @description The schedule replaces the schedule of the same name. */
             name: string;
             /**
              * @description Default: `skip`.
              * @default skip
              */
-            overlap: "skip" | "queue" | "allow";
+            overlap?: "skip" | "queue" | "allow";
             /**
              * @description The result may write at and below these paths only. Files go to the first place.
              * @default []
              */
-            places: string[];
+            places?: string[];
             /**
              * Format: int32
              * @description Higher numbers run first. Default: 0.
@@ -5454,7 +6616,7 @@ export interface components {
              * @description Conditions on the labels of the worker, like `gpu=yes`, `memory>=8GiB` or `member=desktop`.
              * @default []
              */
-            requires: string[];
+            requires?: string[];
             /** @description A name that `query:jobs.types.v1` lists, or the path of a capsule with a task package. */
             type: string;
             /** @description The POSIX rule of the time zone, like `CET-1CEST,M3.5.0,M10.5.0/3`. Default: `UTC0`. */
@@ -5613,7 +6775,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -5644,7 +6806,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -5980,7 +7142,7 @@ export interface components {
              * @description Tells people which process holds the name.
              * @default
              */
-            note: string;
+            note?: string;
             /**
              * Format: uint64
              * @description The time that the lease lasts without a renewal, in microseconds: 1 s to 24 h. Default: 30 s.
@@ -6077,6 +7239,227 @@ export interface components {
              * @description The time that the lease lasts without a renewal, in microseconds.
              */
             ttl_us: number;
+        };
+        /**
+         * ConnectInput
+         * @description A mailbox to follow. `role:node` needs `sys/get` and `sys/put` at the path.
+         */
+        ActionMailConnectV1Input: {
+            /** @description A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. */
+            account: string;
+            /**
+             * Format: uint32
+             * @description If the connected node dies, another takes over after at most this many seconds: 3 to 3600. Default: 300.
+             */
+            lease_s?: number | null;
+            /**
+             * Format: uint32
+             * @description Seconds between two looks at all folders, which also test the connection: 1 to 1500. Default: 60.
+             */
+            poll_s?: number | null;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign?: boolean;
+            /** @description The mailbox, and the folder of the capsules. */
+            source: {
+                /** @description `imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS. */
+                address: string;
+                /** @description The certificates of the issuers to trust, in PEM. Default: those of each machine. */
+                ca?: string | null;
+                /** @description The credential with the password, or with the OAuth grant. It must be stored for `address`. */
+                credential: string;
+                /**
+                 * @description The folders on the server. The server announces new mail of the first one only.
+                 * @default [
+                 *       "INBOX"
+                 *     ]
+                 */
+                folders?: string[];
+                /**
+                 * @description Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
+                 * @default false
+                 */
+                mark_read?: boolean;
+                /**
+                 * @description The folder of the capsules. Default: `/receipts/mail/ACCOUNT`.
+                 * @default
+                 */
+                path?: string;
+                /** @description Pass over messages that arrived before this day: `YYYY-MM-DD`. */
+                since?: string | null;
+                /**
+                 * Format: uint32
+                 * @description If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300.
+                 * @default 30
+                 */
+                timeout_s?: number;
+            };
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionMailConnectV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * DisconnectInput
+         * @description The account to forget.
+         */
+        ActionMailDisconnectV1Input: {
+            /** @description The name of the account. */
+            account: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionMailDisconnectV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * FetchInput
+         * @description A mailbox to read once. The caller also needs `node/credential_use`, and `sys/get` and `sys/put` at the path.
+         */
+        ActionMailFetchV1Input: {
+            /** @description A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended. */
+            account: string;
+            /**
+             * Format: uint32
+             * @description Look at this many new messages at most: 1 to 1000. Default: 1000.
+             */
+            limit?: number | null;
+            /** @description The mailbox, and the folder of the capsules. */
+            source: {
+                /** @description `imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS. */
+                address: string;
+                /** @description The certificates of the issuers to trust, in PEM. Default: those of each machine. */
+                ca?: string | null;
+                /** @description The credential with the password, or with the OAuth grant. It must be stored for `address`. */
+                credential: string;
+                /**
+                 * @description The folders on the server. The server announces new mail of the first one only.
+                 * @default [
+                 *       "INBOX"
+                 *     ]
+                 */
+                folders?: string[];
+                /**
+                 * @description Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
+                 * @default false
+                 */
+                mark_read?: boolean;
+                /**
+                 * @description The folder of the capsules. Default: `/receipts/mail/ACCOUNT`.
+                 * @default
+                 */
+                path?: string;
+                /** @description Pass over messages that arrived before this day: `YYYY-MM-DD`. */
+                since?: string | null;
+                /**
+                 * Format: uint32
+                 * @description If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300.
+                 * @default 30
+                 */
+                timeout_s?: number;
+            };
+            /**
+             * Format: uint32
+             * @description If no message is new, wait this many seconds for one: 0 to 300.
+             * @default 0
+             */
+            wait_s?: number;
+        };
+        /**
+         * MailFetched
+         * @description The result of a fetch.
+         */
+        ActionMailFetchV1Output: {
+            /**
+             * Format: uint64
+             * @description Messages with a new UID that the folder of the capsules has had before.
+             */
+            known: number;
+            /** @description Whether the fetch has stopped at its limit. The next fetch goes on. */
+            more: boolean;
+            /** @description The paths of the new capsules. */
+            stored: string[];
+            /**
+             * Format: uint64
+             * @description Messages that were passed over for their size.
+             */
+            too_large: number;
+        };
+        /**
+         * PickInput
+         * @description The owner's picks.
+         */
+        ActionMcpPickV1Input: {
+            /**
+             * @description Of these tools, offer only the reading ones.
+             * @default false
+             */
+            read_only?: boolean;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign?: boolean;
+            /** @description Names of tools. `vdfs_*` stands for all names that begin so. Default: the tools of a new realm. */
+            tools?: string[] | null;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionMcpPickV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
         };
         /**
          * InviteInput
@@ -6200,13 +7583,13 @@ export interface components {
          * @description A model and its files.
          */
         ActionModelsInstallV1Input: {
-            /** @description The name of the model: `ocr`. */
+            /** @description The name of the model: `ocr` or `embeddings`. */
             name: string;
             /**
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /** @description An upload for each of the `paths` that `query:models.list.v1` gives, in the same order. */
             uploads: {
                 /** @description The name that the caller gave the upload. */
@@ -6243,13 +7626,13 @@ export interface components {
          * @description A model of the realm.
          */
         ActionModelsRemoveV1Input: {
-            /** @description The name of the model: `ocr`. */
+            /** @description The name of the model: `ocr` or `embeddings`. */
             name: string;
             /**
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -6289,14 +7672,14 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /** @description One topic, without wildcards. */
             topic: string;
             /**
              * @description The unit of the values.
              * @default
              */
-            unit: string;
+            unit?: string;
         };
         /**
          * Concluded
@@ -6327,7 +7710,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -6360,7 +7743,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -6404,7 +7787,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /** @description The base topic. Default: `althing/` and the first eight digits of the realm's id. */
             topic?: string | null;
             /** @description The name of the user at the broker. */
@@ -6470,7 +7853,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -6503,24 +7886,24 @@ export interface components {
                  * @description How stored chunks are compressed.
                  * @default zstd
                  */
-                compression: "zstd" | "lz4" | "none";
+                compression?: "zstd" | "lz4" | "none";
                 /**
                  * @description Whether equal chunks are stored once.
                  * @default true
                  */
-                dedupe: boolean;
+                dedupe?: boolean;
                 /**
                  * @description How stored chunks are encrypted.
                  * @default aes-256-gcm
                  */
-                encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                encryption?: "aes-256-gcm" | "chacha20-poly1305" | "none";
                 /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
                 placement?: {
                     /**
                      * @description Its arguments. Each value is a text, exactly as it is written.
                      * @default {}
                      */
-                    args: {
+                    args?: {
                         [key: string]: string;
                     };
                     /** @description The id of a program of the realm. Its active image decides. */
@@ -6530,17 +7913,17 @@ export interface components {
                  * @description Whether each transform needs the signature of a trusted publisher.
                  * @default false
                  */
-                require_signature: boolean;
+                require_signature?: boolean;
                 /**
                  * @description The programs in their order: each gets the output of the one before it.
                  * @default []
                  */
-                transform: {
+                transform?: {
                     /**
                      * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
                      * @default {}
                      */
-                    args: {
+                    args?: {
                         [key: string]: string;
                     };
                     /** @description Where its module is, like `file://resize.wasm`. */
@@ -6553,7 +7936,7 @@ export interface components {
                      *       "max_memory_pages": 4096
                      *     }
                      */
-                    resources: {
+                    resources?: {
                         /**
                          * Format: uint64
                          * @description Fuel for each call; none is as much as a call can use in its time.
@@ -6564,18 +7947,18 @@ export interface components {
                          * @description Memory, in pages of 64 KiB.
                          * @default 4096
                          */
-                        max_memory_pages: number;
+                        max_memory_pages?: number;
                     };
                     /**
                      * @description When it runs.
                      * @default on-read
                      */
-                    trigger: "on-read" | "on-write";
+                    trigger?: "on-read" | "on-write";
                     /**
                      * @description The hash and the signature that its image must have.
                      * @default {}
                      */
-                    verification: {
+                    verification?: {
                         /** @description SHA-256 of the image, in hexadecimal. */
                         sha256?: string | null;
                         /** @description A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal. */
@@ -6589,12 +7972,12 @@ export interface components {
              * @description Whether the client signs with its own key.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /**
              * @description For each `file://` image of the policy, the name of an upload for the path `/.althing/images`.
              * @default {}
              */
-            uploads: {
+            uploads?: {
                 [key: string]: string;
             };
         };
@@ -6629,24 +8012,24 @@ export interface components {
                  * @description How stored chunks are compressed.
                  * @default zstd
                  */
-                compression: "zstd" | "lz4" | "none";
+                compression?: "zstd" | "lz4" | "none";
                 /**
                  * @description Whether equal chunks are stored once.
                  * @default true
                  */
-                dedupe: boolean;
+                dedupe?: boolean;
                 /**
                  * @description How stored chunks are encrypted.
                  * @default aes-256-gcm
                  */
-                encryption: "aes-256-gcm" | "chacha20-poly1305" | "none";
+                encryption?: "aes-256-gcm" | "chacha20-poly1305" | "none";
                 /** @description The program that decides where capsules lie. Without one, up to 3 nodes have copies. */
                 placement?: {
                     /**
                      * @description Its arguments. Each value is a text, exactly as it is written.
                      * @default {}
                      */
-                    args: {
+                    args?: {
                         [key: string]: string;
                     };
                     /** @description The id of a program of the realm. Its active image decides. */
@@ -6656,17 +8039,17 @@ export interface components {
                  * @description Whether each transform needs the signature of a trusted publisher.
                  * @default false
                  */
-                require_signature: boolean;
+                require_signature?: boolean;
                 /**
                  * @description The programs in their order: each gets the output of the one before it.
                  * @default []
                  */
-                transform: {
+                transform?: {
                     /**
                      * @description Its arguments. Each value is a text, exactly as it is written: `007` stays `007`.
                      * @default {}
                      */
-                    args: {
+                    args?: {
                         [key: string]: string;
                     };
                     /** @description Where its module is, like `file://resize.wasm`. */
@@ -6679,7 +8062,7 @@ export interface components {
                      *       "max_memory_pages": 4096
                      *     }
                      */
-                    resources: {
+                    resources?: {
                         /**
                          * Format: uint64
                          * @description Fuel for each call; none is as much as a call can use in its time.
@@ -6690,18 +8073,18 @@ export interface components {
                          * @description Memory, in pages of 64 KiB.
                          * @default 4096
                          */
-                        max_memory_pages: number;
+                        max_memory_pages?: number;
                     };
                     /**
                      * @description When it runs.
                      * @default on-read
                      */
-                    trigger: "on-read" | "on-write";
+                    trigger?: "on-read" | "on-write";
                     /**
                      * @description The hash and the signature that its image must have.
                      * @default {}
                      */
-                    verification: {
+                    verification?: {
                         /** @description SHA-256 of the image, in hexadecimal. */
                         sha256?: string | null;
                         /** @description A publisher's key and its ed25519 signature of the hash: `KEY:SIGNATURE`, both in hexadecimal. */
@@ -6715,12 +8098,12 @@ export interface components {
              * @description Whether the client signs with its own key.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /**
              * @description For each `file://` image of the policy, the name of an upload for the path `/.althing/images`.
              * @default {}
              */
-            uploads: {
+            uploads?: {
                 [key: string]: string;
             };
         };
@@ -7147,24 +8530,24 @@ export interface components {
                  * @description One sentence about the package.
                  * @default
                  */
-                description: string;
+                description?: string;
                 /**
                  * Format: uint64
                  * @description The most fuel that one call may use. 0: the default limit.
                  * @default 0
                  */
-                fuel_max: number;
+                fuel_max?: number;
                 /**
                  * Format: uint64
                  * @description The most linear memory that one call may use, in bytes. 0: the default limit.
                  * @default 0
                  */
-                memory_bytes_max: number;
+                memory_bytes_max?: number;
                 /**
                  * @description The package's version.
                  * @default
                  */
-                version: string;
+                version?: string;
             };
             /** @description The program's id. */
             program: string;
@@ -7210,7 +8593,7 @@ export interface components {
              * @description The unit of all values.
              * @default
              */
-            unit: string;
+            unit?: string;
             /** @description The value at each time. */
             values: number[];
         };
@@ -7242,19 +8625,19 @@ export interface components {
              * @description Mean, least and greatest value of each hour.
              * @default null
              */
-            hour_days: number | null;
+            hour_days?: number | null;
             /**
              * Format: uint32
              * @description Mean, least and greatest value of each minute.
              * @default 90
              */
-            minute_days: number | null;
+            minute_days?: number | null;
             /**
              * Format: uint32
              * @description Measured values.
              * @default 7
              */
-            raw_days: number | null;
+            raw_days?: number | null;
         };
         /**
          * Kept
@@ -7318,7 +8701,7 @@ export interface components {
              * @description Go on without learners that do not answer or cannot run the new number.
              * @default false
              */
-            anyway: boolean;
+            anyway?: boolean;
             /**
              * Format: uint32
              * @description The new number. It must be higher than the number in force.
@@ -7430,7 +8813,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /** @description A token that every node takes. */
             token: string;
         };
@@ -7465,12 +8848,12 @@ export interface components {
              * @description A name for people.
              * @default
              */
-            name: string;
+            name?: string;
             /**
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -7503,7 +8886,7 @@ export interface components {
              * @description Return the transaction for the client's own signature.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
         };
         /**
          * Concluded
@@ -7542,7 +8925,7 @@ export interface components {
              * @description Fields by namespace.
              * @default {}
              */
-            metadata: {
+            metadata?: {
                 [key: string]: {
                     [key: string]: unknown;
                 };
@@ -7603,6 +8986,49 @@ export interface components {
             path: string;
         };
         /**
+         * IndexInput
+         * @description A page of a folder.
+         */
+        ActionVdfsIndexEntriesV1Input: {
+            /** @description The `next` of the page before. */
+            after?: string | null;
+            /**
+             * @description The folder, with all folders in it. Default: `/`.
+             * @default
+             */
+            path?: string;
+            /**
+             * @description Index plain values too, and not only files.
+             * @default false
+             */
+            values?: boolean;
+        };
+        /**
+         * Indexed
+         * @description One page of indexing.
+         */
+        ActionVdfsIndexEntriesV1Output: {
+            /**
+             * Format: uint64
+             * @description Entries that got a new embedding.
+             */
+            indexed: number;
+            /** @description If there is another page, its `after`. */
+            next?: string | null;
+            /**
+             * Format: uint64
+             * @description Entries whose embedding was up to date.
+             */
+            unchanged: number;
+            /** @description Entries whose content was not read. */
+            unread: {
+                /** @description The path. */
+                path: string;
+                /** @description The reason, with the remedy. */
+                reason: string;
+            }[];
+        };
+        /**
          * MoveInput
          * @description An entry, and its new path.
          */
@@ -7630,6 +9056,32 @@ export interface components {
             path: string;
         };
         /**
+         * SetInput
+         * @description Entries with their embeddings. All of them change, or none.
+         */
+        ActionVdfsSetEmbeddingsV1Input: {
+            /** @description 1 to 64 entries. */
+            entries: {
+                /** @description The numbers that `query:ai.generate_embedding.v1` gave. */
+                embedding?: number[] | null;
+                /** @description The UUID or the path of the entry. */
+                entry: string;
+                /** @description The words by which a search finds the entry. */
+                text?: string | null;
+            }[];
+        };
+        /**
+         * Embedded
+         * @description The effect of new embeddings.
+         */
+        ActionVdfsSetEmbeddingsV1Output: {
+            /**
+             * Format: uint64
+             * @description Entries that had no embedding or another one.
+             */
+            changed: number;
+        };
+        /**
          * UpdateInput
          * @description New fields of one namespace.
          */
@@ -7651,7 +9103,7 @@ export interface components {
              * @description Remove all other fields of the namespace.
              * @default false
              */
-            replace: boolean;
+            replace?: boolean;
         };
         /**
          * Changed
@@ -7994,7 +9446,7 @@ export interface components {
              * @description Return the newest step first.
              * @default false
              */
-            descending: boolean;
+            descending?: boolean;
             /**
              * Format: uint64
              * @description Most steps to return, up to 1,000. Default: 100.
@@ -8343,7 +9795,7 @@ export interface components {
              * @description Only lines with a number above this one.
              * @default 0
              */
-            after: number;
+            after?: number;
             /**
              * Format: uint64
              * @description Most lines to return, up to 1,000. Default: 100.
@@ -8393,7 +9845,7 @@ export interface components {
              *     hash in the history.
              * @default null
              */
-            state: unknown;
+            state?: unknown;
             /**
              * Format: uint64
              * @description The last step to run. Default: the newest step.
@@ -8722,6 +10174,66 @@ export interface components {
             } | null;
         };
         /**
+         * ClassifyInput
+         * @description A text, with either `labels` or a `prompt`.
+         */
+        QueryAiClassifyTextV1Input: {
+            /** @description 2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`. */
+            labels?: string[] | null;
+            /** @description If false, the call fails rather than send the text to an endpoint on another machine. Default: true. */
+            may_leave?: boolean | null;
+            /** @description The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`. */
+            prompt?: string | null;
+            /** @description With a prompt: the JSON schema that the answer must match. */
+            schema?: unknown;
+            /** @description The text, up to 256 KiB. */
+            text: string;
+        };
+        /**
+         * Classified
+         * @description The answer about a text.
+         */
+        QueryAiClassifyTextV1Output: {
+            /**
+             * Format: uint64
+             * @description The member that ran the model, or that asked the endpoint.
+             */
+            member: number;
+            /** @description The name of the model. */
+            model: string;
+            /** @description `local`, or scheme, host and port of the endpoint. */
+            provider: string;
+            /** @description With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model. */
+            result: unknown;
+        };
+        /**
+         * EmbedInput
+         * @description A text.
+         */
+        QueryAiGenerateEmbeddingV1Input: {
+            /** @description The text, up to 256 KiB. The model reads the first 256 tokens, which are about 190 English words. */
+            text: string;
+        };
+        /**
+         * Embedding
+         * @description The embedding of a text.
+         */
+        QueryAiGenerateEmbeddingV1Output: {
+            /** @description 384 numbers. Their squares add up to 1, so the dot product of two embeddings is their cosine similarity. */
+            embedding: number[];
+            /**
+             * Format: uint64
+             * @description The member that ran the model.
+             */
+            member: number;
+            /** @description The name of the model. */
+            model: string;
+            /** @description `local`. */
+            provider: string;
+            /** @description Whether the model has read only the beginning of the text. */
+            truncated: boolean;
+        };
+        /**
          * OcrInput
          * @description A JPEG, PNG, WebP or PDF. Give one of `path`, `data_base64` and `upload`.
          */
@@ -8845,6 +10357,33 @@ export interface components {
             provider: string;
             /** @description The rows as printed. One space joins the lines of a row. An empty row parts two pages. */
             text: string;
+        };
+        /** ProvidersInput */
+        QueryAiProvidersV1Input: Record<string, never>;
+        /**
+         * Providers
+         * @description The way of a text with a prompt.
+         */
+        QueryAiProvidersV1Output: {
+            /**
+             * Format: uint64
+             * @description The node that was asked.
+             */
+            member: number;
+            /** @description The endpoint that would get the text now. */
+            prompts: {
+                /** @description Whether the endpoint is on another machine than that member. */
+                leaves: boolean;
+                /**
+                 * Format: uint64
+                 * @description The member whose owner has set the endpoint.
+                 */
+                member: number;
+                /** @description The name of the language model. */
+                model: string;
+                /** @description Scheme, host and port of the endpoint. */
+                provider: string;
+            };
         };
         /** Nothing */
         QueryAlarmListV1Input: Record<string, never>;
@@ -9507,12 +11046,12 @@ export interface components {
              * @description Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
              * @default
              */
-            prefix: string;
+            prefix?: string;
             /**
              * @description List the capsules of deeper folders too, and no folders.
              * @default false
              */
-            recursive: boolean;
+            recursive?: boolean;
         };
         /**
          * CapsulePage
@@ -9587,7 +11126,7 @@ export interface components {
              * @description The first byte. Default: 0.
              * @default 0
              */
-            offset: number;
+            offset?: number;
             /** @description The path of the capsule. */
             path: string;
         };
@@ -9791,7 +11330,7 @@ export interface components {
              * @description Whether the client will sign the put with its own key.
              * @default false
              */
-            sign: boolean;
+            sign?: boolean;
             /** @description The name that the caller gave the upload. */
             upload: string;
         };
@@ -9897,8 +11436,43 @@ export interface components {
              */
             state: "waiting" | "taken" | "done" | "failed" | "late" | "replaced" | "unknown";
         };
+        /**
+         * GetInput
+         * @description A password, an API key or an account with OAuth.
+         */
+        QueryCredentialsGetV1Input: {
+            /** @description The name of the credential. */
+            name: string;
+        };
+        /**
+         * CredentialSecret
+         * @description The secret of a credential. It has no `Debug`, so no log can show it.
+         */
+        QueryCredentialsGetV1Output: {
+            /**
+             * Format: uint64
+             * @description The end of the access token, in microseconds since the Unix epoch.
+             */
+            expires_us?: number | null;
+            /** @description The header that takes the API key, unless the key is a bearer token. */
+            header?: string | null;
+            /**
+             * @description `password`, `api-key` or `oauth`.
+             * @enum {string}
+             */
+            kind: "webhook" | "password" | "api-key" | "oauth" | "unreadable";
+            /** @description The name of the credential. */
+            name: string;
+            /** @description The password, the key or the access token. No operation gives a refresh token. */
+            secret: string;
+            /** @description The user that goes with the password or the token. */
+            user?: string | null;
+        };
         /** ListInput */
-        QueryCredentialsListV1Input: Record<string, never>;
+        QueryCredentialsListV1Input: {
+            /** @description List only the credentials that this extension has stored. */
+            extension?: string | null;
+        };
         /**
          * CredentialList
          * @description The credentials of the realm.
@@ -9906,15 +11480,57 @@ export interface components {
         QueryCredentialsListV1Output: {
             /** @description In the order of their names. */
             credentials: {
+                /** @description For `oauth`: the settings with which the account was connected. */
+                client?: {
+                    /** @description The provider's authorization endpoint, which the browser opens. */
+                    auth_url: string;
+                    /** @description The id that the provider gave. */
+                    client_id: string;
+                    /**
+                     * Format: uint16
+                     * @description The port on loopback, if the provider takes the browser back only to a registered port.
+                     */
+                    port?: number | null;
+                    /**
+                     * @description The permissions to ask for.
+                     * @default []
+                     */
+                    scopes: string[];
+                    /** @description The provider's token endpoint, which the nodes ask. */
+                    token_url: string;
+                } | null;
+                /** @description In the state `reconnect`: the command that connects the account again. */
+                command?: string | null;
                 /**
-                 * @description `webhook`, `password`, or `unreadable` if the seal is not valid.
+                 * Format: uint64
+                 * @description The end of the access token, in microseconds since the Unix epoch.
+                 */
+                expires_us?: number | null;
+                /**
+                 * @description `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid.
                  * @enum {string}
                  */
-                kind: "webhook" | "password" | "unreadable";
-                /** @description Its name. */
+                kind: "webhook" | "password" | "api-key" | "oauth" | "unreadable";
+                /** @description Its name, which is its handle too. An extension has stored a credential named `EXTENSION/NAME`. */
                 name: string;
-                /** @description The only address that may receive the password. */
+                /** @description Why the last refresh failed. */
+                reason?: string | null;
+                /** @description The first of the `receivers`. */
                 receiver?: string | null;
+                /** @description The only addresses that may receive the secret. */
+                receivers?: string[];
+                /**
+                 * Format: uint64
+                 * @description The last refresh if `connected`, else the beginning of the state. In microseconds since the Unix epoch.
+                 */
+                since_us?: number | null;
+                /**
+                 * @description For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again.
+                 * @enum {string|null}
+                 */
+                state?: "connected" | "failing" | "reconnect" | null;
+                /** @description The user that goes with the password or the token. */
+                user?: string | null;
             }[];
         };
         /** Nothing */
@@ -10040,16 +11656,77 @@ export interface components {
             screen: boolean;
         };
         /**
-         * Named
-         * @description An extension.
+         * SubscribeInput
+         * @description A topic, and a place in the log.
+         */
+        QueryEventsSubscribeV1Input: {
+            /**
+             * Format: uint64
+             * @description Only events after this entry of the log: the `next` of the last answer. Default: events from now on.
+             */
+            after?: number | null;
+            /**
+             * Format: uint
+             * @description The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000.
+             */
+            limit?: number | null;
+            /** @description The topic. Default: all topics. */
+            topic?: string | null;
+            /**
+             * Format: uint64
+             * @description If there is no event, the call waits this long for one: 0 to 30,000. Default: 0.
+             * @default 0
+             */
+            wait_ms?: number;
+        };
+        /**
+         * EventPage
+         * @description The next events of a subscriber.
+         */
+        QueryEventsSubscribeV1Output: {
+            /** @description The events, in the order of the log. */
+            events: {
+                /**
+                 * Format: uint64
+                 * @description Index of the entry of the log. Several events may share an entry.
+                 */
+                index: number;
+                /** @description The publisher's JSON. */
+                payload: unknown;
+                /** @description `node`, `extension:NAME` or `key:HEX`. */
+                publisher: string;
+                /**
+                 * Format: uint64
+                 * @description The time of that entry, in microseconds since the Unix epoch.
+                 */
+                time_us: number;
+                /** @description The topic, like `orders/new`. */
+                topic: string;
+            }[];
+            /** @description Whether the log has lost entries between `after` and `next`. They may have held events. */
+            gap: boolean;
+            /**
+             * Format: uint64
+             * @description The `after` of the next call, at any member.
+             */
+            next: number;
+        };
+        /**
+         * InstanceInput
+         * @description An instance of an extension.
          */
         QueryExtensionAuditV1Input: {
-            /** @description Its name. */
+            /**
+             * Format: uint64
+             * @description The id of the member to ask. Default: a member that runs the extension, this node first.
+             */
+            member?: number | null;
+            /** @description The name of the extension. */
             name: string;
         };
         /**
          * Audit
-         * @description The last calls of an extension since its node began to lead.
+         * @description The last calls of an extension on one node, since that node started.
          */
         QueryExtensionAuditV1Output: {
             /** @description The calls, the oldest first. */
@@ -10118,6 +11795,11 @@ export interface components {
                         cpu_ms_max: number;
                         /**
                          * Format: uint32
+                         * @description Jobs of the extension that wait or run at one time.
+                         */
+                        jobs_max?: number;
+                        /**
+                         * Format: uint32
                          * @description Linear memory.
                          * @default 67108864
                          */
@@ -10140,6 +11822,15 @@ export interface components {
                          * @default 300000
                          */
                         wall_ms_max: number;
+                    };
+                    /**
+                     * @description The nodes on which it may run.
+                     * @default leader
+                     */
+                    placement: "leader" | "every-node" | {
+                        labels: {
+                            [key: string]: string;
+                        };
                     };
                     /** @description The public key that signed the component. */
                     publisher: string | null;
@@ -10164,6 +11855,16 @@ export interface components {
                         /** @description The grants in the node's words, like "read and write everything under /notes". */
                         words: string[];
                     }[];
+                    /**
+                     * @description Whether a lease keeps it to one instance.
+                     * @default false
+                     */
+                    single: boolean;
+                    /**
+                     * @description The topics to which it subscribes.
+                     * @default []
+                     */
+                    topics: string[];
                     /** @description The version in the manifest. */
                     version: string;
                 } | null;
@@ -10195,6 +11896,11 @@ export interface components {
                         cpu_ms_max: number;
                         /**
                          * Format: uint32
+                         * @description Jobs of the extension that wait or run at one time.
+                         */
+                        jobs_max?: number;
+                        /**
+                         * Format: uint32
                          * @description Linear memory.
                          * @default 67108864
                          */
@@ -10217,6 +11923,15 @@ export interface components {
                          * @default 300000
                          */
                         wall_ms_max: number;
+                    };
+                    /**
+                     * @description The nodes on which it may run.
+                     * @default leader
+                     */
+                    placement: "leader" | "every-node" | {
+                        labels: {
+                            [key: string]: string;
+                        };
                     };
                     /** @description The public key that signed the component. */
                     publisher: string | null;
@@ -10241,6 +11956,16 @@ export interface components {
                         /** @description The grants in the node's words, like "read and write everything under /notes". */
                         words: string[];
                     }[];
+                    /**
+                     * @description Whether a lease keeps it to one instance.
+                     * @default false
+                     */
+                    single: boolean;
+                    /**
+                     * @description The topics to which it subscribes.
+                     * @default []
+                     */
+                    topics: string[];
                     /** @description The version in the manifest. */
                     version: string;
                 }[];
@@ -10260,6 +11985,44 @@ export interface components {
                     };
                     /** @description The grant in words. */
                     words: string;
+                }[];
+                /**
+                 * @description The members that run it, or are to run it.
+                 * @default []
+                 */
+                instances: {
+                    /** @description Only `query:extension.list.v1` asks the member for this. None if the member does not answer. */
+                    lag: {
+                        /**
+                         * Format: uint64
+                         * @description The entries of the log that the node has not yet searched for its events.
+                         */
+                        entries: number;
+                        /**
+                         * Format: uint64
+                         * @description The events in its queue, with the event under way.
+                         */
+                        events: number;
+                        /**
+                         * Format: uint64
+                         * @description The time of the oldest event in its queue, in microseconds since the Unix epoch.
+                         */
+                        oldest_us: number | null;
+                    } | null;
+                    /**
+                     * Format: uint64
+                     * @description The id of the member.
+                     */
+                    member: number;
+                    /**
+                     * Format: uint64
+                     * @description Events that it has skipped since the last reload.
+                     */
+                    skipped: number;
+                    /** @description The member's last word about it. */
+                    state: "waiting" | "starting" | "running" | "failing" | "disabled";
+                    /** @description If it is failing, the reason. */
+                    trouble: string | null;
                 }[];
                 /** @description The public key with which it signs. */
                 key: string;
@@ -10302,6 +12065,11 @@ export interface components {
                         cpu_ms_max: number;
                         /**
                          * Format: uint32
+                         * @description Jobs of the extension that wait or run at one time.
+                         */
+                        jobs_max?: number;
+                        /**
+                         * Format: uint32
                          * @description Linear memory.
                          * @default 67108864
                          */
@@ -10324,6 +12092,15 @@ export interface components {
                          * @default 300000
                          */
                         wall_ms_max: number;
+                    };
+                    /**
+                     * @description The nodes on which it may run.
+                     * @default leader
+                     */
+                    placement: "leader" | "every-node" | {
+                        labels: {
+                            [key: string]: string;
+                        };
                     };
                     /** @description The public key that signed the component. */
                     publisher: string | null;
@@ -10348,10 +12125,20 @@ export interface components {
                         /** @description The grants in the node's words, like "read and write everything under /notes". */
                         words: string[];
                     }[];
+                    /**
+                     * @description Whether a lease keeps it to one instance.
+                     * @default false
+                     */
+                    single: boolean;
+                    /**
+                     * @description The topics to which it subscribes.
+                     * @default []
+                     */
+                    topics: string[];
                     /** @description The version in the manifest. */
                     version: string;
                 } | null;
-                /** @description The leader's last word about it. */
+                /** @description The last word of its nodes. If one instance is failing, the extension is. */
                 state: "waiting" | "starting" | "running" | "failing" | "disabled";
                 /** @description If it is failing, the reason. */
                 trouble: string | null;
@@ -10360,16 +12147,21 @@ export interface components {
             }[];
         };
         /**
-         * Named
-         * @description An extension.
+         * InstanceInput
+         * @description An instance of an extension.
          */
         QueryExtensionLogsV1Input: {
-            /** @description Its name. */
+            /**
+             * Format: uint64
+             * @description The id of the member to ask. Default: a member that runs the extension, this node first.
+             */
+            member?: number | null;
+            /** @description The name of the extension. */
             name: string;
         };
         /**
          * Logs
-         * @description The last lines of an extension since its node began to lead.
+         * @description The last lines of an extension on one node, since that node started.
          */
         QueryExtensionLogsV1Output: {
             /** @description The lines, the oldest first. */
@@ -10549,6 +12341,64 @@ export interface components {
              * @description Machines that vote.
              */
             voters: number;
+        };
+        /**
+         * HttpRequest
+         * @description A request to a web server.
+         */
+        QueryHttpRequestV1Input: {
+            /** @description The body, as text. */
+            body?: string | null;
+            /** @description The body, in base64. */
+            body_base64?: string | null;
+            /** @description Only for the action: if the status is 2xx, the body becomes the capsule at this path. */
+            capsule?: string | null;
+            /** @description The name of a credential. The node adds its header, and the caller never sees the secret. */
+            credential?: string | null;
+            /** @description With `false`, a redirect is the answer. Default: `true`. */
+            follow_redirects?: boolean | null;
+            /**
+             * @description Names and values of headers.
+             * @default {}
+             */
+            headers?: {
+                [key: string]: string;
+            };
+            /** @description Default: `GET`. The query takes only `GET` and `HEAD`. */
+            method?: string | null;
+            /**
+             * Format: uint64
+             * @description The time for all hops and the whole body. Default: 30,000. At most 300,000.
+             */
+            timeout_ms?: number | null;
+            /** @description The address, like `https://api.example.com/v1/rates?of=EUR`. */
+            url: string;
+        };
+        /**
+         * HttpAnswer
+         * @description The answer of a web server, whatever its status.
+         */
+        QueryHttpRequestV1Output: {
+            /** @description The body, if it is UTF-8. */
+            body?: string | null;
+            /** @description Any other body, in base64. */
+            body_base64?: string | null;
+            /** @description The path of the capsule, if the body is there. */
+            capsule?: string | null;
+            /**
+             * @description The headers, with names in small letters. The values of one name have `, ` between them; those of
+             *     `set-cookie` have a line end.
+             */
+            headers: {
+                [key: string]: string;
+            };
+            /**
+             * Format: uint16
+             * @description The status, like 200.
+             */
+            status: number;
+            /** @description The address that answered, after all redirects. */
+            url: string;
         };
         /**
          * ImageInput
@@ -10864,7 +12714,7 @@ export interface components {
              * @description Only text from this byte on: the field `next` of the previous answer.
              * @default 0
              */
-            from: number;
+            from?: number;
             /**
              * Format: uint64
              * @description The number of the job.
@@ -11162,12 +13012,12 @@ export interface components {
              * @description Whether the worker runs a job that may have killed workers.
              * @default false
              */
-            has_suspect: boolean;
+            has_suspect?: boolean;
             /**
              * @description The attempts that the worker runs, up to 4,096.
              * @default []
              */
-            held: {
+            held?: {
                 /**
                  * Format: uint64
                  * @description The fence of the attempt's lease.
@@ -11190,7 +13040,7 @@ export interface components {
              * @description The worker's own limits less the jobs that it runs, by selector.
              * @default {}
              */
-            room: {
+            room?: {
                 [key: string]: number;
             };
             /**
@@ -11198,13 +13048,13 @@ export interface components {
              * @description Index of the worker's last entry. The node answers from no older state.
              * @default 0
              */
-            seen: number;
+            seen?: number;
             /**
              * Format: uint64
              * @description The longest wait in milliseconds, up to 20,000. Default: no wait.
              * @default 0
              */
-            wait_ms: number;
+            wait_ms?: number;
             /** @description The name in the worker's offer. */
             worker: string;
         };
@@ -11584,7 +13434,7 @@ export interface components {
              * @description Return the keys without their values.
              * @default false
              */
-            keys_only: boolean;
+            keys_only?: boolean;
             /**
              * Format: uint64
              * @description Most keys to return, up to 1,000. Default: 100.
@@ -11688,7 +13538,7 @@ export interface components {
              * @description Only names that start with this.
              * @default
              */
-            prefix: string;
+            prefix?: string;
         };
         /**
          * Page
@@ -12379,6 +14229,244 @@ export interface components {
              */
             to: number;
         };
+        /** AccountsInput */
+        QueryMailAccountsV1Input: Record<string, never>;
+        /**
+         * MailAccountList
+         * @description The mail accounts of the realm.
+         */
+        QueryMailAccountsV1Output: {
+            /** @description By name. */
+            accounts: {
+                /** @description The server. */
+                address: string;
+                /** @description The name of the credential. */
+                credential: string;
+                /** @description The folders on the server. */
+                folders: string[];
+                /** @description Whether a node follows the account. Otherwise, mail comes only by `action:mail.fetch.v1`. */
+                is_followed: boolean;
+                /** @description Whether the server announces new mail (IDLE). Otherwise, the node polls. */
+                is_pushed: boolean;
+                /**
+                 * Format: uint64
+                 * @description When a node last stored a new message, in microseconds since the Unix epoch.
+                 */
+                last_mail_us?: number | null;
+                /**
+                 * Format: uint64
+                 * @description Messages that were stored.
+                 */
+                mails: number;
+                /** @description Whether the fault may end without a person, as when the server restarts. */
+                may_pass: boolean;
+                /**
+                 * Format: uint64
+                 * @description The number of the member that made the last connection.
+                 */
+                member?: number | null;
+                /** @description The name of the account. */
+                name: string;
+                /** @description The folder of the capsules. */
+                path: string;
+                /**
+                 * Format: uint64
+                 * @description The beginning of this state, in microseconds since the Unix epoch.
+                 */
+                since_us?: number | null;
+                /**
+                 * @description `connecting`, `connected`, `failing`, `reconnect` (the login needs a person), or `fetched` (a single fetch went well).
+                 * @enum {string}
+                 */
+                state: "connecting" | "connected" | "failing" | "reconnect" | "fetched";
+                /**
+                 * Format: uint64
+                 * @description Messages that were passed over for their size.
+                 */
+                too_large: number;
+                /** @description If the state is `failing` or `reconnect`: the fault, a semicolon, and the remedy. */
+                trouble?: string | null;
+            }[];
+        };
+        /**
+         * ParseInput
+         * @description A mail as in an `.eml` file. Give one of `path`, `data_base64` and `upload`.
+         */
+        QueryMailParseV1Input: {
+            /**
+             * @description The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
+             *     The call replaces no capsule, so a repeated call changes nothing.
+             */
+            attachments_to?: string | null;
+            /** @description The bytes, in base64. */
+            data_base64?: string | null;
+            /** @description Only the attachments with these numbers become capsules. Default: all. */
+            only?: number[] | null;
+            /** @description The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first. */
+            path?: string | null;
+            /** @description Asks for bytes of one attachment. The answer then has only that attachment, and no text. */
+            piece?: {
+                /**
+                 * Format: uint64
+                 * @description Most bytes to return, up to 8 MiB, which is the default.
+                 */
+                length?: number | null;
+                /**
+                 * Format: uint32
+                 * @description The number of the attachment.
+                 */
+                number: number;
+                /**
+                 * Format: uint64
+                 * @description The first byte. Default: 0.
+                 * @default 0
+                 */
+                offset?: number;
+            } | null;
+            /** @description Bytes that the caller has sent for the path `/.althing/scratch`. */
+            upload?: {
+                /** @description The name that the caller gave the upload. */
+                name: string;
+                /**
+                 * Format: uint64
+                 * @description The number of bytes that were sent.
+                 */
+                size: number;
+            } | null;
+        };
+        /**
+         * Parsed
+         * @description A mail, taken apart.
+         */
+        QueryMailParseV1Output: {
+            /** @description The files, also inline ones, and those inside attached mails and `winmail.dat`. */
+            attachments: {
+                /** @description The name by which HTML refers to the file, after `cid:`. */
+                content_id?: string | null;
+                /** @description The media type. For PDF, JPEG, PNG and WebP, the bytes decide. */
+                content_type: string;
+                /** @description With `piece`: the bytes, in base64. */
+                data_base64?: string | null;
+                /** @description Whether the mail shows the file inside its text. */
+                inline: boolean;
+                /** @description The file name, without folders. */
+                name: string;
+                /**
+                 * Format: uint32
+                 * @description The place among the attachments, from 1.
+                 */
+                number: number;
+                /** @description With `attachments_to`: the path of the capsule. */
+                path?: string | null;
+                /**
+                 * Format: uint64
+                 * @description The number of bytes.
+                 */
+                size: number;
+            }[];
+            /** @description The receivers of copies. */
+            cc: {
+                /** @description The address. */
+                address: string | null;
+                /** @description The name for people. */
+                name: string | null;
+            }[];
+            /** @description The sender's time and zone, as in RFC 3339. None if the mail has no valid date. */
+            date: string | null;
+            /** @description Damage, and limits that the mail has reached. All else was read. */
+            faults: string[];
+            /** @description The senders. Nobody has checked them. */
+            from: {
+                /** @description The address. */
+                address: string | null;
+                /** @description The name for people. */
+                name: string | null;
+            }[];
+            /** @description All headers in their order, unfolded and decoded. */
+            headers: {
+                /** @description The name. */
+                name: string;
+                /** @description The value. */
+                value: string;
+            }[];
+            /** @description The Message-ID, without its angle brackets. */
+            message_id: string | null;
+            /** @description The subject. */
+            subject: string | null;
+            /** @description The text, with the text of attached mails. HTML comes in rows, with two blanks between the cells of a table. */
+            text: string;
+            /** @description The receivers. */
+            to: {
+                /** @description The address. */
+                address: string | null;
+                /** @description The name for people. */
+                name: string | null;
+            }[];
+        };
+        /**
+         * ToolsInput
+         * @description A choice among the tools.
+         */
+        QueryMcpToolsV1Input: {
+            /**
+             * @description Also list the tools that the owner has not picked.
+             * @default false
+             */
+            all?: boolean;
+            /** @description Only this tool, whatever the caller's grants are. If the tool is not picked, the answer is `not-found`. */
+            name?: string | null;
+        };
+        /**
+         * McpTools
+         * @description The tools of one caller.
+         */
+        QueryMcpToolsV1Output: {
+            /** @description The picks in force. */
+            picks: {
+                /**
+                 * @description Of these tools, the realm offers only the reading ones.
+                 * @default false
+                 */
+                read_only: boolean;
+                /** @description Names of tools. A name that ends with `*` stands for all names that begin so. */
+                tools: string[];
+            };
+            /** @description The tools, by name. */
+            tools: {
+                /** @description Whether the realm offers the tool. */
+                is_picked: boolean;
+                /** @description The name, like `kv_get`. */
+                name: string;
+                /** @description Whether the tool changes nothing. */
+                only_reads: boolean;
+                /** @description The operation that the tool calls. */
+                operation: {
+                    /** @description An input that works. */
+                    example?: unknown;
+                    /** @description The grant that the caller needs. */
+                    grant: {
+                        /** @description The method. */
+                        method: string;
+                        /** @description The field of the input that holds the path. */
+                        path?: string | null;
+                        /** @description The program, as `sys` or `{program}`; empty when no grant is needed. */
+                        program: string;
+                    };
+                    /** @description JSON schema of the input. */
+                    input: Record<string, never> | boolean;
+                    /** @description Whether it reads or changes. */
+                    kind: "query" | "action";
+                    /** @description `query:` or `action:`, a dotted name, a version. */
+                    name: string;
+                    /** @description JSON schema of the output. */
+                    output: Record<string, never> | boolean;
+                    /** @description Whether it becomes instructions in the log. */
+                    replicated: boolean;
+                    /** @description One sentence. */
+                    summary: string;
+                };
+            }[];
+        };
         /**
          * ListInput
          * @description Which members.
@@ -12388,7 +14476,7 @@ export interface components {
              * @description Those as well whose membership has ended.
              * @default false
              */
-            removed: boolean;
+            removed?: boolean;
         };
         /**
          * MemberList
@@ -12623,7 +14711,7 @@ export interface components {
              * @description Any text.
              * @default
              */
-            text: string;
+            text?: string;
         };
         /**
          * Pong
@@ -12691,7 +14779,7 @@ export interface components {
              * @description Only paths that begin with this text. For a folder, end it with a slash. Default: `/`.
              * @default
              */
-            prefix: string;
+            prefix?: string;
         };
         /**
          * Forecasts
@@ -13207,7 +15295,7 @@ export interface components {
              * @description Only lines with a number above this one.
              * @default 0
              */
-            after: number;
+            after?: number;
             /**
              * Format: uint64
              * @description Most lines to return, up to 1,000. Default: 100.
@@ -13285,7 +15373,7 @@ export interface components {
              * @description Whether to count the program's keys. The node reads all of them for it.
              * @default false
              */
-            count_keys: boolean;
+            count_keys?: boolean;
             /** @description The program's id. */
             program: string;
         };
@@ -13817,7 +15905,7 @@ export interface components {
              * @description Go on without learners that do not answer or cannot run the new number.
              * @default false
              */
-            anyway: boolean;
+            anyway?: boolean;
             /**
              * Format: uint32
              * @description The new number. It must be higher than the number in force.
@@ -14115,12 +16203,12 @@ export interface components {
              * @description The folder. Default: `/`.
              * @default
              */
-            path: string;
+            path?: string;
             /**
              * @description List the entries of deeper folders too, and no folders.
              * @default false
              */
-            recursive: boolean;
+            recursive?: boolean;
         };
         /**
          * EntryPage
@@ -14220,7 +16308,7 @@ export interface components {
              * @description The first byte. Default: 0.
              * @default 0
              */
-            offset: number;
+            offset?: number;
             /** @description `extension:NAME` or `key:HEX`. Default: the caller. */
             writer?: string | null;
         };
@@ -14241,6 +16329,83 @@ export interface components {
         };
         /**
          * SearchInput
+         * @description A search. Give one of `text`, `embedding` and `like`.
+         */
+        QueryVdfsSearchSimilarV1Input: {
+            /** @description The numbers that `query:ai.generate_embedding.v1` gave. */
+            embedding?: number[] | null;
+            /** @description The UUID or the path of an indexed entry. That entry is not among the results. */
+            like?: string | null;
+            /**
+             * Format: uint
+             * @description Most entries to return, up to 100. Default: 10.
+             */
+            limit?: number | null;
+            /**
+             * @description The folder, with all folders in it. Default: `/`.
+             * @default
+             */
+            path?: string;
+            /** @description Words that describe the wanted entries. */
+            text?: string | null;
+        };
+        /**
+         * Similar
+         * @description The entries that are nearest in meaning.
+         */
+        QueryVdfsSearchSimilarV1Output: {
+            /**
+             * Format: uint64
+             * @description Entries that would be among the results, but whose content changed after they got their embeddings.
+             */
+            outdated: number;
+            /** @description The entries that the caller may read, the nearest first. */
+            results: {
+                /** @description The entry. */
+                entry: {
+                    /** @description The media type of a capsule. Absent for plain bytes. */
+                    content_type?: string | null;
+                    /** @description The type that its creator gave. Default: `file` for a capsule, `value` for plain bytes. */
+                    entry_type: string;
+                    /** @description Names the bytes that a read gives. */
+                    hash: string;
+                    /** @description The UUID. New content and `move_entry` keep it. */
+                    id: string;
+                    /** @description Fields by namespace. */
+                    metadata: {
+                        [key: string]: {
+                            [key: string]: unknown;
+                        };
+                    };
+                    /**
+                     * Format: uint64
+                     * @description The time at which a capsule was put, in microseconds since the Unix epoch.
+                     */
+                    modified_us?: number | null;
+                    /** @description The name for people. Default: the last part of the path. */
+                    name: string;
+                    /** @description The path. */
+                    path: string;
+                    /**
+                     * Format: uint64
+                     * @description Index of the log entry that wrote the content.
+                     */
+                    revision: number;
+                    /**
+                     * Format: uint64
+                     * @description Bytes of the content.
+                     */
+                    size: number;
+                };
+                /**
+                 * Format: double
+                 * @description The cosine similarity, from -1 to 1. Unrelated texts are near 0.
+                 */
+                score: number;
+            }[];
+        };
+        /**
+         * SearchInput
          * @description A page of the entries that meet all conditions.
          */
         QueryVdfsSearchV1Input: {
@@ -14257,7 +16422,7 @@ export interface components {
              * @description Namespaces that the entry has, each with the fields that must be equal.
              * @default {}
              */
-            metadata: {
+            metadata?: {
                 [key: string]: {
                     [key: string]: unknown;
                 };
@@ -14266,12 +16431,12 @@ export interface components {
              * @description The folder, with all folders in it. Default: `/`.
              * @default
              */
-            path: string;
+            path?: string;
             /**
              * @description Text in the name, in the path or in a text of the metadata, in any letter case.
              * @default
              */
-            text: string;
+            text?: string;
         };
         /**
          * EntryPage

@@ -11,9 +11,16 @@ use walkdir::{DirEntry, WalkDir};
 /// What is made, not written: never an input.
 const MADE: [&str; 6] = ["build", "target", "node_modules", "__pycache__", "tests", ".git"];
 
-/// The part of an SDK that only plugins use, in Python and in JavaScript, and the folder of their worlds.
-const PLUGINS: [&str; 2] = ["althing/plugin", "src/plugin"];
-const PLUGIN_WORLDS: &str = "driver";
+/// The parts of the SDKs for Python and JavaScript that only the worlds of one folder use.
+const PARTS: [(&str, &str); 5] = [
+    ("driver", "althing/plugin"),
+    ("driver", "src/plugin"),
+    ("extension", "althing/extension"),
+    ("extension", "src/extension"),
+    ("extension", "src/page"),
+];
+/// The declarations of the SDK for JavaScript. They change with each new operation, and reach no component.
+const TYPES: &str = "types";
 
 /// Runs `build` unless `component` was built of the same files, with the same `tools`. `build` says which
 /// folder of `wit` has the world of the component; the other worlds are no inputs.
@@ -53,9 +60,9 @@ fn inputs(project: &Project, tools: &str, world: &str) -> Result<Hash> {
     let (sdk, wit) = (project.sdk(), project.wit());
     // A project of its own has the SDKs and all worlds inside. Of these, only its own ones count.
     let is_support = |entry: &DirEntry| entry.path() == wit || Some(entry.path()) == sdk.parent();
-    let plugins = PLUGINS.map(|plugins| sdk.join(plugins));
-    let is_unused =
-        |entry: &DirEntry| world != PLUGIN_WORLDS && plugins.iter().any(|p| entry.path() == p);
+    let of_others = PARTS.iter().filter(|(folder, _)| *folder != world).map(|(_, part)| *part);
+    let unused: Vec<_> = of_others.chain([TYPES]).map(|part| sdk.join(part)).collect();
+    let is_unused = |entry: &DirEntry| unused.iter().any(|part| entry.path() == part);
     let is_input = |entry: &DirEntry| is_written(entry) && !is_support(entry) && !is_unused(entry);
     for dir in [project.dir(), &sdk, &wit.join(world)] {
         let files = WalkDir::new(dir).sort_by_file_name().into_iter();
@@ -110,6 +117,8 @@ mod tests {
         write("vendor/wit/driver/world.wit", "1");
         write("vendor/sdk/python/althing/plugin/i2c.py", "1");
         write("vendor/sdk/python/src/plugin/board.js", "1");
+        write("vendor/sdk/python/althing/extension/operations.py", "1");
+        write("vendor/sdk/python/types/operations.d.ts", "1");
         assert_eq!(build("1", true), 1, "no input changed");
         let inputs = ["app.py", "vendor/wit/contract/world.wit", "vendor/sdk/python/sdk.py"];
         for (n, input) in inputs.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! Contracts and drivers in JavaScript: a component of the sources, the SDK and QuickJS, made by
+//! Contracts, drivers and extensions in JavaScript: a component of the sources, the SDK and QuickJS, made by
 //! `build.js` of the SDK, in Node.
 
 use crate::{

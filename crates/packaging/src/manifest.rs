@@ -12,9 +12,15 @@ use std::{
 pub(crate) const FILE: &str = "althing.toml";
 
 /// Keys that only the manifest of an extension has: at the top, and in `limits`.
-const EXTENSION_KEYS: [&str; 3] = ["events", "grants", "settings"];
-const EXTENSION_LIMITS: [&str; 5] =
-    ["calls_per_minute", "cpu_ms_max", "wall_ms_max", "payload_bytes_max", "reply_bytes_max"];
+const EXTENSION_KEYS: [&str; 6] = ["events", "grants", "settings", "topics", "placement", "single"];
+const EXTENSION_LIMITS: [&str; 6] = [
+    "calls_per_minute",
+    "cpu_ms_max",
+    "wall_ms_max",
+    "payload_bytes_max",
+    "reply_bytes_max",
+    "jobs_max",
+];
 
 /// The contents of an `althing.toml`.
 #[derive(Clone, Debug, PartialEq, Eq)]

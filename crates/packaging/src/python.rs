@@ -1,5 +1,5 @@
-//! Contracts and actors in Python, and what runs plugins in Python: a component of the sources, the SDK
-//! and an interpreter, made by componentize-py.
+//! Contracts, actors and extensions in Python, and what runs plugins in Python: a component of the sources,
+//! the SDK and an interpreter, made by componentize-py.
 //!
 //! `althing.build`, a part of the SDK, looks at the program first, in plain Python: what is wrong with
 //! it is said where authors expect it, and not by an interpreter inside of a component. It also says

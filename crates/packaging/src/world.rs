@@ -19,6 +19,8 @@ pub(crate) fn folder(world: &str) -> &'static str {
         "actor"
     } else if world.ends_with("plugin") {
         "driver"
+    } else if world.ends_with("extension") {
+        "extension"
     } else {
         "contract"
     }
@@ -36,6 +38,8 @@ mod tests {
             ("described-actor", "actor"),
             ("python-plugin", "driver"),
             ("driver-plugin", "driver"),
+            ("extension", "extension"),
+            ("waiting-extension", "extension"),
         ] {
             assert_eq!(folder(world), of, "{world}");
         }

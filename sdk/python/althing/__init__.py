@@ -1,4 +1,5 @@
 """Write contracts and actors for Althing in Python. :mod:`althing.actor` explains actors.
+:mod:`althing.extension` is for extensions.
 
 A contract is a class. Its methods are functions with typed arguments: a ``@call`` runs an
 instruction, a ``@query`` answers a question. Arguments come as JSON and are checked against the

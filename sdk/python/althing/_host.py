@@ -50,11 +50,17 @@ class ActorHost(Protocol):
     def send(self, actor: str, message: str) -> None: ...
 
 
-_current: Host | ActorHost | None = None
+class LogHost(Protocol):
+    """The part of an extension's host that :mod:`althing.log` uses."""
+
+    def log(self, level: str, text: str) -> None: ...
+
+
+_current: LogHost | None = None
 
 
 def host() -> Host:
-    """The host of the call that runs. Of an actor there is only ``log``."""
+    """The host of the call that runs. Of an actor or an extension there is only ``log``."""
     if _current is None:
         raise RuntimeError(
             "no call is running: state, context and events are there within a call only, not when "
@@ -70,7 +76,7 @@ def actor_host() -> ActorHost:
     return cast(ActorHost, _current)
 
 
-def enter(new: Host | ActorHost | None) -> Host | ActorHost | None:
+def enter(new: LogHost | None) -> LogHost | None:
     """Makes ``new`` the host of what runs from here on; gives the one before."""
     global _current
     before, _current = _current, new

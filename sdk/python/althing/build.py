@@ -28,6 +28,7 @@ from althing._contract import Contract
 from althing._description import description_of
 from althing._mistake import told
 from althing.actor import Actor
+from althing.extension import Extension
 from althing.plugin.interpreter import Interpreter, import_all
 
 #: The module that becomes the component.
@@ -64,6 +65,12 @@ import althing._actor_guest
 WitWorld, Description, Migration = althing._actor_guest.exports(app.{name})
 """
 
+_EXTENSION = """\
+import althing.extension._guest
+
+Start, Stop, Events = althing.extension._guest.exports(app.{name})
+"""
+
 _INTERPRETER = """\
 import althing.plugin._guest
 
@@ -71,13 +78,16 @@ Driver, Display, Page, Memory, Interpreter = althing.plugin._guest.exports(app.{
 """
 
 
-def program_in(app: types.ModuleType) -> type[Contract] | type[Actor] | type[Interpreter]:
-    """The one contract, actor, or interpreter of plugins that the module defines."""
+Program = type[Contract] | type[Actor] | type[Extension] | type[Interpreter]
+
+
+def program_in(app: types.ModuleType) -> Program:
+    """The one contract, actor, extension, or interpreter of plugins that the module defines."""
     found = [
         value
         for value in vars(app).values()
         if inspect.isclass(value)
-        and issubclass(value, (Contract, Actor, Interpreter))
+        and issubclass(value, (Contract, Actor, Extension, Interpreter))
         and value.__module__ == app.__name__
     ]
     # A base class of another one is not what is meant.
@@ -86,11 +96,12 @@ def program_in(app: types.ModuleType) -> type[Contract] | type[Actor] | type[Int
         return found[0]
     if not found:
         sys.exit(
-            "app.py: defines no contract and no actor: `class NAME(althing.Contract)`, or "
-            "`class NAME(althing.Actor)`"
+            "app.py: defines no contract, no actor and no extension: "
+            "`class NAME(althing.Contract)`, `class NAME(althing.Actor)`, or "
+            "`class NAME(althing.extension.Extension)`"
         )
     names = ", ".join(one.__name__ for one in found)
-    sys.exit(f"app.py: defines {names}; a component is one contract, or one actor")
+    sys.exit(f"app.py: defines {names}; a component is one contract, one actor, or one extension")
 
 
 def nested_imports(source: str) -> Iterator[str]:
@@ -149,10 +160,12 @@ def _imports(directory: Path) -> str:
     return _IMPORTS.format(lines="\n    ".join([*lines, "import app"]))
 
 
-def _target(program: type[Contract] | type[Actor] | type[Interpreter]) -> tuple[str, str]:
+def _target(program: Program) -> tuple[str, str]:
     """What the module of the component is made of, and its world."""
     if issubclass(program, Actor):
         return _ACTOR, "migrating-actor" if _actor.migrates(program) else "described-actor"
+    if issubclass(program, Extension):
+        return _EXTENSION, "extension"
     if issubclass(program, Interpreter):
         return _INTERPRETER, "python-plugin"
     migrating = "migrating-" if _contract.migrates(program) else ""

@@ -1,7 +1,7 @@
 //! Extensions: guests that act on a realm through its operations, with grants of their own.
 //!
-//! One instance runs on the leader's node. The instance keeps its fields between events, until the
-//! host replaces it. So lasting data belongs in the realm.
+//! By default, one instance runs on the leader's node. An instance keeps its fields between events, until
+//! the host replaces it. So lasting data belongs in the realm.
 //!
 //! ```
 //! use althing_sdk::{extension, extension::*};
@@ -44,6 +44,7 @@ mod event;
 #[cfg(target_arch = "wasm32")]
 #[doc(hidden)]
 pub mod guest;
+mod mail;
 #[rustfmt::skip]
 pub mod ops;
 mod shortcuts;
@@ -55,7 +56,8 @@ pub use bytes::TakesBytes;
 pub use client::{Client, Host, Operation, Optional};
 pub use config::{Config, Limits};
 pub use event::{Change, ChangeKind, Event, Progress};
-pub use ops::{Entry, EntryPage, OcrOutput};
+pub use mail::{MailSource, extract_pdf};
+pub use ops::{Entry, EntryPage, OcrOutput, Published};
 pub use serde_json;
 pub use shortcuts::{CreateEntryInput, OcrOptions};
 pub use uuid::Uuid;
@@ -68,7 +70,7 @@ pub trait Extension: Sized {
     /// An error fails the install or the reload, and the old version stays.
     fn init(client: &Client) -> Result<Self>;
 
-    /// Handles an event at a path in the manifest's `events`. Events come in order, at least once.
+    /// Handles an event of the manifest's `events` or `topics`. Events come in order, at least once.
     ///
     /// # Errors
     /// After an error, the host brings the event again after a pause, and later events wait. So return

@@ -10,7 +10,7 @@ use std::fmt::Display;
 pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
 /// Room in a reply for the other fields of a piece.
 const PIECE_FRAME_BYTES: usize = 256;
-/// Bytes for OCR are sent for this path.
+/// Bytes for OCR, and mails, are sent for this path.
 pub(super) const SCRATCH: &str = "/.althing/scratch";
 
 /// An operation that takes bytes inside its input, or as an upload.
@@ -43,6 +43,16 @@ impl TakesBytes for ops::WriteSidecar {
 }
 
 impl TakesBytes for ops::Ocr {
+    fn fields(&mut self) -> (&mut Option<String>, &mut Option<ops::Upload>) {
+        (&mut self.data_base64, &mut self.upload)
+    }
+
+    fn upload_path(&self, _: &Client) -> Result<String> {
+        Ok(SCRATCH.into())
+    }
+}
+
+impl TakesBytes for ops::ParseMail {
     fn fields(&mut self) -> (&mut Option<String>, &mut Option<ops::Upload>) {
         (&mut self.data_base64, &mut self.upload)
     }
@@ -158,7 +168,7 @@ impl Client {
 type Take<'a> = &'a mut dyn FnMut(&[u8]);
 
 /// The number of bytes whose base64 fits into the rest of `limit`.
-fn room(limit: u32, used: usize) -> usize {
+pub(super) fn room(limit: u32, used: usize) -> usize {
     (limit as usize).saturating_sub(used) / 4 * 3
 }
 
@@ -181,7 +191,7 @@ fn gathered(read: impl FnOnce(Take<'_>) -> Result<()>) -> Result<Vec<u8>> {
     Ok(all)
 }
 
-fn changed(subject: &str) -> Error {
+pub(super) fn changed(subject: &str) -> Error {
     Error::of(Kind::Conflict, format!("{subject}: changed during the read; read it again"))
 }
 

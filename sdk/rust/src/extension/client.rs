@@ -3,7 +3,7 @@
 use super::Config;
 use crate::{Error, Kind, Result};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use std::{rc::Rc, time::Duration};
+use std::{cell::RefCell, rc::Rc, time::Duration};
 
 /// The kinds of errors, by their names in JSON.
 pub(super) const KINDS: [(&str, Kind); 9] = [
@@ -17,6 +17,11 @@ pub(super) const KINDS: [(&str, Kind); 9] = [
     ("unavailable", Kind::Unavailable),
     ("internal", Kind::Internal),
 ];
+
+thread_local! {
+    /// The client of the running extension.
+    static CURRENT: RefCell<Option<Client>> = const { RefCell::new(None) };
+}
 
 /// The other side of a [`Client`]: a node, or a stand-in in a test.
 pub trait Host {
@@ -55,6 +60,18 @@ impl Client {
     /// A client of a host of your own. An extension gets its client as an argument.
     pub fn new(host: impl Host + 'static, config: Config) -> Self {
         Self { host: Rc::new(host), config }
+    }
+
+    /// Makes this the client of the functions that take none.
+    pub(super) fn into_current(self) -> Self {
+        CURRENT.set(Some(self.clone()));
+        self
+    }
+
+    pub(super) fn current() -> Result<Self> {
+        let missing =
+            "client: no extension runs on this thread; in a test, call MockHost::client first";
+        CURRENT.with_borrow(Clone::clone).ok_or_else(|| Error::new(missing))
     }
 
     /// Name, settings and limits of this instance.

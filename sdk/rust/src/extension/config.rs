@@ -10,6 +10,9 @@ pub struct Config {
     pub name: String,
     /// The id of the realm.
     pub realm: String,
+    /// The id of the member on which this instance runs.
+    #[serde(default)]
+    pub member: u64,
     /// The manifest's `settings`, with the owner's changes.
     pub settings: BTreeMap<String, String>,
     /// The manifest's `limits`.

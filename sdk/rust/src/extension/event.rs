@@ -1,5 +1,6 @@
 //! The argument and the result of `on-event`.
 
+use super::ops::Published;
 use crate::Result;
 use serde::Deserialize;
 use uuid::Uuid;
@@ -9,6 +10,8 @@ use uuid::Uuid;
 pub enum Event {
     /// Another writer has changed an entry.
     Entry(Change),
+    /// Another caller has published an event on one of the manifest's `topics`.
+    Published(Published),
     /// The extension may have missed changes, and should list its entries.
     Resync {
         /// `start` after an install, a reload or an enable. `gap` if the log no longer has some events.
@@ -41,6 +44,9 @@ pub struct Change {
     /// The name of the sidecar that changed.
     pub sidecar: Option<String>,
 }
+
+// JSON has no number that differs from itself.
+impl Eq for Published {}
 
 /// The kind of a change. A move is `Deleted` and then `Written`, with one UUID.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -80,6 +86,7 @@ impl Event {
         }
         Ok(match topic {
             "entry" => Self::Entry(serde_json::from_str(payload)?),
+            "published" => Self::Published(serde_json::from_str(payload)?),
             "resync" => Self::Resync { reason: serde_json::from_str::<Resync>(payload)?.reason },
             _ => Self::Other { topic: topic.into(), payload: payload.into() },
         })

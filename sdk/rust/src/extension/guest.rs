@@ -25,7 +25,7 @@ impl<E: Extension + 'static> start::Guest for Exports<E> {
     fn init(config: String) -> Result<(), String> {
         crate::host::enter_extension();
         let config = serde_json::from_str(&config).map_err(|error| format!("config: {error}"))?;
-        let client = Client::new(Node, config);
+        let client = Client::new(Node, config).into_current();
         let extension = E::init(&client).map_err(Error::into_text)?;
         RUNNING.set(Box::new((extension, client)));
         Ok(())

@@ -13,7 +13,7 @@ use uuid::Uuid;
 
 /// A value of the field `on_conflict`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "kebab-case")]
 pub enum OnConflict {
     /// The answer is a `conflict`.
     Fail,
@@ -489,7 +489,7 @@ pub struct OcrLine {
 
 /// A value of the field `source`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "kebab-case")]
 pub enum OcrSource {
     /// The text layer of a PDF.
     Text,
@@ -778,7 +778,7 @@ impl Operation for DispatchJob {
 
 /// A value of the field `state`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "kebab-case")]
 pub enum JobState {
     /// A worker may claim the job.
     Queued,
@@ -970,4 +970,722 @@ pub struct Job {
     pub written: Vec<String>,
     /// The number of all keys that the result put.
     pub written_count: u32,
+}
+
+/// Sends GET or HEAD to a web server.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct HttpQuery {
+    /// The body, as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body: Option<String>,
+    /// The body, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body_base64: Option<String>,
+    /// Only for the action: if the status is 2xx, the body becomes the capsule at this path.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub capsule: Option<String>,
+    /// The name of a credential. The node adds its header, and the caller never sees the secret.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub credential: Option<String>,
+    /// With `false`, a redirect is the answer. Default: `true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub follow_redirects: Option<bool>,
+    /// Names and values of headers.
+    #[serde(default)]
+    pub headers: BTreeMap<String, String>,
+    /// Default: `GET`. The query takes only `GET` and `HEAD`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub method: Option<String>,
+    /// The time for all hops and the whole body. Default: 30,000. At most 300,000.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout_ms: Option<u64>,
+    /// The address, like `https://api.example.com/v1/rates?of=EUR`.
+    pub url: String,
+}
+
+impl Operation for HttpQuery {
+    const NAME: &'static str = "query:http.request.v1";
+    type Output = HttpAnswer;
+}
+
+/// The answer of a web server, whatever its status.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct HttpAnswer {
+    /// The body, if it is UTF-8.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body: Option<String>,
+    /// Any other body, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body_base64: Option<String>,
+    /// The path of the capsule, if the body is there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub capsule: Option<String>,
+    /// The headers, with names in small letters. The values of one name have `, ` between them; those of
+    /// `set-cookie` have a line end.
+    pub headers: BTreeMap<String, String>,
+    /// The status, like 200.
+    pub status: u16,
+    /// The address that answered, after all redirects.
+    pub url: String,
+}
+
+/// Sends a request with any method to a web server. The answer can become a capsule.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct HttpAction {
+    /// The body, as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body: Option<String>,
+    /// The body, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub body_base64: Option<String>,
+    /// Only for the action: if the status is 2xx, the body becomes the capsule at this path.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub capsule: Option<String>,
+    /// The name of a credential. The node adds its header, and the caller never sees the secret.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub credential: Option<String>,
+    /// With `false`, a redirect is the answer. Default: `true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub follow_redirects: Option<bool>,
+    /// Names and values of headers.
+    #[serde(default)]
+    pub headers: BTreeMap<String, String>,
+    /// Default: `GET`. The query takes only `GET` and `HEAD`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub method: Option<String>,
+    /// The time for all hops and the whole body. Default: 30,000. At most 300,000.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout_ms: Option<u64>,
+    /// The address, like `https://api.example.com/v1/rates?of=EUR`.
+    pub url: String,
+}
+
+impl Operation for HttpAction {
+    const NAME: &'static str = "action:http.request.v1";
+    type Output = HttpAnswer;
+}
+
+/// Keeps the address of a webhook, a password or an API key, encrypted with the realm keys.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct StoreCredential {
+    /// The secret is an API key, which a request carries as `Authorization: Bearer KEY`.
+    #[serde(default)]
+    pub api_key: bool,
+    /// The secret is an API key, which a request carries bare in this header.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub header: Option<String>,
+    /// 1 to 64 of `a-z 0-9 - _`. An extension puts its own name and `/` in front. A credential of this name is replaced.
+    pub name: String,
+    /// One more of the `receivers`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub receiver: Option<String>,
+    /// The only addresses that may receive the secret, such as `https://api.example.com` or `imaps://nas:993`.
+    #[serde(default)]
+    pub receivers: Vec<String>,
+    /// With receivers, a password or an API key. Without receivers, the address of a webhook.
+    pub secret: String,
+    /// The user that goes with the password.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+}
+
+impl Operation for StoreCredential {
+    const NAME: &'static str = "action:credentials.store.v1";
+    type Output = Concluded;
+}
+
+/// Deletes a credential.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct DeleteCredential {
+    /// Its name.
+    pub name: String,
+}
+
+impl Operation for DeleteCredential {
+    const NAME: &'static str = "action:credentials.delete.v1";
+    type Output = Concluded;
+}
+
+/// Lists the names, kinds and states of the credentials, without their secrets.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ListCredentials {
+    /// List only the credentials that this extension has stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub extension: Option<String>,
+}
+
+impl Operation for ListCredentials {
+    const NAME: &'static str = "query:credentials.list.v1";
+    type Output = Credentials;
+}
+
+/// A value of the field `client`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OauthClient {
+    /// The provider's authorization endpoint, which the browser opens.
+    pub auth_url: String,
+    /// The id that the provider gave.
+    pub client_id: String,
+    /// The port on loopback, if the provider takes the browser back only to a registered port.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub port: Option<u16>,
+    /// The permissions to ask for.
+    #[serde(default)]
+    pub scopes: Vec<String>,
+    /// The provider's token endpoint, which the nodes ask.
+    pub token_url: String,
+}
+
+/// A value of the field `kind`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CredentialKind {
+    /// The value.
+    Webhook,
+    /// The value.
+    Password,
+    /// The value.
+    ApiKey,
+    /// The value.
+    Oauth,
+    /// The value.
+    Unreadable,
+    /// A value that this version of the SDK does not know.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+/// A value of the field `state`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CredentialState {
+    /// The value.
+    Connected,
+    /// The value.
+    Failing,
+    /// The value.
+    Reconnect,
+    /// A value that this version of the SDK does not know.
+    #[default]
+    #[serde(other)]
+    Unknown,
+}
+
+/// A value of the field `credentials`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Credential {
+    /// For `oauth`: the settings with which the account was connected.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client: Option<OauthClient>,
+    /// In the state `reconnect`: the command that connects the account again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
+    /// The end of the access token, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires_us: Option<u64>,
+    /// `webhook`, `password`, `api-key`, `oauth`, or `unreadable` if the seal is not valid.
+    pub kind: CredentialKind,
+    /// Its name, which is its handle too. An extension has stored a credential named `EXTENSION/NAME`.
+    pub name: String,
+    /// Why the last refresh failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reason: Option<String>,
+    /// The first of the `receivers`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub receiver: Option<String>,
+    /// The only addresses that may receive the secret.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub receivers: Option<Vec<String>>,
+    /// The last refresh if `connected`, else the beginning of the state. In microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since_us: Option<u64>,
+    /// For `oauth`: `connected`, `failing` while the nodes try again, or `reconnect` if a person must log in again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub state: Option<CredentialState>,
+    /// The user that goes with the password or the token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+}
+
+/// The credentials of the realm.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Credentials {
+    /// In the order of their names.
+    pub credentials: Vec<Credential>,
+}
+
+/// Gives the secret of a credential. An access token near its end is refreshed first.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct GetCredential {
+    /// The name of the credential.
+    pub name: String,
+}
+
+impl Operation for GetCredential {
+    const NAME: &'static str = "query:credentials.get.v1";
+    type Output = CredentialSecret;
+}
+
+/// The secret of a credential. It has no `Debug`, so no log can show it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct CredentialSecret {
+    /// The end of the access token, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expires_us: Option<u64>,
+    /// The header that takes the API key, unless the key is a bearer token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub header: Option<String>,
+    /// `password`, `api-key` or `oauth`.
+    pub kind: CredentialKind,
+    /// The name of the credential.
+    pub name: String,
+    /// The password, the key or the access token. No operation gives a refresh token.
+    pub secret: String,
+    /// The user that goes with the password or the token.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub user: Option<String>,
+}
+
+/// A value of the field `source`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MailServer {
+    /// `imaps://HOST[:PORT]` for TLS, or `imap://HOST[:PORT]` for STARTTLS.
+    pub address: String,
+    /// The certificates of the issuers to trust, in PEM. Default: those of each machine.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ca: Option<String>,
+    /// The credential with the password, or with the OAuth grant. It must be stored for `address`.
+    pub credential: String,
+    /// The folders on the server. The server announces new mail of the first one only.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub folders: Option<Vec<String>>,
+    /// Mark the fetched messages as read. Otherwise, nothing changes in the mailbox.
+    #[serde(default)]
+    pub mark_read: bool,
+    /// The folder of the capsules. Default: `/receipts/mail/ACCOUNT`.
+    #[serde(default)]
+    pub path: String,
+    /// Pass over messages that arrived before this day: `YYYY-MM-DD`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<String>,
+    /// If the server owes an answer and is silent for this many seconds, the connection is dead: 1 to 300.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout_s: Option<u32>,
+}
+
+/// Stores the new messages of an IMAP mailbox as capsules, each once.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct FetchMail {
+    /// A name for the mailbox, 1 to 64 of `a-z 0-9 - _`. A fetch goes on where the last one of this name ended.
+    pub account: String,
+    /// Look at this many new messages at most: 1 to 1000. Default: 1000.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u32>,
+    /// The mailbox, and the folder of the capsules.
+    pub source: MailServer,
+    /// If no message is new, wait this many seconds for one: 0 to 300.
+    #[serde(default)]
+    pub wait_s: u32,
+}
+
+impl Operation for FetchMail {
+    const NAME: &'static str = "action:mail.fetch.v1";
+    type Output = FetchedMail;
+}
+
+/// The result of a fetch.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct FetchedMail {
+    /// Messages with a new UID that the folder of the capsules has had before.
+    pub known: u64,
+    /// Whether the fetch has stopped at its limit. The next fetch goes on.
+    pub more: bool,
+    /// The paths of the new capsules.
+    pub stored: Vec<String>,
+    /// Messages that were passed over for their size.
+    pub too_large: u64,
+}
+
+/// A value of the field `piece`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct MailPiece {
+    /// Most bytes to return, up to 8 MiB, which is the default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub length: Option<u64>,
+    /// The number of the attachment.
+    pub number: u32,
+    /// The first byte. Default: 0.
+    #[serde(default)]
+    pub offset: u64,
+}
+
+/// Gives the headers, the text and the attachments of a mail.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ParseMail {
+    /// The folder in which the attachments become capsules. The caller needs `sys/get` and `sys/put` there.
+    /// The call replaces no capsule, so a repeated call changes nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub attachments_to: Option<String>,
+    /// The bytes, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_base64: Option<String>,
+    /// Only the attachments with these numbers become capsules. Default: all.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub only: Option<Vec<u32>>,
+    /// The path of a capsule. The caller needs `sys/get` there. The policy's transforms run first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+    /// Asks for bytes of one attachment. The answer then has only that attachment, and no text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub piece: Option<MailPiece>,
+    /// Bytes that the caller has sent for the path `/.althing/scratch`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub upload: Option<Upload>,
+}
+
+impl Operation for ParseMail {
+    const NAME: &'static str = "query:mail.parse.v1";
+    type Output = ParsedMail;
+}
+
+/// A value of the field `attachments`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct MailAttachment {
+    /// The name by which HTML refers to the file, after `cid:`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub content_id: Option<String>,
+    /// The media type. For PDF, JPEG, PNG and WebP, the bytes decide.
+    pub content_type: String,
+    /// With `piece`: the bytes, in base64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_base64: Option<String>,
+    /// Whether the mail shows the file inside its text.
+    pub inline: bool,
+    /// The file name, without folders.
+    pub name: String,
+    /// The place among the attachments, from 1.
+    pub number: u32,
+    /// With `attachments_to`: the path of the capsule.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub path: Option<String>,
+    /// The number of bytes.
+    pub size: u64,
+}
+
+/// A value of the field `cc`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Mailbox {
+    /// The address.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
+    /// The name for people.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+}
+
+/// A value of the field `headers`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct MailHeader {
+    /// The name.
+    pub name: String,
+    /// The value.
+    pub value: String,
+}
+
+/// A mail, taken apart.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ParsedMail {
+    /// The files, also inline ones, and those inside attached mails and `winmail.dat`.
+    pub attachments: Vec<MailAttachment>,
+    /// The receivers of copies.
+    pub cc: Vec<Mailbox>,
+    /// The sender's time and zone, as in RFC 3339. None if the mail has no valid date.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub date: Option<String>,
+    /// Damage, and limits that the mail has reached. All else was read.
+    pub faults: Vec<String>,
+    /// The senders. Nobody has checked them.
+    pub from: Vec<Mailbox>,
+    /// All headers in their order, unfolded and decoded.
+    pub headers: Vec<MailHeader>,
+    /// The Message-ID, without its angle brackets.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub message_id: Option<String>,
+    /// The subject.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subject: Option<String>,
+    /// The text, with the text of attached mails. HTML comes in rows, with two blanks between the cells of a table.
+    pub text: String,
+    /// The receivers.
+    pub to: Vec<Mailbox>,
+}
+
+/// Chooses a label for a text, or has a language model answer a prompt about it in JSON.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ClassifyText {
+    /// 2 to 64 words or phrases. The text stays on the realm's nodes. Needs `node/ai_labels`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub labels: Option<Vec<String>>,
+    /// If false, the call fails rather than send the text to an endpoint on another machine. Default: true.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub may_leave: Option<bool>,
+    /// The task for the language model. The text goes to the endpoint. Needs `node/ai_prompt`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub prompt: Option<String>,
+    /// With a prompt: the JSON schema that the answer must match.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub schema: Option<Value>,
+    /// The text, up to 256 KiB.
+    pub text: String,
+}
+
+impl Operation for ClassifyText {
+    const NAME: &'static str = "query:ai.classify_text.v1";
+    type Output = Classified;
+}
+
+/// The answer about a text.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Classified {
+    /// The member that ran the model, or that asked the endpoint.
+    pub member: u64,
+    /// The name of the model.
+    pub model: String,
+    /// `local`, or scheme, host and port of the endpoint.
+    pub provider: String,
+    /// With labels: `{label, scores: [{label, score}], truncated}`. With a prompt: the JSON of the model.
+    pub result: Value,
+}
+
+/// Turns a text into numbers. Texts of similar meaning get similar numbers.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct GenerateEmbedding {
+    /// The text, up to 256 KiB. The model reads the first 256 tokens, which are about 190 English words.
+    pub text: String,
+}
+
+impl Operation for GenerateEmbedding {
+    const NAME: &'static str = "query:ai.generate_embedding.v1";
+    type Output = Embedding;
+}
+
+/// The embedding of a text.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Embedding {
+    /// 384 numbers. Their squares add up to 1, so the dot product of two embeddings is their cosine similarity.
+    pub embedding: Vec<f64>,
+    /// The member that ran the model.
+    pub member: u64,
+    /// The name of the model.
+    pub model: String,
+    /// `local`.
+    pub provider: String,
+    /// Whether the model has read only the beginning of the text.
+    pub truncated: bool,
+}
+
+/// Finds the indexed entries below a folder that are nearest in meaning to a text.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SearchSimilar {
+    /// The numbers that `query:ai.generate_embedding.v1` gave.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub embedding: Option<Vec<f64>>,
+    /// The UUID or the path of an indexed entry. That entry is not among the results.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub like: Option<String>,
+    /// Most entries to return, up to 100. Default: 10.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u64>,
+    /// The folder, with all folders in it. Default: `/`.
+    #[serde(default)]
+    pub path: String,
+    /// Words that describe the wanted entries.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub text: Option<String>,
+}
+
+impl Operation for SearchSimilar {
+    const NAME: &'static str = "query:vdfs.search_similar.v1";
+    type Output = Similar;
+}
+
+/// A value of the field `results`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct SimilarEntry {
+    /// The entry.
+    pub entry: Entry,
+    /// The cosine similarity, from -1 to 1. Unrelated texts are near 0.
+    pub score: f64,
+}
+
+/// The entries that are nearest in meaning.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Similar {
+    /// Entries that would be among the results, but whose content changed after they got their embeddings.
+    pub outdated: u64,
+    /// The entries that the caller may read, the nearest first.
+    pub results: Vec<SimilarEntry>,
+}
+
+/// Gives new and changed files below a folder their embeddings, a page at a time.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct IndexEntries {
+    /// The `next` of the page before.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after: Option<String>,
+    /// The folder, with all folders in it. Default: `/`.
+    #[serde(default)]
+    pub path: String,
+    /// Index plain values too, and not only files.
+    #[serde(default)]
+    pub values: bool,
+}
+
+impl Operation for IndexEntries {
+    const NAME: &'static str = "action:vdfs.index_entries.v1";
+    type Output = Indexed;
+}
+
+/// A value of the field `unread`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct UnreadEntry {
+    /// The path.
+    pub path: String,
+    /// The reason, with the remedy.
+    pub reason: String,
+}
+
+/// One page of indexing.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Indexed {
+    /// Entries that got a new embedding.
+    pub indexed: u64,
+    /// If there is another page, its `after`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+    /// Entries whose embedding was up to date.
+    pub unchanged: u64,
+    /// Entries whose content was not read.
+    pub unread: Vec<UnreadEntry>,
+}
+
+/// A value of the field `entries`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct EntryEmbedding {
+    /// The numbers that `query:ai.generate_embedding.v1` gave.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub embedding: Option<Vec<f64>>,
+    /// The UUID or the path of the entry.
+    pub entry: String,
+    /// The words by which a search finds the entry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub text: Option<String>,
+}
+
+/// Gives entries the embeddings of texts that the caller chooses.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SetEmbeddings {
+    /// 1 to 64 entries.
+    pub entries: Vec<EntryEmbedding>,
+}
+
+impl Operation for SetEmbeddings {
+    const NAME: &'static str = "action:vdfs.set_embeddings.v1";
+    type Output = Embedded;
+}
+
+/// The effect of new embeddings.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Embedded {
+    /// Entries that had no embedding or another one.
+    pub changed: u64,
+}
+
+/// Writes an event into the log, for the subscribers of its topic.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Publish {
+    /// Any JSON of at most 64 KiB.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub payload: Option<Value>,
+    /// The topic: words of `a-z 0-9 - _ .` with `/` between them.
+    pub topic: String,
+}
+
+impl Operation for Publish {
+    const NAME: &'static str = "action:events.publish.v1";
+    type Output = EventLogged;
+}
+
+/// The place of an event in the log.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct EventLogged {
+    /// Index of the entry.
+    pub index: u64,
+}
+
+/// Gives the next events of a topic and of the topics below it. It can wait for them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Subscribe {
+    /// Only events after this entry of the log: the `next` of the last answer. Default: events from now on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub after: Option<u64>,
+    /// The answer ends with the entry that holds this many events: 1 to 1,000. Default: 1,000.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u64>,
+    /// The topic. Default: all topics.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub topic: Option<String>,
+    /// If there is no event, the call waits this long for one: 0 to 30,000. Default: 0.
+    #[serde(default)]
+    pub wait_ms: u64,
+}
+
+impl Operation for Subscribe {
+    const NAME: &'static str = "query:events.subscribe.v1";
+    type Output = EventPage;
+}
+
+/// A value of the field `events`.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Published {
+    /// Index of the entry of the log. Several events may share an entry.
+    pub index: u64,
+    /// The publisher's JSON.
+    pub payload: Value,
+    /// `node`, `extension:NAME` or `key:HEX`.
+    pub publisher: String,
+    /// The time of that entry, in microseconds since the Unix epoch.
+    pub time_us: u64,
+    /// The topic, like `orders/new`.
+    pub topic: String,
+}
+
+/// The next events of a subscriber.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct EventPage {
+    /// The events, in the order of the log.
+    pub events: Vec<Published>,
+    /// Whether the log has lost entries between `after` and `next`. They may have held events.
+    pub gap: bool,
+    /// The `after` of the next call, at any member.
+    pub next: u64,
 }

@@ -3,7 +3,7 @@
 use super::{Client, Entry, EntryPage, OcrOutput, ops};
 use crate::Result;
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::fmt::Display;
 use uuid::Uuid;
 
@@ -92,10 +92,36 @@ impl Client {
         self.send(&ops::Ocr { path: Some(path.into()), pages: options.pages, ..Default::default() })
     }
 
-    /// Calls `query:ai.classify_text.v1` with `{text, prompt}`.
+    /// A model's answer to `prompt` about `text`, as JSON. The text may leave the machine.
     ///
-    /// **No node has this operation yet**, so a node answers `not-found`.
+    /// Nobody has checked the answer. [`ops::ClassifyText`] takes a schema, and its output names the model.
     pub fn classify_text(&self, text: &str, prompt: &str) -> Result<Value> {
-        self.call("query:ai.classify_text.v1", &json!({"text": text, "prompt": prompt}))
+        let (text, prompt) = (text.to_owned(), Some(prompt.to_owned()));
+        Ok(self.send(&ops::ClassifyText { text, prompt, ..Default::default() })?.result)
+    }
+
+    /// The one of `labels` that fits `text` best. The realm's own model decides, so the text stays at home.
+    pub fn label_text(&self, text: &str, labels: &[&str]) -> Result<String> {
+        let labels = Some(labels.iter().map(|label| (*label).to_owned()).collect());
+        let answer =
+            self.send(&ops::ClassifyText { text: text.into(), labels, ..Default::default() })?;
+        Ok(serde_json::from_value(answer.result["label"].clone())?)
+    }
+
+    /// The embedding of `text`. [`ops::SearchSimilar`] takes one.
+    pub fn embed(&self, text: &str) -> Result<Vec<f64>> {
+        Ok(self.send(&ops::GenerateEmbedding { text: text.into() })?.embedding)
+    }
+
+    /// Sends GET. The node adds the secret of the `credential`. A status like 404 is no error.
+    pub fn http_get(&self, url: &str, credential: Option<&str>) -> Result<ops::HttpAnswer> {
+        let credential = credential.map(str::to_owned);
+        self.send(&ops::HttpQuery { url: url.into(), credential, ..Default::default() })
+    }
+
+    /// Publishes an event, and gives the index of its log entry.
+    pub fn publish(&self, topic: &str, payload: &impl Serialize) -> Result<u64> {
+        let payload = Some(serde_json::to_value(payload)?);
+        Ok(self.send(&ops::Publish { topic: topic.into(), payload })?.index)
     }
 }

@@ -1,6 +1,7 @@
 //! A host for `cargo test`: a tree in memory, denials, and answers that the test gives.
 //!
-//! The mock runs all of [`ops`](super::ops) but OCR and compare-and-swap. It enforces
+//! The mock runs the operations on entries, capsules and keys but compare-and-swap, and it notes published events. All other
+//! operations need an [`answer`](MockHost::answer). The mock enforces
 //! `payload_bytes_max` and `reply_bytes_max`, and no other limit. It does not read the manifest, so
 //! it allows each call until the test denies it.
 
@@ -86,11 +87,13 @@ impl MockHost {
         self
     }
 
-    /// The extension's client. From now on, this host gets the log lines of this thread.
+    /// The extension's client. From now on, this host gets the log lines of this thread, and its calls of
+    /// [`extract_pdf`](super::extract_pdf).
     pub fn client(&self) -> Client {
         CURRENT.set(Rc::downgrade(&self.state));
         let extension = Some(self.config.clone());
-        Client::new(Caller { state: Rc::clone(&self.state), extension }, self.config.clone())
+        let caller = Caller { state: Rc::clone(&self.state), extension };
+        Client::new(caller, self.config.clone()).into_current()
     }
 
     /// A person's client. No denial holds for it, and its changes become events.
@@ -137,8 +140,8 @@ impl MockHost {
         self.state.borrow_mut().denied.remove(pattern);
     }
 
-    /// Lets `answer` serve the extension's calls of `operation`. It gets the input. For OCR, an upload
-    /// arrives as `data_base64`.
+    /// Lets `answer` serve the extension's calls of `operation`. It gets the input. For OCR and mails, an
+    /// upload arrives as `data_base64`.
     pub fn answer(&self, operation: &str, answer: impl Fn(&Value) -> Result<Value> + 'static) {
         self.state.borrow_mut().answers.insert(operation.into(), Rc::new(answer));
     }
@@ -146,6 +149,11 @@ impl MockHost {
     /// The extension's calls so far, each with its input.
     pub fn calls(&self) -> Vec<(String, Value)> {
         self.state.borrow().calls.clone()
+    }
+
+    /// The events that were published so far, as topics and payloads. Only [`emit`](Self::emit) delivers one.
+    pub fn published(&self) -> Vec<(String, Value)> {
+        self.state.borrow().tree.published.clone()
     }
 
     /// The extension's log so far.
@@ -196,7 +204,7 @@ impl Caller {
         }
         let output = match state.answers.get(method).cloned() {
             Some(answer) => {
-                state.tree.inline_ocr_upload(method, &mut input)?;
+                state.tree.inline_scratch_upload(method, &mut input)?;
                 // The answer may use a client, too.
                 drop(state);
                 answer(&input)?

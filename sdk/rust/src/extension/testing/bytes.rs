@@ -78,8 +78,8 @@ impl Tree {
     }
 
     /// A test's answer should see the same input, whatever the size of the file.
-    pub(super) fn inline_ocr_upload(&mut self, method: &str, input: &mut Value) -> Result<()> {
-        if method == ops::Ocr::NAME
+    pub(super) fn inline_scratch_upload(&mut self, method: &str, input: &mut Value) -> Result<()> {
+        if [ops::Ocr::NAME, ops::ParseMail::NAME].contains(&method)
             && let Some(upload) = input.as_object_mut().and_then(|input| input.remove("upload"))
         {
             let bytes = self.take(SCRATCH, &serde_json::from_value(upload)?)?;

@@ -18,6 +18,8 @@ pub(super) struct Tree {
     pub(super) files: BTreeMap<String, File>,
     /// By path and name.
     pub(super) uploads: BTreeMap<(String, String), Vec<u8>>,
+    /// Topics and payloads.
+    pub(super) published: Vec<(String, Value)>,
     /// The number of actions so far.
     pub(super) index: u64,
     /// The caller of the running operation.
@@ -63,6 +65,7 @@ impl Tree {
             ops::KvList::NAME => self.typed(input, Self::kv_list),
             ops::KvPut::NAME => self.typed(input, Self::kv_put),
             ops::KvDelete::NAME => self.typed(input, Self::kv_delete),
+            ops::Publish::NAME => self.typed(input, Self::publish),
             // An extension would take `not-found` for an entry that is gone, and the test would pass.
             _ => Err(error(
                 Kind::Internal,
@@ -70,6 +73,11 @@ impl Tree {
             )),
         };
         Ok((output?, std::mem::take(&mut self.changes)))
+    }
+
+    fn publish(&mut self, input: ops::Publish) -> Result<ops::EventLogged> {
+        self.published.push((input.topic, input.payload.unwrap_or_default()));
+        Ok(ops::EventLogged { index: self.index })
     }
 
     fn typed<O>(

@@ -1,0 +1,25 @@
+//! The names of tools. Clients refuse dots and colons.
+
+use althing_operations::{Descriptor, OperationKind};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The operations by the names of their tools.
+pub(crate) type Catalog<'a> = BTreeMap<String, &'a Descriptor>;
+
+/// If a query and an action have one name, the query's tool ends with `_read`.
+pub(crate) fn catalog(operations: &[Descriptor]) -> Catalog<'_> {
+    let is_action = |operation: &&Descriptor| operation.kind == OperationKind::Action;
+    let actions: BTreeSet<_> = operations.iter().filter(is_action).map(short).collect();
+    let named = operations.iter().map(|operation| match short(operation) {
+        name if !is_action(&operation) && actions.contains(&name) => (name + "_read", operation),
+        name => (name, operation),
+    });
+    // An assistant must not pick its own tools.
+    named.filter(|(name, _)| !name.starts_with("mcp_")).collect()
+}
+
+/// A later version keeps its number: `kv_get_v2`.
+fn short(operation: &Descriptor) -> String {
+    let name = operation.name.split_once(':').map_or(&*operation.name, |(_, name)| name);
+    name.strip_suffix(".v1").unwrap_or(name).replace('.', "_")
+}

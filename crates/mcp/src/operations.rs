@@ -1,0 +1,148 @@
+//! Lists the tools of a caller, and sets the owner's picks.
+
+use crate::{
+    Picks,
+    names::{self, Catalog},
+    picks::{self, KEY, SHOWN_CHARS_MAX},
+    reach::Reach,
+};
+use althing_capsules::{Capsules, Change, Concluded, write_need};
+use althing_operations::{
+    Context, Descriptor, Descriptors, GrantNeeded, Need, Operation, text::on_one_line, with,
+};
+use althing_protocol::{Error, Result, SYS};
+use althing_realm::View;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::{Arc, OnceLock};
+
+/// The operation that lists the caller's tools.
+pub const TOOLS: &str = "query:mcp.tools.v1";
+/// The operation that sets the picks.
+pub const PICK: &str = "action:mcp.pick.v1";
+
+struct Toolbox {
+    capsules: Arc<Capsules>,
+    listed: Arc<OnceLock<Descriptors>>,
+}
+
+/// All operations of this crate. The node fills in `listed` before it serves.
+pub fn operations(capsules: &Arc<Capsules>, listed: &Arc<OnceLock<Descriptors>>) -> Vec<Operation> {
+    let toolbox = Arc::new(Toolbox { capsules: Arc::clone(capsules), listed: Arc::clone(listed) });
+    vec![
+        Operation::query(
+            TOOLS,
+            "Lists the tools for assistants that the owner has picked and the caller's grants reach.",
+            GrantNeeded::none(),
+            |_: &ToolsInput| Ok(None::<Need>),
+            with(&toolbox, tools),
+        )
+        .example(json!({"name": "kv_get"})),
+        Operation::local_action(
+            PICK,
+            "Picks the tools that the realm offers to assistants. Replaces the earlier picks.",
+            GrantNeeded::new(SYS, format!("put at {KEY}")),
+            |input: &PickInput| Ok(write_need(KEY, input.sign)),
+            with(&toolbox, pick),
+        )
+        .example(json!({"tools": ["kv_get", "vdfs_*"], "read_only": true})),
+    ]
+}
+
+/// A choice among the tools.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ToolsInput {
+    /// Only this tool, whatever the caller's grants are. If the tool is not picked, the answer is `not-found`.
+    name: Option<String>,
+    /// Also list the tools that the owner has not picked.
+    #[serde(default)]
+    all: bool,
+}
+
+/// The tools of one caller.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "McpTools")]
+pub struct Tools {
+    /// The tools, by name.
+    pub tools: Vec<Tool>,
+    /// The picks in force.
+    pub picks: Picks,
+}
+
+/// An operation as a tool.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "McpTool")]
+pub struct Tool {
+    /// The name, like `kv_get`.
+    pub name: String,
+    /// Whether the realm offers the tool.
+    pub is_picked: bool,
+    /// Whether the tool changes nothing.
+    pub only_reads: bool,
+    /// The operation that the tool calls.
+    pub operation: Descriptor,
+}
+
+/// The owner's picks.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct PickInput {
+    /// Names of tools. `vdfs_*` stands for all names that begin so. Default: the tools of a new realm.
+    tools: Option<Vec<String>>,
+    /// Of these tools, offer only the reading ones.
+    #[serde(default)]
+    read_only: bool,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+impl Toolbox {
+    fn catalog(&self) -> Result<Catalog<'_>> {
+        let listed = self.listed.get().ok_or_else(|| Error::unavailable("node: starts; try again"));
+        Ok(names::catalog(&listed?.operations))
+    }
+
+    /// Blocks.
+    fn tools(&self, context: &Context, view: &View, input: &ToolsInput) -> Result<Tools> {
+        let (realm, mut catalog) = (self.capsules.realm(), self.catalog()?);
+        let picks = Picks::get(realm, view)?;
+        catalog.retain(|name, operation| input.all || picks.has(name, operation));
+        if let Some(name) = &input.name {
+            // The operation's own denial names the grant that is missing, so the grants do not count here.
+            catalog = [catalog.remove_entry(name).ok_or_else(|| not_offered(name))?].into();
+        } else {
+            let reach = Reach::of(context, realm, view)?;
+            catalog.retain(|_, operation| reach.has(&operation.grant));
+        }
+        let tools = catalog.into_iter().map(|(name, operation)| Tool {
+            is_picked: picks.has(&name, operation),
+            only_reads: picks::only_reads(operation),
+            name,
+            operation: operation.clone(),
+        });
+        Ok(Tools { tools: tools.collect(), picks })
+    }
+}
+
+fn not_offered(name: &str) -> Error {
+    Error::not_found(format!(
+        "tool {:?}: is not offered; `althing mcp tools --all` shows all tools, and an owner of the realm picks them with `althing mcp pick`",
+        on_one_line(name, SHOWN_CHARS_MAX)
+    ))
+}
+
+async fn tools(toolbox: Arc<Toolbox>, context: Context, input: ToolsInput) -> Result<Tools> {
+    let capsules = Arc::clone(&toolbox.capsules);
+    capsules.look(context.read, move |_, view| toolbox.tools(&context, view, &input)).await
+}
+
+async fn pick(toolbox: Arc<Toolbox>, context: Context, input: PickInput) -> Result<Concluded> {
+    let PickInput { tools, read_only, sign } = input;
+    picks::check(tools.as_deref().unwrap_or_default(), &toolbox.catalog()?)?;
+    let picks = Picks { tools: tools.unwrap_or_else(|| Picks::default().tools), read_only };
+    let change = Change::default().put(KEY, json!(picks).to_string().into_bytes());
+    toolbox.capsules.conclude(&context, change, sign).await
+}

@@ -1,0 +1,53 @@
+// The life of an instance, and the events that it gets.
+
+/** The base of an extension. Each of its three methods is optional. */
+export class Extension {
+  constructor(client) {
+    this.client = client;
+  }
+
+  init() {}
+
+  onEvent(_event) {}
+
+  cleanup() {}
+}
+
+/** Whether `kind` is the class of an extension. */
+export function isExtension(kind) {
+  return kind?.prototype instanceof Extension;
+}
+
+/** Reads an event as the host sends it. */
+export function eventOf(topic, payload) {
+  const fields = JSON.parse(payload);
+  if (topic === "entry") return { ...fields, type: "change", kind: fields.type };
+  if (topic === "resync") return { type: "resync", reason: fields.reason };
+  if (topic === "published") return { ...fields, type: "published" };
+  return { type: "other", topic, payload: fields };
+}
+
+/** Makes an instance, and runs its `init`. */
+export function begin(kind, client) {
+  const extension = new kind(client);
+  finished("init", extension.init());
+  return extension;
+}
+
+/** Runs `onEvent`, and gives `"done"` or `"more"`. */
+export function deliver(extension, event) {
+  const progress = finished("onEvent", extension.onEvent(event)) ?? "done";
+  if (progress === "done" || progress === "more") return progress;
+  throw new TypeError(`onEvent: returned ${String(progress)}; return "done", "more" or nothing`);
+}
+
+/** Runs `cleanup`. */
+export function end(extension) {
+  finished("cleanup", extension.cleanup());
+}
+
+/** The host would take the work of an `async` method for done, and would miss its errors. */
+function finished(method, result) {
+  if (!(result instanceof Promise)) return result;
+  throw new TypeError(`${method}: returned a promise; remove \`async\`, because each call blocks`);
+}

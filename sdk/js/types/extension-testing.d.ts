@@ -1,0 +1,46 @@
+import type { Client, Event, Extension, Input, Limits, Operation, Output } from "./extension.js";
+
+/** The writer of the changes that `MockHost.owner` makes. */
+export const OWNER: string;
+
+/** Stands in for the manifest, which the mock does not read. */
+export interface Manifest {
+  name?: string;
+  settings?: Record<string, string>;
+  limits?: Partial<Limits>;
+  /** By default, the extension hears the whole tree. */
+  events?: string[];
+}
+
+/**
+ * A realm with one extension and one owner. It runs the operations on entries, sidecars, bytes of
+ * capsules and keys. Of the limits, it enforces the sizes of payload and reply.
+ */
+export class MockHost {
+  constructor(manifest?: Manifest);
+  /** The extension's client. */
+  readonly client: Client;
+  /** A person's client. No denial holds for it, and its changes become events. */
+  readonly owner: Client;
+  /** The extension's calls so far. */
+  readonly calls: { operation: string; input: unknown }[];
+  /** The extension's log so far. */
+  readonly logs: { level: "debug" | "info" | "warn" | "error"; text: string }[];
+  /** Runs `init`, as an install does. One resync takes the place of all earlier events. */
+  start<E extends Extension>(kind: new (client: Client) => E): E;
+  /** Runs `cleanup`. */
+  stop(extension: Extension): void;
+  /** Adds an event behind the waiting ones. */
+  emit(event: Event): void;
+  /** Delivers all waiting events. After a throw, its event waits for the next call. */
+  settle(extension: Extension): void;
+  /** Denies an operation to the extension. A pattern that ends with `*` stands for all names that begin so. */
+  deny(pattern: string): void;
+  /** Takes back the `deny` of the same pattern. */
+  allow(pattern: string): void;
+  /** Lets `answer` serve `operation`. It may throw an `AlthingError`. A query's upload arrives as `data_base64`. */
+  answer<Name extends Operation>(
+    operation: Name,
+    answer: (input: Input<Name>) => Partial<Output<Name>>,
+  ): void;
+}

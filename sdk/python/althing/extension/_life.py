@@ -1,0 +1,110 @@
+"""The life of an instance, and the events that it gets."""
+
+import enum
+import json
+from dataclasses import dataclass
+from typing import Any
+
+from althing.extension._calls import known
+from althing.extension._client import Client
+
+
+@dataclass(frozen=True)
+class Change:
+    """Another writer has changed an entry. The entry may be gone by now."""
+
+    path: str
+    kind: str
+    """``written``, ``deleted``, ``metadata`` or ``sidecar``. A later node may have more kinds."""
+    writer: str
+    """``extension:NAME`` or ``key:HEX``."""
+    index: int
+    """Index of the log entry that made the change."""
+    id: str | None = None
+    """The UUID. An entry that is gone may have none."""
+    sidecar: str | None = None
+    """The name of the sidecar that changed."""
+
+
+@dataclass(frozen=True)
+class Resync:
+    """The extension may have missed changes, and should list its entries."""
+
+    reason: str
+    """``start``, ``gap`` or ``model``."""
+
+
+@dataclass(frozen=True)
+class Published:
+    """Another caller has published at one of the manifest's ``topics``."""
+
+    topic: str
+    payload: Any
+    publisher: str
+    """``extension:NAME`` or ``key:HEX``."""
+    index: int
+    """Index of the log entry."""
+    time_us: int
+
+
+@dataclass(frozen=True)
+class Other:
+    """An event that this version of the SDK does not know."""
+
+    topic: str
+    payload: Any
+
+
+Event = Change | Resync | Published | Other
+
+
+class Progress(enum.Enum):
+    """The state of the work on an event."""
+
+    DONE = "done"
+    """The next event may come."""
+    MORE = "more"
+    """The host brings the same event again, with fresh limits of time."""
+
+
+class Extension:
+    """The base of an extension. Each of its three methods is optional."""
+
+    def __init__(self, client: Client) -> None:
+        self.client = client
+
+    def init(self) -> None:
+        """Runs first, within 10 seconds. An exception fails the start, and an old version stays."""
+
+    def on_event(self, event: Event) -> Progress | None:
+        """Handles an event. Events come in order, at least once. ``None`` is ``Progress.DONE``.
+
+        After an ``Error``, the host brings the event again, and later events wait. Any other
+        exception ends the instance. After three such ends, the host skips the event.
+        """
+        return None
+
+    def cleanup(self) -> None:
+        """Runs last, if the instance ends in good order."""
+
+
+def event_of(topic: str, payload: str) -> Event:
+    """Reads an event as the host sends it."""
+    fields = json.loads(payload)
+    if topic == "entry":
+        return Change(**known(Change, {**fields, "kind": fields["type"]}))
+    if topic == "resync":
+        return Resync(fields["reason"])
+    if topic == "published":
+        return Published(**known(Published, fields))
+    return Other(topic, fields)
+
+
+def deliver(extension: Extension, event: Event) -> Progress:
+    """Runs ``on_event``. An ``async def`` would do nothing, and must not count as done."""
+    progress: object = extension.on_event(event)
+    if progress is None:
+        return Progress.DONE
+    if isinstance(progress, Progress):
+        return progress
+    raise TypeError(f"on_event: returned a {type(progress).__name__}; return a Progress or None")

@@ -1,0 +1,154 @@
+"""A host for unit tests in plain Python: a tree in memory, denials, and answers that the test gives.
+
+The mock runs the operations on entries, sidecars, bytes of capsules and keys. It enforces
+``payload_bytes_max`` and ``reply_bytes_max``, and no other limit. It does not read the manifest, so
+it allows each call until the test denies it.
+"""
+
+import json
+from collections import deque
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+from typing import Any, TypeVar
+
+from althing._errors import Error, Kind
+from althing._host import enter
+from althing.extension._calls import Config, Limits, Refusal, payload_of
+from althing.extension._client import Client
+from althing.extension._life import Event, Extension, Progress, Resync, deliver
+from althing.extension.testing._operations import Operations
+from althing.extension.testing._tree import folder
+
+__all__ = ["OWNER", "MockHost"]
+
+#: The writer of the changes that ``MockHost.owner`` makes.
+OWNER = "key:" + "0" * 64
+#: Steps of one ``settle``. An extension that always wants more must not hang a test.
+STEPS_MAX = 100_000
+
+_E = TypeVar("_E", bound=Extension)
+
+
+@dataclass(frozen=True)
+class _Caller:
+    run: Callable[[str, str], str]
+
+    def call(self, operation: str, payload: str) -> str:
+        try:
+            return self.run(operation, payload)
+        except Error as error:
+            said = {"kind": error.kind.value, "message": error.message}
+            raise Refusal(json.dumps({"error": said})) from None
+
+    def sleep(self, seconds: float) -> None:
+        """The mock has no rate, so no client waits."""
+
+
+class MockHost:
+    """A realm with one extension and one owner. The arguments stand in for the manifest."""
+
+    def __init__(
+        self,
+        *,
+        name: str = "mock",
+        settings: Mapping[str, str] | None = None,
+        limits: Limits | None = None,
+        events: Sequence[str] = ("/",),
+    ) -> None:
+        config = Config(name, settings=dict(settings or {}), limits=limits or Limits())
+        self.client = Client(_Caller(self._as_extension), config)
+        """The extension's client."""
+        self.owner = Client(_Caller(self._as_owner), Config("owner"))
+        """A person's client. No denial holds for it, and its changes become events."""
+        self.calls: list[tuple[str, Any]] = []
+        """The extension's calls so far, each with its input."""
+        self.logs: list[tuple[str, str]] = []
+        """The extension's log so far: level and text."""
+        self._tree = Operations()
+        self._heard = tuple(map(folder, events))
+        self._events: deque[Event] = deque()
+        self._denied: set[str] = set()
+        self._answers: dict[str, Callable[[Any], Any]] = {}
+
+    def start(self, kind: type[_E]) -> _E:
+        """Runs ``init``, as an install does. One resync takes the place of all earlier events."""
+        with self._logging():
+            extension = kind(self.client)
+            extension.init()
+        self._events = deque([Resync("start")])
+        return extension
+
+    def stop(self, extension: Extension) -> None:
+        """Runs ``cleanup``."""
+        with self._logging():
+            extension.cleanup()
+
+    def emit(self, event: Event) -> None:
+        """Adds an event behind the waiting ones."""
+        self._events.append(event)
+
+    def settle(self, extension: Extension) -> None:
+        """Delivers all waiting events. After an exception, its event waits for the next call."""
+        with self._logging():
+            for _ in range(STEPS_MAX):
+                if not self._events:
+                    return
+                if deliver(extension, self._events[0]) is Progress.DONE:
+                    self._events.popleft()
+        raise AssertionError(f"events: are not done after {STEPS_MAX} steps; return Progress.DONE")
+
+    def deny(self, pattern: str) -> None:
+        """Denies operations to the extension. ``*`` stands for any text."""
+        self._denied.add(pattern)
+
+    def allow(self, pattern: str) -> None:
+        """Takes back the ``deny`` of the same pattern."""
+        self._denied.discard(pattern)
+
+    def answer(self, operation: str, answer: Callable[[Any], Any]) -> None:
+        """Lets ``answer`` serve ``operation``. It gets the input, and may raise ``Error``.
+
+        The upload of a query arrives as ``data_base64``.
+        """
+        self._answers[operation] = answer
+
+    def log(self, level: str, text: str) -> None:
+        """Takes a line of :mod:`althing.log`."""
+        self.logs.append((level, text))
+
+    @contextmanager
+    def _logging(self) -> Iterator[None]:
+        before = enter(self)
+        try:
+            yield
+        finally:
+            enter(before)
+
+    def _as_owner(self, operation: str, payload: str) -> str:
+        output, changes = self._tree.run(OWNER, operation, json.loads(payload))
+        self._events.extend(each for each in changes if folder(each.path).startswith(self._heard))
+        return payload_of(output)
+
+    def _as_extension(self, operation: str, payload: str) -> str:
+        config = self.client.config
+        input = json.loads(_within("payload", payload, config.limits.payload_bytes_max))
+        self.calls.append((operation, input))
+        for pattern in self._denied:
+            if fnmatchcase(operation, pattern):
+                raise Error(f"{operation}: the test denies {pattern}", Kind.DENIED)
+        if operation in self._answers:
+            output = self._answers[operation](self._tree.inlined(operation, input))
+        else:
+            output, _ = self._tree.run(f"extension:{config.name}", operation, input)
+        return _within("reply", payload_of(output), config.limits.reply_bytes_max)
+
+
+def _within(name: str, text: str, most: int) -> str:
+    size = len(text.encode())
+    if size > most:
+        raise Error(
+            f"{name}: has {size} bytes, and limits.{name}_bytes_max is {most}", Kind.INVALID
+        )
+    return text

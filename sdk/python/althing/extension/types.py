@@ -1,0 +1,1 @@
+../../../../clients/python/althing_client/types.py

@@ -1,6 +1,10 @@
-//! (o) Extensions: a call, loads, reloads, memory, and OCR.
+//! (o) Extensions: a call, loads, reloads, memory, OCR, events, AI and mail.
 //!
 //! The guest is `extensions/probe`, in a real node. It has no clock, so the times of its log lines measure.
+
+mod ai;
+mod events;
+mod mail;
 
 use crate::{
     Bench,
@@ -43,7 +47,11 @@ pub(crate) fn run(bench: &mut Bench) -> Result<()> {
             rows.extend(calls(bench, &house, bytes).await?);
         }
         rows.extend([ocr(bench, &house).await?, idle(bench, &house).await?]);
-        house.node.process.stop().map(|()| rows)
+        house.node.process.stop()?;
+        rows.extend(events::rows(bench).await?);
+        rows.extend(ai::rows(bench).await?);
+        rows.extend(mail::rows(bench).await?);
+        anyhow::Ok(rows)
     })?;
     rows.into_iter().for_each(|row| bench.table.add(row));
     Ok(())

@@ -10,6 +10,7 @@ import { Warned } from "./components/warned.tsx";
 import { house, link } from "./live.ts";
 import { forgetLog } from "./log.ts";
 import { forgetNames } from "./names.ts";
+import { AccountsPage } from "./pages/accounts.tsx";
 import { ActorPage } from "./pages/actor.tsx";
 import { AlarmPage } from "./pages/alarm.tsx";
 import { AlarmsPage, NewAlarmPage } from "./pages/alarms.tsx";
@@ -143,6 +144,8 @@ function Page({ here }: { here: Route }) {
       return <ExtensionsPage />;
     case "extension":
       return <ExtensionPage name={here.name} />;
+    case "accounts":
+      return <AccountsPage />;
     case "jobs":
       return <JobsPage />;
     case "job":

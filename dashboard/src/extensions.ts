@@ -12,6 +12,7 @@ export interface Extension {
   state: "waiting" | "starting" | "running" | "failing" | "disabled";
   trouble: string | null;
   skipped: number;
+  instances: Instance[];
   needs_rekey: boolean;
   active: Version | null;
   staged: Version | null;
@@ -20,12 +21,20 @@ export interface Extension {
   grants: { grant: Permit; words: string }[];
 }
 
+export interface Instance {
+  member: number;
+  state: Extension["state"];
+  /** Null if the member does not answer. */
+  lag: { events: number; oldest_us: number | null } | null;
+}
+
 export interface Version {
   id: string;
   version: string;
   description: string;
   publisher: string | null;
   events: string[];
+  topics: string[];
   limits: Record<string, number>;
   requests: GrantRequest[];
 }

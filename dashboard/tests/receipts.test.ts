@@ -4,6 +4,7 @@ import type { Json } from "../src/json.ts";
 import { csvOf } from "../src/receipts/csv.ts";
 import { decimal, readAmount, thousandths } from "../src/receipts/money.ts";
 import { receiptOf } from "../src/receipts/receipt.ts";
+import { find } from "../src/receipts/search.ts";
 import { totalsOf } from "../src/receipts/totals.ts";
 
 test("typed amounts are read with either decimal mark", () => {
@@ -52,4 +53,11 @@ test("damaged metadata is marked, and reaches neither totals nor CSV", () => {
     assert.deepEqual(totalsOf([receipt]), []);
     assert.equal(csvOf([receipt]), csvOf([]));
   }
+});
+
+test("only a search finds a mail without a receipt", () => {
+  const metadata = { receipts: { status: "letter" } };
+  const letters = [receiptOf({ path: "/receipts/news.eml", revision: 1, hash: "", metadata })];
+  assert.deepEqual(find(letters, { text: "", period: "" }), []);
+  assert.deepEqual(find(letters, { text: "without a receipt", period: "" }), letters);
 });

@@ -28,7 +28,7 @@ pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
     guests::build(&release.join("althing"))?;
     // Most sections need no model, and must run without a network.
     if let Err(reason) = model::provide() {
-        eprintln!("no OCR model for the sections extensions and receipts: {reason}");
+        eprintln!("no models for the sections extensions and receipts: {reason}");
     }
     let mut bench = Command::new(release.join("althing-bench"));
     run(bench.arg("--guests").arg(guests::out()).args(args))

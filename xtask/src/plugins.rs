@@ -47,7 +47,7 @@ pub(crate) fn lint() -> Result<()> {
     run(Command::new(bin.join("mypy"))
         .arg("--cache-dir")
         .arg(cache.join("mypy-sdk"))
-        .args(["-p", "althing.plugin"])
+        .args(["-p", "althing.plugin", "-p", "althing.extension"])
         .current_dir(&sdk))?;
     let peer = root().join("bench/src/jobs/rq_peer.py");
     run(Command::new(bin.join("mypy"))
@@ -56,7 +56,7 @@ pub(crate) fn lint() -> Result<()> {
     run(Command::new(bin.join("ruff"))
         .args(["check", "--cache-dir"])
         .arg(cache.join("ruff"))
-        .args([plugins, sdk.join("althing/plugin"), peer]))?;
+        .args([plugins, sdk.join("althing/plugin"), sdk.join("althing/extension"), peer]))?;
     templates::lint(&bin, &cache)
 }
 

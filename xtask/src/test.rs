@@ -1,6 +1,8 @@
 //! `cargo xtask test`: everything that must hold before a change is merged.
 
 mod clients;
+pub(crate) mod mail;
+mod mcp;
 pub(crate) mod neighbours;
 mod s3;
 
@@ -37,6 +39,7 @@ const STEPS: &[(&str, Step)] = &[
     ("page", page),
     ("clients", clients::test),
     ("s3", s3::test),
+    ("mcp", mcp::test),
     ("lints", lints),
     ("licences and advisories", deny),
     ("patches of the engine", patches),
@@ -148,6 +151,7 @@ fn tests() -> Result<Tested> {
         debian::provide(&["prometheus"], "the tests need prometheus; install it")?;
     }
     neighbours::provide_broker()?;
+    mail::provide_server()?;
     model::provide()?;
     if has("nextest") {
         let mut nextest = cargo();

@@ -2,12 +2,12 @@
 
 use crate::{
     commands::{
-        actor, alarm, board, build, capsule, command, completions, credentials, deploy, describe,
-        entry, explain, extension, grant, ingest, init, inspect, invite, job, join, key, keys, kv,
-        leases, leave, lifecycle, lock, log, members, models, mqtt, new, observe, ocr, ops, outbox,
-        packages, page, placement, plugins, policy, program, programs, readings, receipts, repair,
-        role, semantics, sidecar, sign, snapshot, spokes, status, test, token, transform, trust,
-        up, worker, zfs,
+        actor, ai, alarm, board, build, capsule, command, completions, credentials, deploy,
+        describe, entry, events, explain, extension, grant, ingest, init, inspect, invite, job,
+        join, key, keys, kv, leases, leave, lifecycle, lock, log, mail, mcp, members, models, mqtt,
+        new, observe, ocr, ops, outbox, packages, page, placement, plugins, policy, program,
+        programs, readings, receipts, repair, role, search, semantics, sidecar, sign, snapshot,
+        spokes, status, test, token, transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
     exit::{self, Outcome, Stop},
@@ -69,6 +69,8 @@ enum Command {
     #[command(subcommand)]
     Extension(extension::Command),
     #[command(subcommand)]
+    Events(events::Command),
+    #[command(subcommand)]
     Receipts(receipts::Command),
     #[command(subcommand)]
     Job(job::Command),
@@ -76,6 +78,9 @@ enum Command {
     Lock(lock::Args),
     Leases(leases::Args),
     Ocr(ocr::Args),
+    #[command(subcommand)]
+    Ai(ai::Command),
+    Search(search::Args),
     #[command(subcommand)]
     Models(models::Command),
     #[command(subcommand)]
@@ -88,6 +93,8 @@ enum Command {
     Command(command::Args),
     Spokes(spokes::Args),
     Mqtt(mqtt::Args),
+    Mail(mail::Args),
+    Mcp(mcp::Args),
     #[command(subcommand)]
     Credentials(credentials::Command),
     #[command(subcommand)]
@@ -184,11 +191,14 @@ async fn run(cli: Cli) -> Outcome {
         Command::Entry(command) => entry::run(&context, command).await,
         Command::Sidecar(command) => sidecar::run(&context, command).await,
         Command::Extension(command) => extension::run(&context, command).await,
+        Command::Events(command) => events::run(&context, command).await,
         Command::Receipts(command) => receipts::run(&context, command).await,
         Command::Job(command) => job::run(&context, command).await,
         Command::Worker(args) => worker::run(&context, args).await,
         Command::Lock(args) => lock::run(&context, args).await,
         Command::Leases(args) => leases::run(&context, args).await,
+        Command::Ai(command) => ai::run(&context, command).await,
+        Command::Search(args) => search::run(&context, args).await,
         Command::Ocr(args) => ocr::run(&context, args).await,
         Command::Models(command) => models::run(&context, command).await,
         Command::Zfs(args) => zfs::run(&context, args).await,
@@ -198,7 +208,9 @@ async fn run(cli: Cli) -> Outcome {
         Command::Command(args) => command::run(&context, args).await,
         Command::Spokes(args) => spokes::run(&context, args).await,
         Command::Board(args) => board::run(&context, args).await,
+        Command::Mail(args) => mail::run(&context, args).await,
         Command::Mqtt(args) => mqtt::run(&context, args).await,
+        Command::Mcp(args) => mcp::run(&context, args).await,
         Command::Credentials(command) => credentials::run(&context, command).await,
         Command::New(command) => new::run(&context, command),
         Command::Build(args) => build::run(&context, args).await,
@@ -277,8 +289,8 @@ fn trace(cli: &Cli) {
     let filter = EnvFilter::try_from_env("ALTHING_LOG").unwrap_or_else(|_| {
         // The crates below follow -v late, and consensus warns of what is no news with one voter.
         let below = if cli.globals.verbose > 2 { "debug" } else { "warn,openraft=error" };
-        // s3s logs each refusal as an error, and signatures for debugging.
-        EnvFilter::new(format!("{below},s3s=off,althing={level}"))
+        // s3s and rmcp log each refusal as an error, and signatures and inputs for debugging.
+        EnvFilter::new(format!("{below},s3s=off,rmcp=off,althing={level}"))
     });
     let terminal = io::IsTerminal::is_terminal(&io::stderr());
     tracing_subscriber::fmt()

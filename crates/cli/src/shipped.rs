@@ -17,7 +17,7 @@ static EXTENSION_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../exte
 static TASK_SOURCES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../../tasks");
 
 /// The extensions for users. The other folders among their sources serve tests.
-pub(crate) const EXTENSIONS: [&str; 1] = ["receipts"];
+pub(crate) const EXTENSIONS: [&str; 3] = ["photos", "receipts", "vault"];
 
 /// The tasks for users.
 pub(crate) const TASKS: [&str; 1] = ["photo-thumbnails"];

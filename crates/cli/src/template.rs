@@ -247,6 +247,12 @@ mod tests {
                 &[Language::Rust],
                 ["src/lib.rs", "vendor/sdk/rust/wit/extension/world.wit"],
             ),
+            (
+                Kind::Extension,
+                &[Language::Python],
+                ["app.py", "vendor/sdk/python/althing/extension/types.py"],
+            ),
+            (Kind::Extension, &[Language::Js], ["app.js", "vendor/sdk/js/types/operations.d.ts"]),
             (Kind::Task, &[Language::Rust], ["src/lib.rs", "vendor/sdk/rust/wit/task/world.wit"]),
             (Kind::Driver, &Language::ALL[..], ["permission.toml", "vendor/wit/driver/world.wit"]),
             (Kind::Placement, &[Language::Rust], ["src/lib.rs", "vendor/wit/placement/world.wit"]),

@@ -35,6 +35,7 @@ pages! {
     readme: "README.md",
     access: "docs/access.md",
     actors: "docs/actors.md",
+    ai: "docs/ai.md",
     alarms: "docs/alarms.md",
     api: "docs/api.md",
     backup: "docs/backup.md",
@@ -45,7 +46,10 @@ pages! {
     contract_files: "docs/contract-files.md",
     credentials: "docs/credentials.md",
     entries: "docs/entries.md",
+    events: "docs/events.md",
+    extension_languages: "docs/extension-languages.md",
     extensions: "docs/extensions.md",
+    http: "docs/http.md",
     import: "docs/import.md",
     ingest: "docs/ingest.md",
     install: "docs/install.md",
@@ -53,11 +57,15 @@ pages! {
     keys_and_values: "docs/keys-and-values.md",
     leases: "docs/leases.md",
     log: "docs/log.md",
+    mail: "docs/mail.md",
+    mcp: "docs/mcp.md",
+    mail_parse: "docs/mail-parse.md",
     mqtt: "docs/mqtt.md",
     observer: "docs/observer.md",
     ocr: "docs/ocr.md",
     outbox: "docs/outbox.md",
     page: "docs/page.md",
+    photos_and_vault: "docs/photos-and-vault.md",
     placement: "docs/placement.md",
     policies: "docs/policies.md",
     programs: "docs/programs.md",
@@ -68,6 +76,7 @@ pages! {
     repair: "docs/repair.md",
     s3: "docs/s3.md",
     schedules: "docs/schedules.md",
+    search: "docs/search.md",
     spokes: "docs/spokes.md",
     storage: "docs/storage.md",
     tasks: "docs/tasks.md",
@@ -106,6 +115,7 @@ fn follow(page: &str) {
         symlink(root().join("target").join(built), user.path("target").join(built)).unwrap();
     }
     symlink(root().join("plugins"), user.path("target/plugin-sources")).unwrap();
+    symlink(root().join("docs"), user.path("docs")).unwrap();
     fs::copy(root().join("docs/house.png"), user.path("photo.jpg")).unwrap();
     let commands = commands(&read(page)).join("\n");
     let script = with_free_ports(&format!("{}\n{commands}\n", include_str!("manual.sh")));

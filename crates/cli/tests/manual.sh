@@ -13,9 +13,10 @@ althing() {
     *" packages build "*) copy_built "$@" ;;
     *" new placement "*) with_macros "$@" ;;
     *" models install "*) timeout 300 althing models install "$3" --from "$HOME/target/models/$3" ;;
-    *" extension install receipts "*)
+    *" extension install receipts "* | *" extension install photos "* | *" extension install vault "*)
+        package="$HOME/target/extensions/$3.wasm"
         shift 3
-        answered extension install "$HOME/target/extensions/receipts.wasm" "$@"
+        answered extension install "$package" "$@"
         ;;
     *" extension install "* | *" extension grant "*) answered "$@" ;;
     *" job install photo-thumbnails ") timeout 300 althing job install "$HOME/target/tasks/$3.wasm" ;;
@@ -103,6 +104,14 @@ has() {
     case "$1" in
     *"$2"*) ;;
     *) return 1 ;;
+    esac
+}
+
+# The mail server of a page runs in another terminal.
+sh() {
+    case "$1" in
+    docs/dovecot.sh) in_background sh "$@" ;;
+    *) command sh "$@" ;;
     esac
 }
 

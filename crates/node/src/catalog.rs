@@ -13,14 +13,15 @@ const METHOD: &str = "operation_list";
 #[serde(deny_unknown_fields)]
 struct Nothing {}
 
-/// The registry of `operations` and of the one that lists them.
+/// The registry of `operations` and of the one that lists them. Fills in `listed`, before anybody can ask.
 ///
 /// # Errors
 /// `internal` when a name is there twice.
-pub(crate) fn registry(mut operations: Vec<Operation>) -> Result<Registry> {
-    // Filled in below, before anybody can ask.
-    let listed: Arc<OnceLock<Descriptors>> = Arc::default();
-    operations.push(list(Arc::clone(&listed)));
+pub(crate) fn registry(
+    mut operations: Vec<Operation>,
+    listed: &Arc<OnceLock<Descriptors>>,
+) -> Result<Registry> {
+    operations.push(list(Arc::clone(listed)));
     let registry = Registry::new(operations).map_err(internal)?;
     let descriptors = Descriptors { operations: registry.list().cloned().collect() };
     listed.set(descriptors).map_err(|_| internal("the list was filled in twice"))?;
@@ -52,7 +53,7 @@ mod tests {
     #[test]
     fn a_name_twice_fails_the_start() {
         let twice = || list(Arc::default());
-        assert!(registry(vec![twice()]).is_err());
-        assert_eq!(registry(Vec::new()).unwrap().list().count(), 1);
+        assert!(registry(vec![twice()], &Arc::default()).is_err());
+        assert_eq!(registry(Vec::new(), &Arc::default()).unwrap().list().count(), 1);
     }
 }

@@ -197,6 +197,8 @@ section! {
         observer: Observe = Observe::default(),
         /// `[polling]`
         polling: Polling = Polling::default(),
+        /// `[ai]`
+        ai: althing_ai::Settings = althing_ai::Settings::default(),
         /// `[plugins.NAME]`
         #[serde(skip_serializing_if = "BTreeMap::is_empty")]
         plugins: BTreeMap<String, Plugin> = BTreeMap::new(),
@@ -373,6 +375,7 @@ impl Settings {
     pub(crate) fn check(&self) -> Result<()> {
         self.http.check()?;
         self.board.check()?;
+        self.ai.check()?;
         self.cluster.check()?;
         if (self.limits.burst as usize) < limits::BATCH_PAYLOADS_MAX {
             return Err(Error::invalid(format!(

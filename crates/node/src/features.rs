@@ -2,16 +2,19 @@
 
 use crate::config::Settings;
 use crate::{job_types, plugins, spokes};
+use althing_ai::Ai;
 use althing_alarms::Alarms;
 use althing_capsules::{Capsules, Supplier};
 use althing_drivers::Drivers;
 use althing_extensions::Extensions;
+use althing_mail::Mail;
 use althing_neighbours::Neighbours;
 use althing_operations::Operation;
 use althing_protocol::{Error, Result, SecretKey};
 use althing_realm::Realm;
 use althing_spokes::Spokes;
-use std::path::Path;
+use althing_vdfs::Tree;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// The features of one node.
@@ -24,7 +27,12 @@ pub(crate) struct Features {
     pub(crate) drivers: Option<Arc<Drivers>>,
     pub(crate) spokes: Arc<Spokes>,
     pub(crate) neighbours: Arc<Neighbours>,
+    pub(crate) mail: Arc<Mail>,
     pub(crate) alarms: Arc<Alarms>,
+    tree: Arc<Tree>,
+    ai: Arc<Ai>,
+    /// `DATA/pages`: the pages of this machine's owner.
+    pub(crate) own_pages: PathBuf,
 }
 
 impl Features {
@@ -47,11 +55,27 @@ impl Features {
             }
         };
         let spokes = spokes::start(dir, settings, realm, secret.clone(), drivers.as_ref())?;
-        let extensions = Extensions::new(&capsules, dir.join("extensions"));
         let neighbours = Neighbours::start(realm, &capsules, secret.clone());
+        let extensions = Extensions::new(neighbours.site(), dir.join("extensions"));
+        let mail = Mail::start(neighbours.site());
+        let tree = Tree::new(&capsules);
+        let ai = Ai::start(neighbours.site(), &tree, &settings.ai)?;
         let alarms =
             Alarms::start(Arc::clone(realm), secret, Arc::<Neighbours>::clone(&neighbours));
-        Ok(Self { capsules, supplier, extensions, drivers, spokes, neighbours, alarms })
+        let own_pages = dir.join("pages");
+        Ok(Self {
+            tree,
+            ai,
+            own_pages,
+            capsules,
+            supplier,
+            extensions,
+            drivers,
+            spokes,
+            neighbours,
+            mail,
+            alarms,
+        })
     }
 
     pub(crate) fn operations(&self, realm: &Arc<Realm>) -> Vec<Operation> {
@@ -59,12 +83,13 @@ impl Features {
         all.extend(althing_drivers::operations(self.drivers.as_ref()));
         all.extend(althing_spokes::operations(&self.spokes));
         all.extend(althing_neighbours::operations(&self.neighbours));
+        all.extend(althing_mail::operations(&self.mail));
         all.extend(althing_alarms::operations(&self.alarms));
         all.extend(althing_capsules::operations::all(&self.capsules));
         all.extend(althing_s3::operations(&self.capsules));
-        all.extend(althing_vdfs::operations(&self.capsules));
+        all.extend(althing_vdfs::operations(&self.tree));
         all.extend(althing_extensions::operations(&self.extensions));
-        all.extend(althing_ocr::operations(&self.capsules));
+        all.extend(althing_ai::operations(&self.ai));
         all.push(job_types::operation(&self.capsules));
         all
     }
@@ -78,6 +103,7 @@ impl Features {
             let stopped = tokio::task::spawn_blocking(move || drivers.stop()).await;
             stopped.map_err(|error| Error::internal(format!("stopping the plugins: {error}")))?;
         }
+        self.mail.stop().await;
         self.neighbours.stop().await;
         self.extensions.stop().await;
         self.capsules.stop().await;
@@ -88,6 +114,7 @@ impl Features {
     pub(crate) fn abandon(&self) {
         drop(self.alarms.stop());
         drop(self.spokes.stop());
+        drop(self.mail.stop());
         drop(self.neighbours.stop());
         drop(self.extensions.stop());
         drop(self.capsules.stop());

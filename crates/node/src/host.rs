@@ -81,7 +81,9 @@ impl Host {
         operations.push(ping::operation());
         let tickets = Arc::default();
         operations.extend(board::operations(&tickets, features.drivers.as_ref()));
-        let registry = catalog::registry(operations)?;
+        let listed = Arc::default();
+        operations.extend(althing_mcp::operations(&features.capsules, &listed));
+        let registry = catalog::registry(operations, &listed)?;
         Ok(Arc::new(Self {
             metrics: Metrics::new(),
             watches: watch::Hub::new(Arc::clone(&realm)),
@@ -131,9 +133,11 @@ impl Host {
         let name = resolved.as_ref().map_or("unknown", |found| found.descriptor().name.as_str());
         let run = async {
             let operation = resolved.clone()?;
-            let is_poll = name == althing_operations::jobs::POLL;
-            let _permit =
-                if is_poll { self.admission.poll()? } else { self.admission.request()? };
+            let (_permit, is_poll) = match name {
+                althing_operations::jobs::POLL => (self.admission.poll()?, true),
+                althing_extensions::SUBSCRIBE => (self.admission.stream()?, true),
+                _ => (self.admission.request()?, false),
+            };
             self.rate(caller, &caller.key, 1)?;
             let output = tokio::select! {
                 biased;

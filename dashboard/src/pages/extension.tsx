@@ -2,6 +2,7 @@ import { isKind } from "../api.ts";
 import { Command } from "../components/command.tsx";
 import { useAction } from "../components/extensions/action.tsx";
 import { Grants } from "../components/extensions/grants.tsx";
+import { Instances } from "../components/extensions/instances.tsx";
 import { Journal, Lines } from "../components/extensions/journal.tsx";
 import { Settings } from "../components/extensions/settings.tsx";
 import { Staged } from "../components/extensions/staged.tsx";
@@ -73,8 +74,9 @@ function State({ extension, active }: { extension: Extension; active: Version })
           </button>
         </div>
       </div>
+      {!isOff && <Instances instances={extension.instances} />}
       {trouble !== null && <p class="problem">{plain(trouble)}</p>}
-      {state === "failing" && <p class="soft">Its events wait, and the leader keeps trying.</p>}
+      {state === "failing" && <p class="soft">Its events wait, and the nodes keep trying.</p>}
       {isOff && <p class="soft">Its events wait until you enable it.</p>}
       {skipped > 0 && (
         <p class="attention">

@@ -46,6 +46,7 @@ function Parts({ receipt }: { receipt: Receipt }) {
       <ExtensionNotice />
       {receipt.status === "waiting" && <ModelNotice receipts={[receipt]} />}
       <Problem error={error} />
+      {reading && <Origin {...reading} />}
       <Questions receipt={receipt} />
       <div class="sides">
         <Paper path={path} reading={reading} />
@@ -82,6 +83,14 @@ function Standing({ status, total, currency, date, sameAs, isPending, isOutdated
       {isPending && " A correction waits for the extension."}
     </p>
   );
+}
+
+function Origin({ attachment, model, chosen }: Reading) {
+  const facts = [
+    attachment !== "" && `The values are from the attachment ${attachment}.`,
+    chosen.length > 0 && `The model ${model} chose among the printed values: ${chosen.join(", ")}.`,
+  ].filter(Boolean);
+  return facts.length === 0 ? null : <p class="soft">{plain(facts.join(" "))}</p>;
 }
 
 function Items({ items }: Reading) {

@@ -31,8 +31,8 @@ export function ReceiptsPage() {
         </p>
       ) : (
         <>
-          <p class="lead">Add photos and PDFs. The house reads them and adds them up.</p>
-          <AddFiles folder={FOLDER} only="image/*,application/pdf" />
+          <p class="lead">Add photos, PDFs and mails. The house reads them and adds them up.</p>
+          <AddFiles folder={FOLDER} only="image/*,application/pdf,message/rfc822,.eml" />
           <UploadList linkTo={to.receipt} />
           <ExtensionNotice />
           <Contents />

@@ -6,7 +6,7 @@ import { isObject, type Json, readAnswer } from "../json.ts";
 import { EXTENSION, FIELDS, type Field, objectsIn, textIn } from "./receipt.ts";
 
 export interface Source {
-  /** The line of the text, from 1. Null for XML, settings and corrections. */
+  /** The line of the text, from 1. Null for XML, headers, settings and corrections. */
   line: number | null;
   text: string;
 }
@@ -15,14 +15,23 @@ export interface Reading {
   text: string;
   sources: Partial<Record<Field, Source | null>>;
   items: { name: string; amount: string }[];
+  /** The name of the mail's attachment that has the values. */
+  attachment: string;
+  /** The language model that chose the values of `chosen`. */
+  model: string;
+  chosen: string[];
 }
 
 export async function readingOf(path: string): Promise<Reading> {
   const [text, json] = await Promise.all([sidecar(path, "ocr.txt"), sidecar(path, "receipt.json")]);
   const parsed = readAnswer(json || "{}");
   const fields = isObject(parsed) ? parsed : {};
+  const advice = isObject(fields.model) ? fields.model : {};
   return {
     text,
+    attachment: textIn(fields.attachment),
+    model: textIn(advice.model),
+    chosen: Array.isArray(advice.taken) ? advice.taken.map(textIn) : [],
     sources: Object.fromEntries(FIELDS.map((field) => [field, sourceOf(fields[field])])),
     items: objectsIn(fields.items).map(({ name, amount }) => ({
       name: textIn(name),

@@ -9,7 +9,15 @@ export const EXTENSION = "receipts";
 export const FOLDER = "/receipts/";
 export const CORRECTION = "receipts_correction";
 export const FIELDS = ["merchant", "date", "total", "tax", "currency", "category"] as const;
-const STATUSES = ["counted", "incomplete", "copy", "duplicate", "ignored", "waiting"] as const;
+const STATUSES = [
+  "counted",
+  "incomplete",
+  "copy",
+  "duplicate",
+  "ignored",
+  "waiting",
+  "letter",
+] as const;
 /** The extension passes over these files. */
 const SKIPPED = /\/\.|\/$|\.(json|txt|md|csv|ini|db|tmp|part|crdownload)$/i;
 

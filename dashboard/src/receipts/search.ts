@@ -37,12 +37,14 @@ function textOf(receipt: Receipt): string {
   return text;
 }
 
-/** The receipts of the period that have each word. */
+/** The receipts of the period that have each word. Only a search finds mails without a receipt. */
 export function find(receipts: Receipt[], { text, period }: Search): Receipt[] {
   const words = folded(text).match(/\S+/g) ?? [];
   return receipts.filter(
     (receipt) =>
-      receipt.date.startsWith(period) && words.every((word) => textOf(receipt).includes(word)),
+      (receipt.status !== "letter" || words.length > 0) &&
+      receipt.date.startsWith(period) &&
+      words.every((word) => textOf(receipt).includes(word)),
   );
 }
 

@@ -26,8 +26,9 @@ export const LEFT_OUT: Record<Receipt["status"], string> = {
   duplicate: "same purchase as another file",
   ignored: "left out by hand",
   waiting: "waits for text recognition",
+  letter: "mail without a receipt",
   unread: "not read yet",
-  skipped: "no picture or PDF",
+  skipped: "no picture, PDF or mail",
   damaged: "has damaged metadata",
 };
 

@@ -108,9 +108,14 @@ export class Machine {
     return JSON.parse(await this.printed(...args, "--json")) as T;
   }
 
+  /** Starts a command. Its `child` takes input, and tells what the command prints before its end. */
+  begin(...args: string[]) {
+    return run(binary(), args, { env: this.environment() });
+  }
+
   /** The output of a command, as a person gets it. */
   async printed(...args: string[]): Promise<string> {
-    const running = run(binary(), args, { env: this.environment() });
+    const running = this.begin(...args);
     // A command that asks a question must not wait for ever.
     running.child.stdin?.end();
     return (await running).stdout;

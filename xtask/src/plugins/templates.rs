@@ -1,5 +1,5 @@
-//! Checks the templates of drivers as authors get them. So the checks also show that the settings of a new
-//! project find the types of the SDK.
+//! Checks the templates of drivers and extensions as authors get them. So the checks also show that the
+//! settings of a new project find the types of the SDK.
 
 use super::in_rust;
 use crate::{
@@ -10,19 +10,29 @@ use crate::{
 };
 use std::{
     fs,
-    path::Path,
+    path::{Path, PathBuf},
     process::{Command, Stdio},
 };
 
 /// Makes a project in each language below `scratch`, and checks it. `checkers` is the folder of mypy and ruff.
 pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
-    let (althing, projects) = (debug_althing()?, scratch.join("drivers"));
+    // The tests of the SDK for Rust include its template of extensions.
+    scripts("extension", checkers, scratch)?;
+    let rust = scripts("driver", checkers, scratch)?.join("rust");
+    let style = root().join("rustfmt.toml");
+    run(in_rust().current_dir(&rust).args(["fmt", "--check", "--", "--config-path"]).arg(style))?;
+    run(in_rust().current_dir(&rust).args(["clippy", "--all-targets", "--", "-D", "warnings"]))
+}
+
+/// Makes the projects of `kind`, checks those in Python and JavaScript, and gives the folder of all.
+fn scripts(kind: &str, checkers: &Path, scratch: &Path) -> Result<PathBuf> {
+    let (althing, projects) = (debug_althing()?, scratch.join(format!("{kind}s")));
     if projects.exists() {
         fs::remove_dir_all(&projects).map_err(|e| format!("{}: {e}", projects.display()))?;
     }
     for language in ["python", "js", "rust"] {
         let mut new = Command::new(&althing);
-        new.args(["new", "driver", "sample", "--lang", language, "--dir"]);
+        new.args(["new", kind, "sample", "--lang", language, "--dir"]);
         run(new.arg(projects.join(language)).stdout(Stdio::null()))?;
     }
 
@@ -33,11 +43,7 @@ pub(super) fn lint(checkers: &Path, scratch: &Path) -> Result<()> {
     run(ruff.args(["check", "--no-cache", "--no-respect-gitignore"]).current_dir(&python))?;
 
     javascript(&projects.join("js"))?;
-
-    let rust = projects.join("rust");
-    let style = root().join("rustfmt.toml");
-    run(in_rust().current_dir(&rust).args(["fmt", "--check", "--", "--config-path"]).arg(style))?;
-    run(in_rust().current_dir(&rust).args(["clippy", "--all-targets", "--", "-D", "warnings"]))
+    Ok(projects)
 }
 
 /// Checks the project, its tests and the SDK's declarations with the tools of the page.

@@ -22,19 +22,19 @@ pub(super) fn test() -> Result<Tested> {
     }
     let tests = root().join("crates/s3/tests");
     lint(&tests)?;
-    let mut unittest = Command::new(python_clients()?.join("python"));
+    let mut unittest = Command::new(python_clients(&PYTHON, "awscli, boto3")?.join("python"));
     unittest.args(["-B", "-m", "unittest"]).env("ALTHING_BINARY", debug_althing()?);
     tested(Runner::Python, unittest.current_dir(tests))
 }
 
-/// Installs the clients in Python, and gives their folder of programs.
-fn python_clients() -> Result<PathBuf> {
-    let dir = root().join("target/tools").join(PYTHON.join("+"));
+/// Installs `packages` unless their `modules` can be imported, and gives their folder of programs.
+pub(super) fn python_clients(packages: &[&str], modules: &str) -> Result<PathBuf> {
+    let dir = root().join("target/tools").join(packages.join("+"));
     let python = || Command::new(dir.join("bin/python"));
-    if !works(python().args(["-c", "import awscli, boto3"])) {
-        eprintln!("installing {} with pip", PYTHON.join(", "));
+    if !works(python().args(["-c", &format!("import {modules}")])) {
+        eprintln!("installing {} with pip", packages.join(", "));
         run(Command::new("python3").args(["-m", "venv", "--clear"]).arg(&dir))?;
-        run(python().args(["-m", "pip", "install", "--quiet"]).args(PYTHON))?;
+        run(python().args(["-m", "pip", "install", "--quiet"]).args(packages))?;
     }
     Ok(dir.join("bin"))
 }

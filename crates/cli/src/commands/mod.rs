@@ -1,6 +1,7 @@
 //! The commands, a file per group: their flags, the operations they call, how people see the answer.
 
 pub(crate) mod actor;
+pub(crate) mod ai;
 pub(crate) mod alarm;
 mod arguments;
 pub(crate) mod board;
@@ -12,6 +13,7 @@ pub(crate) mod credentials;
 pub(crate) mod deploy;
 pub(crate) mod describe;
 pub(crate) mod entry;
+pub(crate) mod events;
 pub(crate) mod explain;
 pub(crate) mod extension;
 pub(crate) mod grant;
@@ -29,6 +31,8 @@ pub(crate) mod leave;
 pub(crate) mod lifecycle;
 pub(crate) mod lock;
 pub(crate) mod log;
+pub(crate) mod mail;
+pub(crate) mod mcp;
 pub(crate) mod members;
 mod migration;
 pub(crate) mod models;
@@ -52,6 +56,7 @@ pub(crate) mod readings;
 pub(crate) mod receipts;
 pub(crate) mod repair;
 pub(crate) mod role;
+pub(crate) mod search;
 pub(crate) mod semantics;
 pub(crate) mod settings;
 pub(crate) mod sidecar;

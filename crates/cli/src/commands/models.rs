@@ -8,7 +8,7 @@ use crate::{
 use althing_client::{Bytes, Upload};
 use althing_ocr::{
     Models, Origin,
-    model::{FILES, LICENCE, LICENCE_URL, MAKERS, NAME, TITLE},
+    model::{self, ALL, LICENCE, LICENCE_URL, Model},
 };
 use althing_protocol::Result;
 use futures::stream;
@@ -17,18 +17,19 @@ use serde_json::{Value, json};
 
 const PIECE_BYTES: usize = 1 << 20;
 
-/// Install, list and remove the model that reads pictures (OCR)
+/// Install, list and remove the models that read pictures (OCR) and texts (embeddings)
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 Examples:
   althing models install ocr
   althing models install ocr --from ~/Downloads
+  althing models install embeddings
   althing models list")]
 pub(crate) enum Command {
     /// Get a model, check its hashes, and keep it in the realm for all nodes
     Install {
         /// The model
-        #[arg(value_parser = [NAME])]
+        #[arg(value_parser = ALL.map(|model| model.name))]
         name: String,
         /// A folder or mirror with the model's files, or one of them [default: the model hub]
         #[arg(long, value_name = "FILE|DIR|URL")]
@@ -43,7 +44,7 @@ pub(crate) enum Command {
     #[command(visible_alias = "rm")]
     Remove {
         /// The model
-        #[arg(value_parser = [NAME])]
+        #[arg(value_parser = ALL.map(|model| model.name))]
         name: String,
     },
 }
@@ -58,10 +59,11 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             (name, None, "installed already")
         }
         Command::Install { name, from, .. } => {
-            let origin = from.as_deref().map_or(Ok(Origin::Hub), Origin::parse)?;
-            context.out.say(format!("{TITLE}, by {MAKERS}"))?;
+            let model = model::named(&name)?;
+            let origin = from.map_or(Ok(Origin::Hub), |from| Origin::parse(model, &from))?;
+            context.out.say(format!("{}, by {}", model.title, model.makers))?;
             context.out.say(format!("licence: {LICENCE}, {LICENCE_URL}"))?;
-            (name, install(context, &remote, &origin).await?, "installed")
+            (name, install(context, &remote, model, &origin).await?, "installed")
         }
         Command::Remove { name } if !has(&name) => (name, None, "not installed"),
         Command::Remove { name } => {
@@ -69,7 +71,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             (name, index, "removed")
         }
     };
-    let document = json!({ "name": name, "model": TITLE, "licence": LICENCE, "index": index });
+    let title = model::named(&name)?.title;
+    let document = json!({ "name": name, "model": title, "licence": LICENCE, "index": index });
     context.out.show(&document, || format!("model {name}: {state}"))
 }
 
@@ -81,23 +84,30 @@ fn list(all: &Models) -> String {
     table(&["NAME", "MODEL", "SIZE", "LICENCE", "STATE"], rows, "no models")
 }
 
-async fn install(context: &Context, remote: &Remote, origin: &Origin) -> Result<Option<u64>> {
+async fn install(
+    context: &Context,
+    remote: &Remote,
+    model: &Model,
+    origin: &Origin,
+) -> Result<Option<u64>> {
     let mut fetched = Vec::new();
-    for file in &FILES {
-        context.out.note(&format!("getting {} ({})", origin.place(file), size(file.size)));
+    for file in &model.files {
+        context.out.note(&format!("getting {} ({})", origin.place(model, file), size(file.size)));
         let style = ProgressStyle::with_template("{wide_bar} {bytes} of {total_bytes}");
         let bar = match style {
             Ok(style) if !context.out.json() => ProgressBar::new(file.size).with_style(style),
             _ => ProgressBar::hidden(),
         };
-        fetched.push((file.path(), origin.fetch(file, |bytes| bar.inc(bytes)).await?));
+        fetched.push((model.path(file), origin.fetch(model, file, |bytes| bar.inc(bytes)).await?));
     }
     // An upload would expire during a slow download. So all downloads come first.
     let mut uploads = Vec::new();
     for (path, bytes) in fetched {
         uploads.push(upload(remote, &path, &bytes).await?);
     }
-    remote.change("action:models.install.v1", json!({ "name": NAME, "uploads": uploads })).await
+    remote
+        .change("action:models.install.v1", json!({ "name": model.name, "uploads": uploads }))
+        .await
 }
 
 /// Sends `bytes` for `path`. Gives the upload as operations take it.

@@ -70,15 +70,17 @@ pub(crate) struct Transform {
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The new extension counts the words of the files under /notes. To build the project, you need
-`althing` and a toolchain for Rust.
+`althing` and a toolchain for the language. `althing build` says what is missing, and installs what
+it can.
 
 Examples:
   althing extension new wordcount
+  althing extension new wordcount --lang python
   althing new extension wordcount --dir extensions/wordcount")]
 pub(crate) struct Extension {
     /// Name of the extension: a-z 0-9 - _, a letter first
     name: String,
-    /// Language of the project; only Rust has an SDK for extensions
+    /// Language of the project: rust, python or js
     #[arg(long = "lang", value_name = "LANGUAGE", default_value = "rust")]
     language: Language,
     /// Directory of the project; must be new or empty [default: NAME]

@@ -30,9 +30,10 @@ pub(crate) async fn run(context: &Context, _: Args) -> Outcome {
         }
         Err(_) => None,
     };
+    let mail = super::mail::status_lines(&remote).await;
     context.out.show(&status, || match &told {
-        Some(told) => format!("{}\n\n{}", house(told), shown(&status, told.reads.as_ref())),
-        None => shown(&status, None),
+        Some(told) => format!("{}\n\n{}", house(told), shown(&status, told.reads.as_ref(), mail)),
+        None => shown(&status, None, mail),
     })
 }
 
@@ -50,7 +51,7 @@ fn house(house: &House) -> String {
     lines.join("\n")
 }
 
-fn shown(status: &Status, reads: Option<&Reads>) -> String {
+fn shown(status: &Status, reads: Option<&Reads>, mail: Vec<(&str, String)>) -> String {
     let disk = match status.disk_free_bytes {
         Some(bytes) => format!("{} free", output::size(bytes)),
         None => "unknown".to_owned(),
@@ -98,6 +99,7 @@ fn shown(status: &Status, reads: Option<&Reads>) -> String {
         );
         pairs.push(("actors", told));
     }
+    pairs.extend(mail);
     pairs.extend(status.went_light.clone().map(|reason| ("LIGHT", reason)));
     for (title, reason) in [("WAITS FOR", &status.waits_for), ("STOPPED", &status.stopped)] {
         if let Some(reason) = reason {

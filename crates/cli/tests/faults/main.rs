@@ -28,6 +28,7 @@ mod load;
 mod lots;
 mod machine;
 mod network;
+mod outside;
 mod preload;
 mod restarted;
 mod severed;

@@ -5,7 +5,7 @@ use crate::{
     model_dir,
     samples::{RECEIPT, Sample, TEXT},
 };
-use althing_ocr::model::FILES;
+use althing_ocr::model::OCR;
 use serde_json::json;
 use std::{
     fs,
@@ -51,8 +51,8 @@ fn the_model_comes_from_a_mirror_or_a_file() {
     user.is_refused(&install(&format!("{mirror}/gone")), "unavailable", "404");
     user.is_refused(&install(&format!("{mirror}/endless")), "invalid", "SHA-256");
     user.is_refused(&install(&user.file(b"other")), "invalid", "no file of the model");
-    user.is_refused(&install(user.path("").to_str().unwrap()), "not-found", FILES[0].name);
-    for from in [format!("{mirror}/moved/"), format!("{}/{}", model_dir(), FILES[1].name)] {
+    user.is_refused(&install(user.path("").to_str().unwrap()), "not-found", OCR.files[0].name);
+    for from in [format!("{mirror}/moved/"), format!("{}/{}", model_dir(), OCR.files[1].name)] {
         assert!(!is_installed(&user));
         assert!(user.says(&install(&from)).contains("licence: Apache-2.0"));
         assert!(is_installed(&user));
@@ -64,8 +64,8 @@ fn the_model_comes_from_a_mirror_or_a_file() {
 fn the_node_checks_the_hashes_too() {
     let user = User::new();
     let _node = user.up();
-    let uploads = FILES.each_ref().map(|file| {
-        let piece = json!({"path": file.path(), "upload": "a", "data_base64": "aGk="});
+    let uploads = OCR.files.each_ref().map(|file| {
+        let piece = json!({"path": OCR.path(file), "upload": "a", "data_base64": "aGk="});
         user.says(&["ops", "call", "action:capsule.append.v1", &piece.to_string()]);
         json!({"name": "a", "size": 2})
     });

@@ -57,7 +57,9 @@ fn a_large_scan_is_read_and_classified_by_canned_answers() -> Result<()> {
         output["pages"][0]["source"] = json!("new-source");
         Ok(output)
     });
-    host.answer("query:ai.classify_text.v1", |input| Ok(input.clone()));
+    host.answer("query:ai.classify_text.v1", |input| {
+        Ok(json!(ops::Classified { result: input.clone(), ..Default::default() }))
+    });
     let class = client.classify_text(&client.ocr(&scan, OcrOptions::default())?.text, "Kind?")?;
     assert_eq!(class, serde_json::from_str::<Value>(r#"{"text": "Dear Ada", "prompt": "Kind?"}"#)?);
     Ok(())
@@ -121,5 +123,37 @@ fn the_mock_brings_changes_of_others_at_heard_paths() -> Result<()> {
     host.settle(&mut tourist)?;
     let lines: Vec<_> = host.logs().into_iter().map(|(_, line)| line).collect();
     assert_eq!(lines, ["done: Deleted /orders/own", "done: Written /orders/b"]);
+    Ok(())
+}
+
+#[test]
+fn the_shortcuts_for_the_outside_send_the_inputs_of_their_operations() -> Result<()> {
+    let host = MockHost::new();
+    let client = host.client();
+    host.answer(ops::HttpQuery::NAME, |input| {
+        Ok(json!(ops::HttpAnswer {
+            body: Some(input["credential"].to_string()),
+            ..Default::default()
+        }))
+    });
+    assert_eq!(client.http_get("https://shop.example", Some("shop"))?.body.unwrap(), "\"shop\"");
+    host.answer(ops::ClassifyText::NAME, |input| {
+        Ok(json!(ops::Classified {
+            result: json!({"label": input["labels"][1]}),
+            ..Default::default()
+        }))
+    });
+    assert_eq!(client.label_text("Rye bread", &["tools", "food"])?, "food");
+    host.answer(ops::GenerateEmbedding::NAME, |_| {
+        Ok(json!(ops::Embedding { embedding: vec![0.5], ..Default::default() }))
+    });
+    assert_eq!(client.embed("Rye bread")?, [0.5]);
+    host.answer(ops::ParseMail::NAME, |_| Ok(json!(ops::ParsedMail::default())));
+    assert_eq!(extract_pdf(b"Subject: no PDF").unwrap_err().kind(), Kind::NotFound);
+
+    client.publish("orders/new", &7)?;
+    assert_eq!(host.published(), [("orders/new".to_owned(), json!(7))]);
+    let event = Published { topic: "orders/new".into(), payload: json!(7), ..Default::default() };
+    assert_eq!(Event::parse("published", &json!(event).to_string())?, Event::Published(event));
     Ok(())
 }

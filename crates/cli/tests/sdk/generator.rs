@@ -1,6 +1,6 @@
 //! Makes the SDK's module `ops` of the registry's schemas.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The operations with types in the SDK: name, type of the input, type of the output.
@@ -28,6 +28,21 @@ const OPERATIONS: &[(&str, &str, &str)] = &[
     ("action:jobs.cancel.v1", "CancelJob", "JobStatus"),
     ("action:jobs.retry.v1", "RetryJob", "JobStatus"),
     ("query:jobs.show.v1", "ShowJob", "Job"),
+    ("query:http.request.v1", "HttpQuery", "HttpAnswer"),
+    ("action:http.request.v1", "HttpAction", "HttpAnswer"),
+    ("action:credentials.store.v1", "StoreCredential", "Concluded"),
+    ("action:credentials.delete.v1", "DeleteCredential", "Concluded"),
+    ("query:credentials.list.v1", "ListCredentials", "Credentials"),
+    ("query:credentials.get.v1", "GetCredential", "CredentialSecret"),
+    ("action:mail.fetch.v1", "FetchMail", "FetchedMail"),
+    ("query:mail.parse.v1", "ParseMail", "ParsedMail"),
+    ("query:ai.classify_text.v1", "ClassifyText", "Classified"),
+    ("query:ai.generate_embedding.v1", "GenerateEmbedding", "Embedding"),
+    ("query:vdfs.search_similar.v1", "SearchSimilar", "Similar"),
+    ("action:vdfs.index_entries.v1", "IndexEntries", "Indexed"),
+    ("action:vdfs.set_embeddings.v1", "SetEmbeddings", "Embedded"),
+    ("action:events.publish.v1", "Publish", "EventLogged"),
+    ("query:events.subscribe.v1", "Subscribe", "EventPage"),
 ];
 
 /// Fields for clients that sign with a key of their own. The node signs for an extension. And fields
@@ -56,15 +71,28 @@ enum Side {
 }
 
 /// The registry writes inner types in place, without their names.
-fn inner_name(side: Side, field: &str) -> &'static str {
+fn inner_name(side: Side, owner: &str, field: &str) -> &'static str {
     match (side, field) {
+        (Side::Output, "attachments") if owner == "ParsedMail" => "MailAttachment",
+        (Side::Output, "state") if owner == "Credential" => "CredentialState",
+        (Side::Input, "entries") => "EntryEmbedding",
+        (Side::Input, "piece") => "MailPiece",
+        (Side::Input, "source") => "MailServer",
+        (Side::Output, "cc" | "from" | "to") => "Mailbox",
+        (Side::Output, "client") => "OauthClient",
+        (Side::Output, "credentials") => "Credential",
+        (Side::Output, "events") => "Published",
+        (Side::Output, "headers") => "MailHeader",
+        (Side::Output, "kind") => "CredentialKind",
+        (Side::Output, "results") => "SimilarEntry",
+        (Side::Output, "unread") => "UnreadEntry",
         (Side::Input, "expected") => "KvExpected",
         (Side::Input, "on_conflict") => "OnConflict",
         (Side::Input, "pages") => "OcrPages",
         (Side::Input, "upload") => "Upload",
         (Side::Output, "attachments") => "OcrAttachment",
         (Side::Output, "box") => "OcrBox",
-        (Side::Output, "entries") => "Entry",
+        (Side::Output, "entries" | "entry") => "Entry",
         (Side::Output, "items") => "KvItem",
         (Side::Output, "lines") => "OcrLine",
         (Side::Output, "pages") => "OcrPage",
@@ -103,8 +131,8 @@ struct Module {
 
 impl Module {
     fn define(&mut self, side: Side, name: &str, docs: &str, schema: &Value) {
-        let body = match schema["oneOf"].as_array() {
-            Some(variants) => enumeration(side, name, variants),
+        let body = match variants(schema) {
+            Some(variants) => enumeration(side, name, &variants),
             None => self.structure(side, name, schema),
         };
         match self.bodies.insert(name.into(), body.clone()) {
@@ -124,14 +152,22 @@ impl Module {
         let fields: BTreeMap<_, _> = schema["properties"].as_object().expect(name).iter().collect();
         for (field, schema) in fields {
             if !LEFT_OUT.contains(&field.as_str()) {
-                text += &self.field(side, field, schema, required.iter().any(|name| name == field));
+                let is_required = required.iter().any(|name| name == field);
+                text += &self.field(side, name, field, schema, is_required);
             }
         }
         text + "}\n"
     }
 
-    fn field(&mut self, side: Side, field: &str, schema: &Value, is_required: bool) -> String {
-        let plain = self.type_of(side, field, schema);
+    fn field(
+        &mut self,
+        side: Side,
+        owner: &str,
+        field: &str,
+        schema: &Value,
+        is_required: bool,
+    ) -> String {
+        let plain = self.type_of(side, owner, field, schema);
         // Rust's default may stand for an absent field only if the node has the same default.
         let default = schema["default"].to_string();
         let (attribute, ty) = if ["0", "false", "\"\"", "[]", "{}"].contains(&default.as_str()) {
@@ -148,26 +184,29 @@ impl Module {
         format!("{}{attribute}    pub {raw}{field}: {ty},\n", docs("    ", schema, field))
     }
 
-    fn type_of(&mut self, side: Side, field: &str, schema: &Value) -> String {
-        if schema["properties"].is_object() || schema["oneOf"].is_array() {
-            let name = inner_name(side, field);
+    fn type_of(&mut self, side: Side, owner: &str, field: &str, schema: &Value) -> String {
+        if schema["properties"].is_object() || variants(schema).is_some() {
+            let name = inner_name(side, owner, field);
             self.define(side, name, &format!("/// A value of the field `{field}`.\n"), schema);
             return name.into();
         }
         // An optional field has the type `[TYPE, "null"]`.
         let ty = schema["type"].get(0).unwrap_or(&schema["type"]);
         match (ty.as_str(), schema["format"].as_str()) {
-            _ if *schema == true => "Value".into(),
+            (None, _) if schema["anyOf"].is_null() => "Value".into(),
             (Some("string"), _) if field == "id" => "Uuid".into(),
             (Some("string"), _) => "String".into(),
             (Some("boolean"), _) => "bool".into(),
             (Some("number"), _) => "f64".into(),
             (Some("integer"), Some("int32")) => "i32".into(),
+            (Some("integer"), Some("uint16")) => "u16".into(),
             (Some("integer"), Some("uint32")) => "u32".into(),
             (Some("integer"), Some("uint64" | "uint")) => "u64".into(),
-            (Some("array"), _) => format!("Vec<{}>", self.type_of(side, field, &schema["items"])),
+            (Some("array"), _) => {
+                format!("Vec<{}>", self.type_of(side, owner, field, &schema["items"]))
+            }
             (Some("object"), _) => {
-                let value = self.type_of(side, field, &schema["additionalProperties"]);
+                let value = self.type_of(side, owner, field, &schema["additionalProperties"]);
                 format!("BTreeMap<String, {value}>")
             }
             _ => panic!("field {field}: `type_of` has no rule for {schema}"),
@@ -175,15 +214,24 @@ impl Module {
     }
 }
 
+/// The values of an enum. A schema has them as `oneOf` if they have comments.
+fn variants(schema: &Value) -> Option<Vec<Value>> {
+    let plain = schema["enum"].as_array().map(|names| {
+        names.iter().filter(|name| name.is_string()).map(|name| json!({"const": name})).collect()
+    });
+    plain.or_else(|| schema["oneOf"].as_array().cloned())
+}
+
 fn enumeration(side: Side, name: &str, variants: &[Value]) -> String {
     let default = if side == Side::Output { "Default, " } else { "" };
     let mut text = format!(
         "#[derive(Clone, Copy, Debug, {default}PartialEq, Eq, Serialize, Deserialize)]\n\
-         #[serde(rename_all = \"lowercase\")]\npub enum {name} {{\n"
+         #[serde(rename_all = \"kebab-case\")]\npub enum {name} {{\n"
     );
     for variant in variants {
-        let (first, rest) = variant["const"].as_str().expect(name).split_at(1);
-        text += &format!("{}    {}{rest},\n", docs("    ", variant, "value"), first.to_uppercase());
+        let words = variant["const"].as_str().expect(name).split('-');
+        let name: String = words.map(|word| word[..1].to_uppercase() + &word[1..]).collect();
+        text += &format!("{}    {name},\n", docs("    ", variant, "value"));
     }
     if side == Side::Output {
         text += "    /// A value that this version of the SDK does not know.\n";

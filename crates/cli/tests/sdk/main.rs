@@ -5,6 +5,8 @@ mod client;
 #[path = "../common/mod.rs"]
 mod common;
 mod generator;
+#[path = "../faults/outside/ai/server.rs"]
+mod model;
 mod packed;
 #[path = "tourist/lib.rs"]
 mod tourist;

@@ -2,10 +2,12 @@
 
 use crate::{
     common::{User, until},
-    root,
+    model::ModelServer,
+    root, tourist,
 };
+use serde_json::{Value, json};
 use std::{
-    fs,
+    env, fs,
     os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::Command,
@@ -44,6 +46,7 @@ fn project(user: &User) -> PathBuf {
     fs::write(dir.join("althing.toml"), include_str!("tourist/althing.toml")).unwrap();
     fs::write(dir.join("src/lib.rs"), include_str!("tourist/lib.rs")).unwrap();
     fs::write(dir.join("src/tour.rs"), include_str!("tourist/tour.rs")).unwrap();
+    fs::write(dir.join("src/filing.rs"), filing()).unwrap();
     fs::copy(root().join("extensions/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
     let shared = root().join("target/guests/cargo");
     fs::create_dir_all(&shared).unwrap();
@@ -52,11 +55,58 @@ fn project(user: &User) -> PathBuf {
     dir
 }
 
+/// The code that files a mail. `ALTHING_EXAMPLE=FILE.md` takes the function `process_receipt` of that document
+/// instead, and changes only its import.
+fn filing() -> String {
+    let Some(file) = env::var_os("ALTHING_EXAMPLE") else {
+        return include_str!("tourist/filing.rs").into();
+    };
+    let document = fs::read_to_string(file).unwrap();
+    let block = document.split("```").find(|block| block.contains("fn process_receipt")).unwrap();
+    let (import, code) = block.strip_prefix("rust\n").unwrap().split_once(";\n").unwrap();
+    let (_, client) = import.rsplit_once("::").unwrap();
+    format!(
+        "use althing_sdk::extension::{{Client as {client}, *}};\n{code}\n\
+         pub(crate) fn file(mail: Vec<u8>, client: &Client) -> Result<Uuid> {{ process_receipt(mail, client) }}"
+    )
+}
+
+/// The model repeats the text that it gets, so each entry shows the PDF of its own mail.
+fn two_mails_make_two_entries(user: &User, logged: impl Fn(&str)) {
+    let texts = ["Bakery total 4.50", "Hardware total 7.00"];
+    for (text, disposition) in texts.into_iter().zip(["attachment", "inline"]) {
+        let mail = format!(
+            "Subject: Receipt\nContent-Type: multipart/mixed; boundary=b\n\n--b\n\nThanks\n--b\n\
+             Content-Type: application/pdf\nContent-Disposition: {disposition}\n\n{}\n--b--\n",
+            tourist::pdf(text)
+        );
+        let order = format!("/orders/{disposition}.eml");
+        assert_eq!(user.run_with(&["capsule", "put", "-", &order], mail.as_bytes()).code, 0);
+        logged(&format!("done: Written {order}"));
+    }
+    let listed =
+        user.json(&["ops", "call", "query:vdfs.list_entries.v1", r#"{"path": "/receipts"}"#]);
+    let read = |entry: &Value| {
+        let sidecar = |name| user.says(&["sidecar", "get", entry["path"].as_str().unwrap(), name]);
+        let receipt: Value = serde_json::from_str(&sidecar("receipt.json")).unwrap();
+        let text = receipt["text"].as_str().unwrap().to_owned();
+        assert!(sidecar("email.json").contains(&text));
+        text
+    };
+    let mut read: Vec<_> = listed["entries"].as_array().unwrap().iter().map(read).collect();
+    read.sort();
+    assert_eq!(read, texts);
+}
+
 #[test]
 fn a_guest_of_the_packed_crate_runs_on_a_node() {
     let user = User::new();
     let built = user.json(&["build", project(&user).to_str().unwrap()]);
-    let _node = user.up();
+    let model = ModelServer::start(|request| {
+        json!({"text": request["messages"][1]["content"]}).to_string()
+    });
+    let [endpoint, name] = model.settings();
+    let _node = user.up_with(&["--set", &endpoint, "--set", &name]);
     user.json(&["extension", "install", built["component"].as_str().unwrap(), "--grant", "all"]);
     let logged = |words: &str| {
         until(words, || {
@@ -69,8 +119,9 @@ fn a_guest_of_the_packed_crate_runs_on_a_node() {
         user.json(&["kv", "put", order, "now"]);
         logged(&format!("done: Written {order}"));
     }
+    two_mails_make_two_entries(&user, logged);
     user.json(&["extension", "disable", "tourist"]);
-    logged("cleaned up after 3 orders");
+    logged("cleaned up after 5 orders");
     user.json(&["extension", "enable", "tourist"]);
     user.json(&["kv", "put", "/orders/panic", "now"]);
     logged("as ordered");

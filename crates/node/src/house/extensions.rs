@@ -18,7 +18,7 @@ pub(super) fn need(extension: &Extension) -> Option<Need> {
     } else if extension.state == State::Failing {
         (
             "is failing",
-            "Its events wait, and the leader keeps trying.",
+            "Its events wait, and the nodes keep trying.",
             "Look at the reason.",
             format!("list {name}"),
         )

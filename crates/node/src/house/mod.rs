@@ -6,9 +6,11 @@
 mod alarms;
 mod along;
 mod capsules;
+mod credentials;
 mod extensions;
 mod jobs;
 mod machines;
+mod mail;
 mod mqtt;
 mod needs;
 mod read;
@@ -154,6 +156,8 @@ pub(crate) struct Facts {
     pub(crate) extensions: Vec<althing_extensions::Extension>,
     pub(crate) jobs: althing_realm::JobTroubles,
     pub(crate) spokes: spokes::Facts,
+    pub(crate) credentials: althing_neighbours::credentials::CredentialList,
+    pub(crate) mail: althing_mail::AccountList,
     pub(crate) mqtt: althing_neighbours::mqtt::Status,
     pub(crate) alarms: althing_alarms::AlarmList,
     pub(crate) leader: Option<u64>,

@@ -1,7 +1,8 @@
 //! Things that need a person. A fault that ends by itself is not on this list.
 
 use super::{
-    Facts, MemberFacts, Need, Quorum, alarms, capsules, extensions, jobs, mqtt, spokes, words,
+    Facts, MemberFacts, Need, Quorum, alarms, capsules, credentials, extensions, jobs, mail, mqtt,
+    spokes, words,
 };
 use althing_readings::Silence;
 
@@ -29,6 +30,8 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
     needs.extend(letters(facts.letters));
     needs.extend(jobs::needs(facts.jobs, facts.now_us));
     needs.extend(mqtt::need(&facts.mqtt, facts.now_us));
+    needs.extend(credentials::needs(&facts.credentials, facts.now_us));
+    needs.extend(facts.mail.accounts.iter().filter_map(|one| mail::need(one, facts.now_us)));
     let by_node = facts.silences.chunk_by(|a, b| a.node == b.node);
     needs.extend(by_node.filter_map(|silences| silent(facts, silences)));
     needs.extend(facts.silences.iter().filter_map(|silence| failing(facts, silence)));

@@ -130,6 +130,10 @@ impl Reader {
             extensions: extensions.list(Freshness::Local, None).await.unwrap_or_default(),
             jobs: self.realm.job_troubles().await.unwrap_or_default(),
             spokes: super::spokes::Facts::of(spokes).await,
+            credentials: althing_neighbours::credentials::list(neighbours.site(), Freshness::Local)
+                .await
+                .unwrap_or_default(),
+            mail: self.features.mail.accounts(Freshness::Local).await.unwrap_or_default(),
             mqtt: neighbours.mqtt(Freshness::Local).await.unwrap_or_default(),
             alarms: alarms.list(Freshness::Local).await.unwrap_or_default(),
             ..last.facts(status, members, has_diverged)
@@ -188,6 +192,8 @@ impl Last {
             extensions: Vec::new(),
             jobs: Default::default(),
             spokes: Default::default(),
+            credentials: Default::default(),
+            mail: Default::default(),
             mqtt: Default::default(),
             alarms: Default::default(),
         }

@@ -43,6 +43,8 @@ fn well(voters: u64) -> Facts {
         extensions: Vec::new(),
         spokes: Default::default(),
         jobs: Default::default(),
+        credentials: Default::default(),
+        mail: Default::default(),
         mqtt: Default::default(),
         alarms: Default::default(),
         leader: Some(1),

@@ -4,7 +4,7 @@
 //! ours; and a name that somebody else lets resolve to this machine (rebinding) is not a Host of ours.
 
 use super::refusal::Refusal;
-use super::{board, identity, page, push};
+use super::{board, identity, own_pages, page, push};
 use crate::host::Host;
 use crate::reach::{Reach, Way};
 use althing_operations::Caller;
@@ -66,7 +66,8 @@ fn admit(host: &Host, request: &Request) -> Result<Option<Caller>, Refusal> {
     check_host(request.headers(), authority, &host.reach, way)?;
     check_encrypted(&host.reach, way)?;
     check_origin(request.headers(), &host.reach, way)?;
-    let is_open = [page::ASSETS, board::PAGES].iter().any(|open| path.starts_with(open));
+    let is_open =
+        [page::ASSETS, board::PAGES, own_pages::PAGES].iter().any(|open| path.starts_with(open));
     if (is_open || path == "/") && !host.settings.has_page() {
         return Err(Error::not_found(
             "page: this node serves none; open the page of another node, or remove `enabled = false` from \

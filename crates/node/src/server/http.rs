@@ -5,7 +5,7 @@ use super::live::live;
 use super::log::log;
 use super::refusal::Refusal;
 use super::watch::watch;
-use super::{board, page};
+use super::{board, own_pages, page};
 use crate::host::{Host, head};
 use crate::metrics;
 use althing_operations::{Authority, Caller, Descriptors, Freshness, text::decode_base64};
@@ -41,6 +41,7 @@ pub(crate) fn routes(host: Arc<Host>) -> Router {
     Router::new()
         .route("/", get(page::file))
         .route("/assets/{*file}", get(page::file))
+        .route("/pages/{*file}", get(own_pages::file))
         .route("/v1/call", post(call))
         .route("/v1/call/{operation}", post(call_operation))
         .route("/v1/submit", post(submit))
@@ -215,7 +216,7 @@ async fn no_such_path(uri: Uri) -> Refusal {
 }
 
 /// A body that is small enough and comes in time.
-async fn read_body(host: &Host, body: Body) -> Reply<Bytes> {
+pub(super) async fn read_body(host: &Host, body: Body) -> Reply<Bytes> {
     let patience_ms = host.settings.http.body_timeout_ms;
     let limit = althing_rpc::REQUEST_BYTES_MAX;
     let read = tokio::time::timeout(Duration::from_millis(patience_ms), to_bytes(body, limit));

@@ -12,7 +12,9 @@ mod lending;
 mod lingering;
 mod live;
 mod log;
+mod mcp;
 mod openapi;
+mod own_pages;
 mod page;
 mod push;
 mod refusal;
@@ -113,6 +115,7 @@ fn router(host: &Arc<Host>) -> Router {
         .merge(capsules::routes(Arc::clone(host)))
         .merge(source::routes(Arc::clone(host)))
         .merge(lending::routes(Arc::clone(host)))
+        .merge(mcp::routes(Arc::clone(host)))
         .merge(openapi::routes(Arc::clone(host)))
         .merge(grpc::routes(Arc::clone(host)));
     guard::protect(router, Arc::clone(host))

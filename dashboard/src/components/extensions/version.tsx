@@ -1,7 +1,8 @@
 import type { Version } from "../../extensions.ts";
 import { number, plain, size } from "../../words.ts";
 
-export function VersionFacts({ version: { publisher, events, limits } }: { version: Version }) {
+export function VersionFacts({ version }: { version: Version }) {
+  const { publisher, events, topics, limits } = version;
   return (
     <details>
       <summary>Publisher, events and limits</summary>
@@ -10,6 +11,8 @@ export function VersionFacts({ version: { publisher, events, limits } }: { versi
         <dd>{publisher === null ? "Nobody has signed this version." : <code>{publisher}</code>}</dd>
         <dt>Events</dt>
         <dd>{events.length === 0 ? "None" : `Changes under ${plain(events.join(", "))}`}</dd>
+        <dt>Topics</dt>
+        <dd>{topics.length === 0 ? "None" : plain(topics.join(", "))}</dd>
         <dt>Limits</dt>
         <dd>
           {Object.entries(limits).map(([name, most]) => (

@@ -158,7 +158,7 @@ pub(super) async fn decide(
     let mut wanted = staged.requests.iter().flat_map(|request| &request.grants);
     if wanted.any(|permit| permit.program == "node" && permit.method == "ocr")
         && let Ok(Models { models }) = remote.ask("query:models.list.v1", json!({})).await
-        && !models.iter().any(|model| model.name == althing_ocr::model::NAME && model.installed)
+        && !models.iter().any(|model| model.name == althing_ocr::model::OCR.name && model.installed)
     {
         context
             .out

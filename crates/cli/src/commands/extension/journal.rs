@@ -15,14 +15,17 @@ const ASK_EVERY: Duration = Duration::from_millis(300);
 /// Show the last calls of an extension, also the denied ones
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-The leader keeps this journal in memory. The extension's changes are in the realm's log too, at the
-index in the column ENTRY.")]
+The node that runs the extension keeps this journal in memory. The extension's changes are in the
+realm's log too, at the index in the column ENTRY.")]
 pub(crate) struct AuditArgs {
     /// The extension
     name: String,
     /// The number of last lines to show
     #[arg(short = 'n', long, default_value_t = 100, value_name = "LINES")]
     lines: usize,
+    /// Ask the instance on this member [default: any member that runs the extension]
+    #[arg(long, value_name = "ID")]
+    member: Option<u64>,
 }
 
 /// Print the last lines that an extension has logged
@@ -36,10 +39,13 @@ pub(crate) struct LogsArgs {
     /// The number of last lines to show
     #[arg(short = 'n', long, default_value_t = 100, value_name = "LINES")]
     lines: usize,
+    /// Ask the instance on this member [default: any member that runs the extension]
+    #[arg(long, value_name = "ID")]
+    member: Option<u64>,
 }
 
 pub(super) async fn audit(context: &Context, args: &AuditArgs) -> Outcome {
-    let input = json!({ "name": args.name });
+    let input = json!({ "name": args.name, "member": args.member });
     let mut audit: Audit = context.remote().await?.ask("query:extension.audit.v1", input).await?;
     audit.calls.drain(..audit.calls.len().saturating_sub(args.lines));
     let row = |call: Called| {
@@ -54,16 +60,16 @@ pub(super) async fn audit(context: &Context, args: &AuditArgs) -> Outcome {
     };
     let titles = ["TIME", "OPERATION", "TARGET", "CALLS", "ENTRY", "RESULT"];
     context.out.show(&audit, || {
-        table(&titles, audit.calls.iter().cloned().map(row), "no calls on this leader")
+        table(&titles, audit.calls.iter().cloned().map(row), "no calls on this member")
     })
 }
 
 pub(super) async fn logs(context: &Context, args: &LogsArgs) -> Outcome {
     let remote = context.remote().await?;
-    let mut tail = Tail::new(&remote, &args.name);
+    let mut tail = Tail { member: args.member, ..Tail::new(&remote, &args.name) };
     let lines = tail.news().await?;
     if lines.is_empty() {
-        context.out.note("no lines on this leader");
+        context.out.note("no lines on this member");
     }
     print(context, &lines[lines.len().saturating_sub(args.lines)..])?;
     if !args.follow {
@@ -86,18 +92,21 @@ fn print(context: &Context, lines: &[LogLine]) -> Outcome {
 pub(super) struct Tail<'a> {
     remote: &'a Remote,
     name: &'a str,
+    member: Option<u64>,
     last: Option<LogLine>,
 }
 
 impl<'a> Tail<'a> {
     pub(super) fn new(remote: &'a Remote, name: &'a str) -> Self {
-        Self { remote, name, last: None }
+        Self { remote, name, member: None, last: None }
     }
 
-    /// The lines since the last call. Their times cannot tell, because the next leader has another clock.
+    /// The lines since the last call. Their times cannot tell, because the next node has another clock.
     pub(super) async fn news(&mut self) -> Result<Vec<LogLine>> {
-        let Logs { mut lines } =
-            self.remote.ask("query:extension.logs.v1", json!({ "name": self.name })).await?;
+        let Logs { mut lines } = self
+            .remote
+            .ask("query:extension.logs.v1", json!({ "name": self.name, "member": self.member }))
+            .await?;
         let seen = lines.iter().rposition(|line| Some(line) == self.last.as_ref());
         self.last = lines.last().cloned();
         Ok(lines.split_off(seen.map_or(0, |at| at + 1)))

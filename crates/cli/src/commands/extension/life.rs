@@ -27,6 +27,9 @@ pub(crate) struct Rollback {
 
 /// Delete a disabled extension with its versions and grants; its entries and sidecars stay
 #[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The command also ends the extension's subscriptions, cancels its open jobs, and deletes the
+credentials that the extension has stored. The credentials that you have stored stay.")]
 pub(crate) struct Remove {
     /// The extension
     name: String,
@@ -97,7 +100,8 @@ pub(super) async fn remove(context: &Context, args: &Remove) -> Outcome {
     }
     // The node refuses an enabled extension, and names the remedy.
     if !is_enabled && !args.yes {
-        confirm(&format!("Delete extension {name} with {parts}?"), "--yes")?;
+        let also = "Its open jobs are cancelled, and its own credentials are deleted.";
+        confirm(&format!("{also} Delete extension {name} with {parts}?"), "--yes")?;
     }
     remote.call("action:extension.remove.v1", json!({ "name": name })).await?;
     context.out.show(&document, || format!("{name}: deleted, with {parts}"))

@@ -4,10 +4,13 @@ use super::{find, named, needs, state};
 use crate::{
     context::Context,
     exit::Outcome,
-    output::{counted, fields, number, preview, printable, size, table},
+    output::{counted, fields, number, preview, printable, size, table, time},
     shipped,
 };
-use althing_extensions::{Extension, ExtensionList, Granted, Limits, RequestShown, VersionShown};
+use althing_extensions::{
+    Extension, ExtensionList, Granted, InstanceShown, Lag, Limits, Placement, RequestShown,
+    VersionShown,
+};
 use serde_json::json;
 
 /// Characters of an author's text in a table.
@@ -23,6 +26,8 @@ pub(super) async fn all(context: &Context) -> Outcome {
             extension.name.clone(),
             named(version),
             state(extension).to_owned(),
+            Vec::from_iter(extension.instances.iter().map(|it| it.member.to_string())).join(" "),
+            worst_lag(extension).map(lag).unwrap_or_default(),
             format!("{granted} of {}", version.requests.len()),
             preview(version.description.as_bytes(), CELL_CHARS_MAX),
         ])
@@ -30,7 +35,7 @@ pub(super) async fn all(context: &Context) -> Outcome {
     context.out.show(&list, || {
         let shipped = shipped::EXTENSIONS.join(", ");
         let none = format!("no extensions; shipped for `althing extension install`: {shipped}");
-        let titles = ["EXTENSION", "VERSION", "STATE", "GRANTED", "DESCRIPTION"];
+        let titles = ["EXTENSION", "VERSION", "STATE", "MEMBERS", "LAG", "GRANTED", "DESCRIPTION"];
         paragraphs([
             table(&titles, list.extensions.iter().filter_map(row), &none),
             Vec::from_iter(list.extensions.iter().flat_map(needs)).join("\n"),
@@ -45,6 +50,7 @@ pub(super) async fn one(context: &Context, name: &str) -> Outcome {
     context.out.show(&extension, || {
         paragraphs([
             facts(&extension),
+            instances(&extension),
             versions(&extension),
             table(&["SETTING", "VALUE"], settings, ""),
             requests(&extension),
@@ -67,6 +73,8 @@ fn facts(extension: &Extension) -> String {
     if let Some(version) = extension.active.as_ref().or(extension.staged.as_ref()) {
         pairs.push(("description", version.description.clone()));
         pairs.push(("hears of", version.events.join(", ")));
+        pairs.push(("subscribes to", version.topics.join(", ")));
+        pairs.push(("runs on", place(version)));
         pairs.extend(limits(version.limits));
     }
     if extension.skipped > 0 {
@@ -78,6 +86,45 @@ fn facts(extension: &Extension) -> String {
     }
     pairs.retain(|(_, value)| !value.is_empty());
     fields(&pairs)
+}
+
+fn place(version: &VersionShown) -> String {
+    let which = if version.single { "one member" } else { "each member" };
+    match &version.placement {
+        Placement::Leader if version.single => "the leader, under a lease".into(),
+        Placement::Leader => "the leader".into(),
+        Placement::EveryNode => which.into(),
+        Placement::Labels(labels) => {
+            let labels = labels.iter().map(|(name, value)| format!("{name}={value}"));
+            format!("{which} with {}", Vec::from_iter(labels).join(" and "))
+        }
+    }
+}
+
+fn worst_lag(extension: &Extension) -> Option<Lag> {
+    let lags = extension.instances.iter().filter_map(|instance| instance.lag);
+    lags.max_by_key(|lag| (lag.events, lag.entries))
+}
+
+fn lag(Lag { events, entries, .. }: Lag) -> String {
+    match entries {
+        0 => counted(events, "event"),
+        _ => format!("{}, log {} behind", counted(events, "event"), number(entries)),
+    }
+}
+
+fn instances(extension: &Extension) -> String {
+    let row = |instance: &InstanceShown| {
+        vec![
+            instance.member.to_string(),
+            format!("{:?}", instance.state).to_lowercase(),
+            instance.lag.map_or_else(|| "unknown".into(), lag),
+            instance.lag.and_then(|lag| lag.oldest_us).map(time).unwrap_or_default(),
+            preview(instance.trouble.as_deref().unwrap_or_default().as_bytes(), CELL_CHARS_MAX),
+        ]
+    };
+    let titles = ["MEMBER", "STATE", "LAG", "OLDEST EVENT", "TROUBLE"];
+    table(&titles, extension.instances.iter().map(row), "")
 }
 
 fn limits(limits: Limits) -> [(&'static str, String); 3] {

@@ -22,7 +22,8 @@ use serde_json::json;
 /// Install and manage extensions, which react to files and call operations
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-An extension runs on the leader, in a sandbox. It can do only the things that its grants allow.
+An extension runs in a sandbox, by default on the leader. It can do only the things that its grants
+allow.
 
 Examples:
   althing extension install receipts

@@ -40,6 +40,9 @@ pub(crate) struct Filter {
     /// Only receipts that need review
     #[arg(long)]
     review: bool,
+    /// Also the mails that are no receipts
+    #[arg(long)]
+    letters: bool,
 }
 
 fn month(text: &str) -> Result<String, String> {
@@ -64,7 +67,8 @@ impl Filter {
     /// The other conditions.
     fn takes(&self, receipt: &Summary) -> bool {
         let merchant = receipt.merchant.as_deref().unwrap_or_default().to_lowercase();
-        is_within(receipt.date.as_deref(), self.from.as_deref(), self.to.as_deref())
+        (self.letters || receipt.review || receipt.status.as_deref() != Some("letter"))
+            && is_within(receipt.date.as_deref(), self.from.as_deref(), self.to.as_deref())
             && self.merchant.as_ref().is_none_or(|part| merchant.contains(&part.to_lowercase()))
     }
 }

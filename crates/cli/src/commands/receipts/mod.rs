@@ -47,7 +47,7 @@ pub(crate) enum Command {
     Show(show::Args),
     /// Correct or confirm values of a receipt. A correction outlives every new reading
     Correct(correct::Args),
-    /// Make a folder of invented receipts, as PDFs and as scans
+    /// Make a folder of invented receipts, as PDFs and scans, or as mails
     Samples(samples::Args),
 }
 

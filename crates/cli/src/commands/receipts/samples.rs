@@ -2,7 +2,7 @@
 
 use crate::{context::Context, exit::Outcome, output::counted};
 use althing_protocol::Error;
-use althing_receipt_samples::{TRUTH_FILE, sample};
+use althing_receipt_samples::{TRUTH_FILE, mail, sample};
 use serde_json::json;
 use std::{
     collections::BTreeMap,
@@ -23,6 +23,9 @@ pub(crate) struct Args {
     #[arg(long, value_name = "N", default_value_t = 14)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
     count: u32,
+    /// Make mails (.eml) instead. Every second mail is the receipt, and the others have a PDF
+    #[arg(long)]
+    mails: bool,
 }
 
 pub(super) fn run(context: &Context, args: &Args) -> Outcome {
@@ -44,7 +47,7 @@ fn write(args: &Args, seed: u64) -> io::Result<()> {
     }
     let mut truths = BTreeMap::new();
     for number in 1..=args.count {
-        let sample = sample(seed, number)?;
+        let sample = if args.mails { mail(seed, number) } else { sample(seed, number)? };
         fs::write(args.dir.join(&sample.name), sample.bytes)?;
         truths.insert(sample.name, sample.truth);
     }

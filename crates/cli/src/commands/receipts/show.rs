@@ -18,7 +18,7 @@ use serde_json::json;
 pub(crate) struct Args {
     /// The path of the receipt, or its name below /receipts
     file: String,
-    /// Print the text that OCR has read
+    /// Print the text that the values come from
     #[arg(long)]
     text: bool,
 }
@@ -70,6 +70,14 @@ fn values(receipt: &Receipt) -> String {
 fn verdict(receipt: &Receipt) -> String {
     let mut lines = vec![("status", receipt.status.clone())];
     lines.extend(receipt.same_as.as_deref().map(|path| ("same as", path.to_owned())));
+    lines.extend(receipt.attachment.clone().map(|name| ("attachment", name)));
+    if let Some(advice) = &receipt.model {
+        let is_named = !advice.model.is_empty();
+        lines.extend(
+            is_named.then(|| ("model", format!("{} at {}", advice.model, advice.provider))),
+        );
+        lines.extend(advice.refused.iter().map(|doubt| ("not taken", question(doubt))));
+    }
     lines.extend(receipt.needs_review.iter().map(|doubt| ("review", question(doubt))));
     fields(&lines)
 }

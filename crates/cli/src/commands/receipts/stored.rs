@@ -68,6 +68,18 @@ pub(super) struct Receipt {
     pub category: Option<Field>,
     pub items: Vec<Item>,
     pub needs_review: Vec<Doubt>,
+    /// The name of the mail's attachment that has the values.
+    pub attachment: Option<String>,
+    pub model: Option<Advice>,
+}
+
+/// The part that a model had in a reading.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Advice {
+    pub provider: String,
+    pub model: String,
+    pub refused: Vec<Doubt>,
 }
 
 #[derive(Default, Deserialize)]

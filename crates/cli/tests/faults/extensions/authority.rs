@@ -9,9 +9,12 @@ use serde_json::{Value, json};
 #[tokio::test]
 async fn without_grants_the_example_of_every_operation_is_denied() {
     let machine = alone(&[]).await;
-    let all: Descriptors =
+    let mut all: Descriptors =
         serde_json::from_value(machine.http().call(Descriptors::LIST, json!({}))).unwrap();
     assert!(all.operations.len() > 100);
+    // If a guard were broken, these examples would leave the machine. The tests in `outside` have their denials.
+    let connecting = [":http.", ":credentials.connect.", ":mail.connect.", ":mail.fetch."];
+    all.operations.retain(|one| !connecting.iter().any(|part| one.name.contains(part)));
     let mut wrong = Vec::new();
     for some in all.operations.chunks(50) {
         let steps: Value = some
@@ -106,7 +109,7 @@ async fn a_manifest_comes_to_grants_at_its_path_and_nowhere_else() {
     };
     let asked = stage("action:*", Some("notes")).json()["staged"]["requests"][0].take();
     assert!(
-        asked["words"].to_string().contains("delete, read and write everything under /notes"),
+        asked["words"].to_string().contains("delete, list, read and write everything under /notes"),
         "{asked}"
     );
     for grant in asked["grants"]

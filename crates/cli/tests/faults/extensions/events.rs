@@ -92,6 +92,17 @@ async fn if_the_log_was_cut_one_event_says_so() {
     let mut heard = ear.heard("written /in/next").await;
     heard.dedup();
     assert_eq!(heard, ["start", "gap", "written /in/next"]);
+
+    http.call("action:events.publish.v1", json!({"topic": "kept"}));
+    let page = |after| http.call("query:events.subscribe.v1", json!({"after": after}));
+    let mut last = page(json!(0));
+    assert_eq!(last["gap"], true);
+    until("a subscriber gets the events behind the gap", async || {
+        let has_it = last["events"][0]["topic"] == "kept";
+        last = page(last["next"].take());
+        has_it
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

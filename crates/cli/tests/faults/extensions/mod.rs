@@ -14,13 +14,13 @@ use serde_json::{Value, json};
 const PING: &str = "query:node.ping.v1";
 const PUT: &str = "action:kv.put.v1";
 
-fn probe() -> Vec<u8> {
+pub(crate) fn probe() -> Vec<u8> {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/probe.wasm");
     std::fs::read(path).expect("`cargo xtask guests` builds it")
 }
 
 /// The step that calls an operation and logs the answer.
-fn ask(operation: &str, input: &Value) -> Value {
+pub(crate) fn ask(operation: &str, input: &Value) -> Value {
     json!({"ask": [operation, null, input.to_string(), 1]})
 }
 
@@ -34,13 +34,13 @@ fn may_write(path: &str) -> Value {
 }
 
 /// One extension, as a caller at one node sees it.
-struct Probe {
-    http: Http,
-    name: &'static str,
+pub(crate) struct Probe {
+    pub(crate) http: Http,
+    pub(crate) name: &'static str,
 }
 
 impl Http {
-    fn probe(&self, name: &'static str) -> Probe {
+    pub(crate) fn probe(&self, name: &'static str) -> Probe {
         Probe { http: self.clone(), name }
     }
 
@@ -60,7 +60,7 @@ impl Probe {
     }
 
     #[track_caller]
-    fn action(&self, verb: &str, input: Value) -> Value {
+    pub(crate) fn action(&self, verb: &str, input: Value) -> Value {
         self.try_action(verb, input).json()
     }
 
@@ -68,12 +68,17 @@ impl Probe {
         self.http.call(&format!("query:extension.{verb}.v1"), json!({"name": self.name}))
     }
 
-    fn shown(&self) -> Value {
+    pub(crate) fn shown(&self) -> Value {
         self.query("list")["extensions"][0].take()
     }
 
     /// The settings of `manifest` are lists of steps.
-    fn try_stage(&self, component: &[u8], mut manifest: Value, signature: Value) -> Reply {
+    pub(crate) fn try_stage(
+        &self,
+        component: &[u8],
+        mut manifest: Value,
+        signature: Value,
+    ) -> Reply {
         manifest["name"] = self.name.into();
         let settings = manifest.get_mut("settings").and_then(Value::as_object_mut);
         settings.into_iter().flatten().for_each(|(_, steps)| *steps = steps.to_string().into());
@@ -87,7 +92,7 @@ impl Probe {
 
     /// Stages, and says yes to everything.
     #[track_caller]
-    fn try_install(&self, manifest: Value) -> Reply {
+    pub(crate) fn try_install(&self, manifest: Value) -> Reply {
         let staged = &self.try_stage(&probe(), manifest, Value::Null).json()["staged"];
         let requests = staged["requests"].as_array().unwrap().iter();
         let grants: Value =
@@ -96,17 +101,17 @@ impl Probe {
     }
 
     #[track_caller]
-    fn install(self, manifest: Value) -> Self {
+    pub(crate) fn install(self, manifest: Value) -> Self {
         self.try_install(manifest).ok();
         self
     }
 
-    fn lines(&self, level: &str) -> Vec<String> {
+    pub(crate) fn lines(&self, level: &str) -> Vec<String> {
         let logs: althing_extensions::Logs = serde_json::from_value(self.query("logs")).unwrap();
         logs.lines.into_iter().filter(|line| line.level == level).map(|line| line.text).collect()
     }
 
-    fn logged(&self, level: &str) -> Vec<Value> {
+    pub(crate) fn logged(&self, level: &str) -> Vec<Value> {
         self.lines(level).iter().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
@@ -124,7 +129,7 @@ impl Probe {
         heard()
     }
 
-    async fn until_troubled(&self, words: &str) {
+    pub(crate) async fn until_troubled(&self, words: &str) {
         until(words, async || {
             self.shown()["trouble"].as_str().is_some_and(|text| text.contains(words))
         })

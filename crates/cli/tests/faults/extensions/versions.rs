@@ -26,7 +26,7 @@ const MINIMAL: &str = r#"(component
 
 impl Machine {
     /// The number of threads that run an extension.
-    pub(super) fn guests(&self) -> usize {
+    pub(crate) fn guests(&self) -> usize {
         let threads = fs::read_dir(self.process().join("task")).unwrap().flatten();
         threads
             .filter(|thread| {

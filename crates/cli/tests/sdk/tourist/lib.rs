@@ -1,5 +1,6 @@
 //! An extension that tries the SDK. A write below `/orders` names the trial, and a failure is a panic.
 
+pub(crate) mod filing;
 pub(crate) mod tour;
 
 use althing_sdk::{extension, extension::*, info};
@@ -20,6 +21,9 @@ impl Extension for Tourist {
             "/orders/ocr" => read_a_pdf_beyond_the_payload(client),
             "/orders/flood" => call_beyond_the_rate(client),
             "/orders/panic" => panic!("as ordered"),
+            mail if mail.ends_with(".eml") => {
+                _ = filing::file(client.read_capsule(mail)?, client).unwrap()
+            }
             _ => {}
         }
         self.orders += 1;
@@ -36,16 +40,20 @@ extension!(Tourist);
 
 fn read_a_pdf_beyond_the_payload(client: &Client) {
     let text = "The parcel arrives on Monday morning";
+    assert_eq!(client.ocr(pdf(text).as_bytes(), OcrOptions::default()).unwrap().text, text);
+}
+
+/// A PDF of one line that fits into no payload and no reply of the tourist.
+pub(crate) fn pdf(text: &str) -> String {
     let stream = format!("{} BT /F 12 Tf 20 50 Td ({text}) Tj ET", " ".repeat(10_000));
-    let pdf = format!(
+    format!(
         "%PDF-1.4\n1 0 obj <</Type/Catalog/Pages 2 0 R>> endobj\n\
          2 0 obj <</Type/Pages/Kids[3 0 R]/Count 1>> endobj\n\
          3 0 obj <</Type/Page/Parent 2 0 R/MediaBox[0 0 300 100]/Contents 4 0 R\
          /Resources<</Font<</F<</Type/Font/Subtype/Type1/BaseFont/Helvetica>>>>>>>> endobj\n\
          4 0 obj <</Length {}>> stream\n{stream}\nendstream endobj\ntrailer <</Root 1 0 R>>\n%%EOF",
         stream.len()
-    );
-    assert_eq!(client.ocr(pdf.as_bytes(), OcrOptions::default()).unwrap().text, text);
+    )
 }
 
 /// The default rate needs two seconds for the 200 calls beyond it.

@@ -1,0 +1,166 @@
+//! `althing ai`: labels, prompts and embeddings for a text, and the index for `althing search`.
+
+use super::confirm;
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{number, printable, printable_lines, table},
+    values::Source,
+};
+use althing_ai::{
+    Classified, Embedding, Indexed, Labelled, PromptProvider, Providers,
+    limits::{PROMPT_BYTES_MAX, SCHEMA_BYTES_MAX, TEXT_BYTES_MAX},
+};
+use althing_protocol::Error;
+use serde_json::json;
+
+const CLASSIFY: &str = "query:ai.classify_text.v1";
+const PROVIDERS: &str = "query:ai.providers.v1";
+/// A file in UTF-16, or with indentation, is larger than the text or JSON in it.
+const FILE_FACTOR: usize = 4;
+
+/// Classify a text, ask a language model about it, and index files for `althing search`
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+Examples:
+  althing ai classify 'Rye bread 3.40' --label food --label travel
+  althing ai ask @receipt.txt --prompt 'Extract shop and total' --schema @receipt.schema.json
+  althing ai index /notes")]
+pub(crate) enum Command {
+    /// Choose the label that is nearest in meaning; the text stays on your nodes
+    Classify {
+        /// Text, @FILE, or @- for stdin
+        text: Source,
+        /// A word or phrase; give two or more
+        #[arg(long = "label", short, value_name = "LABEL", required = true)]
+        labels: Vec<String>,
+    },
+    /// Have the language model answer a prompt about a text, in JSON
+    Ask(Ask),
+    /// Print the embedding of a text
+    Embed {
+        /// Text, @FILE, or @- for stdin
+        text: Source,
+    },
+    /// Give new and changed files their embeddings, so that `althing search` finds them
+    Index {
+        /// The folder in the realm, with all folders in it
+        folder: String,
+        /// Index plain values too, and not only files
+        #[arg(long)]
+        values: bool,
+    },
+    /// Say where a text with a prompt would go
+    Provider,
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Ask {
+    /// Text, @FILE, or @- for stdin
+    text: Source,
+    /// The task for the model: text or @FILE
+    #[arg(long)]
+    prompt: Source,
+    /// The JSON schema that the answer must match: JSON or @FILE
+    #[arg(long)]
+    schema: Option<Source>,
+    /// Do not ask before the text goes to an endpoint on another machine
+    #[arg(long)]
+    yes: bool,
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    let remote = context.patient_remote().await?;
+    let read = |text: &Source| text.read_text(FILE_FACTOR * TEXT_BYTES_MAX);
+    match command {
+        Command::Classify { text, labels } => {
+            let input = json!({ "text": read(&text)?, "labels": labels });
+            show_labels(context, &remote.ask(CLASSIFY, input).await?)
+        }
+        Command::Ask(args) => ask(context, &remote, read(&args.text)?, args).await,
+        Command::Embed { text } => {
+            let input = json!({ "text": read(&text)? });
+            let made: Embedding = remote.ask("query:ai.generate_embedding.v1", input).await?;
+            note_truncation(context, made.truncated);
+            context.out.show(&made, || format!("{:?}", made.embedding))
+        }
+        Command::Index { folder, values } => index(context, &remote, &folder, values).await,
+        Command::Provider => {
+            let providers: Providers = remote.ask(PROVIDERS, json!({})).await?;
+            context.out.show(&providers, || format!("a text goes to {}", place(&providers)))
+        }
+    }
+}
+
+fn note_truncation(context: &Context, is_truncated: bool) {
+    if is_truncated {
+        context.out.note("the model has read only the beginning of the text");
+    }
+}
+
+fn show_labels(context: &Context, classified: &Classified) -> Outcome {
+    let labelled: Labelled = serde_json::from_value(classified.result.clone())
+        .map_err(|error| Error::internal(format!("answer of {CLASSIFY}: {error}")))?;
+    note_truncation(context, labelled.truncated);
+    let rows = labelled.scores.iter();
+    let rows = rows.map(|each| vec![each.label.clone(), format!("{:.2}", each.score)]);
+    context.out.show(classified, || table(&["LABEL", "SCORE"], rows, "no labels"))
+}
+
+fn place(providers: &Providers) -> String {
+    let PromptProvider { provider, model, member, leaves } = &providers.prompts;
+    let machine = match (*leaves, *member == providers.member) {
+        (true, _) => "on another machine".to_owned(),
+        (false, true) => "on the node's own machine".to_owned(),
+        (false, false) => format!("on the machine of member {member}"),
+    };
+    printable(&format!("the model {model} at {provider}, {machine}")).into()
+}
+
+async fn ask(context: &Context, remote: &Remote, text: String, args: Ask) -> Outcome {
+    let prompt = args.prompt.read_text(FILE_FACTOR * PROMPT_BYTES_MAX)?;
+    let schema = args.schema.map(|schema| schema.read_json(FILE_FACTOR * SCHEMA_BYTES_MAX));
+    let schema = schema.transpose()?;
+    let providers: Providers = remote.ask(PROVIDERS, json!({})).await?;
+    let may_leave = providers.prompts.leaves;
+    match may_leave && !args.yes {
+        true => confirm(&format!("Send the text to {}?", place(&providers)), "--yes")?,
+        false => context.out.note(&format!("asking {}", place(&providers))),
+    }
+    // If the person was told that the text stays, no other member may send it away.
+    let input = json!({ "text": text, "prompt": prompt, "schema": schema, "may_leave": may_leave });
+    let classified: Classified = remote.ask(CLASSIFY, input).await?;
+    context.out.show(&classified, || printable_lines(&format!("{:#}", classified.result)))
+}
+
+async fn index(context: &Context, remote: &Remote, folder: &str, values: bool) -> Outcome {
+    context.refuse_key("embeddings")?;
+    let mut all = Indexed::default();
+    loop {
+        let input = json!({ "path": folder, "values": values, "after": all.next });
+        let page: Indexed = remote.ask("action:vdfs.index_entries.v1", input).await?;
+        for unread in &page.unread {
+            let reason = unread.reason.strip_prefix(&format!("{}: ", unread.path));
+            let note = format!("{}: not read: {}", unread.path, reason.unwrap_or(&unread.reason));
+            context.out.note(&note);
+        }
+        if (all.indexed + page.indexed) / 200 > all.indexed / 200 {
+            context.out.note(&format!("{} indexed so far", number(all.indexed + page.indexed)));
+        }
+        all.indexed += page.indexed;
+        all.unchanged += page.unchanged;
+        all.unread.extend(page.unread);
+        all.next = page.next;
+        if all.next.is_none() {
+            break;
+        }
+    }
+    context.out.show(&all, || match (all.indexed, all.unchanged, all.unread.len()) {
+        (0, 0, 0) => {
+            format!("no files below {}; --values takes plain values too", printable(folder))
+        }
+        (indexed, unchanged, _) => {
+            format!("{} indexed, {} unchanged", number(indexed), number(unchanged))
+        }
+    })
+}

@@ -1,0 +1,126 @@
+//! `althing credentials connect`: the person's part of OAuth 2. The node exchanges the code for the tokens.
+
+use super::{list, loopback::Listener, secret};
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    values::duration,
+};
+use althing_neighbours::credentials::{
+    Credential, CredentialKind, OauthClient, check_receivers, key,
+};
+use althing_protocol::{Error, Kind, Result};
+use serde_json::json;
+use std::time::Duration;
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+If the account was connected before, each option that you leave out stays as it was.
+
+Examples:
+  althing credentials connect work --for imaps://imap.example.com --user ada@example.com \\
+    --auth-url https://id.example.com/authorize --token-url https://id.example.com/token \\
+    --client-id 4711 --scope mail.read --scope offline_access
+  althing credentials connect work")]
+pub(crate) struct Args {
+    /// 1 to 64 of a-z 0-9 - _
+    name: String,
+    /// Only this address may receive the access token; repeat for more
+    #[arg(long = "for", value_name = "ADDRESS")]
+    receivers: Vec<String>,
+    /// The user that goes with the token, as IMAP needs it
+    #[arg(long)]
+    user: Option<String>,
+    /// The provider's authorization endpoint
+    #[arg(long, value_name = "URL")]
+    auth_url: Option<String>,
+    /// The provider's token endpoint
+    #[arg(long, value_name = "URL")]
+    token_url: Option<String>,
+    /// The id under which you have registered Althing with the provider
+    #[arg(long, value_name = "ID")]
+    client_id: Option<String>,
+    /// Read the client's secret from this file, or from a prompt or stdin with -
+    #[arg(long, value_name = "FILE")]
+    client_secret_file: Option<String>,
+    /// A permission to ask for; repeat for more
+    #[arg(long = "scope", value_name = "SCOPE")]
+    scopes: Vec<String>,
+    /// The browser comes back to `http://127.0.0.1:PORT/` [default: a free port]
+    #[arg(long)]
+    port: Option<u16>,
+    /// Wait so long for the browser
+    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = duration)]
+    wait: Duration,
+}
+
+pub(super) async fn run(context: &Context, args: Args) -> Outcome {
+    key(&args.name)?;
+    let remote = context.remote().await?;
+    let old = connected(&remote, &args.name).await?;
+    let client = client(&args, old.client)?;
+    let Args { name, receivers, user, client_secret_file, wait, .. } = args;
+    let receivers =
+        check_receivers(if receivers.is_empty() { &old.receivers } else { &receivers })?;
+    let client_secret =
+        client_secret_file.map(|file| secret::read(Some(file), "Secret of the client"));
+    let client_secret = client_secret.transpose()?;
+
+    let listener = Listener::bind(client.port).await?;
+    let login = client.login(&listener.address)?;
+    context.out.item(&json!({ "address": login.address }), || {
+        format!(
+            "Open this address in a browser on this machine, and log in:\n\n{}\n",
+            login.address
+        )
+    })?;
+    let visit = listener.visit(&login.state, wait).await?;
+    let connected = async {
+        let input = json!({ "name": name, "receivers": receivers, "user": user.or(old.user),
+            "client": client, "client_secret": client_secret.as_deref().map(str::trim), "code": visit.code()?,
+            "verifier": login.verifier, "redirect_uri": listener.address });
+        remote.change("action:credentials.connect.v1", input).await
+    };
+    let connected = connected.await;
+    let page = match &connected {
+        Ok(_) => format!("Althing has connected the account {name}. You can close this page."),
+        Err(error) => format!("Althing has not connected the account.\n\n{}", error.message),
+    };
+    visit.answer(&page).await;
+    let done = json!({ "name": name, "index": connected? });
+    context.out.item(&done, || format!("credential {name}: connected"))
+}
+
+/// The account of this name, or an empty one. A caller who may not list credentials gives all options.
+async fn connected(remote: &Remote, name: &str) -> Result<Credential> {
+    let all = match list(remote).await {
+        Err(error) if error.kind == Kind::Denied => return Ok(Credential::default()),
+        all => all?,
+    };
+    let found =
+        all.credentials.iter().find(|one| one.name == name && one.kind == CredentialKind::Oauth);
+    Ok(found.cloned().unwrap_or_default())
+}
+
+fn client(args: &Args, old: Option<OauthClient>) -> Result<OauthClient> {
+    let old = old.unwrap_or_default();
+    let or_old = |option: &str, given: &Option<String>, old: String| {
+        Some(given.clone().unwrap_or(old)).filter(|text| !text.is_empty()).ok_or_else(|| {
+            Error::invalid(format!(
+                "credential {}: is no account yet, and lacks {option}; see `althing credentials connect --help`",
+                args.name
+            ))
+        })
+    };
+    // People copy the scopes from a provider's page, where spaces part them.
+    let scopes: Vec<_> =
+        args.scopes.iter().flat_map(|text| text.split_whitespace()).map(str::to_owned).collect();
+    let client = OauthClient {
+        auth_url: or_old("--auth-url", &args.auth_url, old.auth_url)?,
+        token_url: or_old("--token-url", &args.token_url, old.token_url)?,
+        client_id: or_old("--client-id", &args.client_id, old.client_id)?,
+        scopes: if scopes.is_empty() { old.scopes } else { scopes },
+        port: args.port.or(old.port).filter(|port| *port != 0),
+    };
+    client.check().map(|()| client)
+}

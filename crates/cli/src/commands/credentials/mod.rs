@@ -1,0 +1,149 @@
+//! `althing credentials`: secrets that the nodes need for other systems.
+
+mod connect;
+mod loopback;
+mod secret;
+
+use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{printable, table},
+};
+use althing_neighbours::credentials::{
+    Credential, CredentialKind, CredentialList, CredentialSecret, CredentialState,
+};
+use althing_protocol::{Error, Result};
+use serde_json::json;
+
+/// Keep passwords, API keys, webhooks and OAuth accounts, encrypted with the realm keys
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+Examples:
+  althing credentials store phone                                asks for the address of a webhook
+  althing credentials store broker --for mqtt://nas --file pw    a password, only for this broker
+  althing credentials store post --for imaps://nas --user ada    asks for the password of a mailbox
+  althing credentials store rates --for https://a.example --api-key
+  althing credentials connect work                               logs in again with a browser
+  althing credentials list")]
+pub(crate) enum Command {
+    /// Store or replace a secret, which comes from a prompt, from stdin or from a file
+    Store(Store),
+    /// Connect an account with OAuth 2: you log in with a browser, and the nodes keep the tokens fresh
+    Connect(connect::Args),
+    /// List the credentials and their states, without their secrets
+    List,
+    /// Print a password, an API key, or a fresh access token
+    Get {
+        /// The name, as `althing credentials list` shows it
+        name: String,
+    },
+    /// Delete a credential
+    #[command(visible_alias = "rm")]
+    Delete {
+        /// The name, as `althing credentials list` shows it
+        name: String,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Store {
+    /// 1 to 64 of a-z 0-9 - _
+    name: String,
+    /// Only this address may receive the password or key; repeat for more [default: it is a webhook]
+    #[arg(long = "for", value_name = "ADDRESS")]
+    receivers: Vec<String>,
+    /// The user that goes with the password
+    #[arg(long, requires = "receivers", conflicts_with_all = ["api_key", "header"])]
+    user: Option<String>,
+    /// The secret is an API key, which goes out as `Authorization: Bearer KEY`
+    #[arg(long, requires = "receivers")]
+    api_key: bool,
+    /// The secret is an API key, which goes out bare in this header
+    #[arg(long, value_name = "NAME", requires = "receivers")]
+    header: Option<String>,
+    /// Read the secret from this file
+    #[arg(long)]
+    file: Option<String>,
+    /// Takes a secret that was given by mistake, because the parser's error would repeat it
+    #[arg(hide = true)]
+    surplus: Vec<String>,
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    match command {
+        Command::Store(args) => store(context, args).await,
+        Command::Connect(args) => connect::run(context, args).await,
+        Command::List => {
+            let list = list(&context.remote().await?).await?;
+            let none = "no credentials; add one with `althing credentials store NAME`";
+            let rows = list.credentials.iter().map(row);
+            context.out.show(&list, || table(&["NAME", "KIND", "FOR", "STATE"], rows, none))
+        }
+        Command::Get { name } => {
+            let (remote, input) = (context.remote().await?, json!({ "name": name }));
+            let got: Answer<CredentialSecret> =
+                remote.ask("query:credentials.get.v1", input).await?;
+            context.out.show(&got, || got.secret.clone())
+        }
+        Command::Delete { name } => {
+            let (remote, input) = (context.remote().await?, json!({ "name": name }));
+            let index = remote.change("action:credentials.delete.v1", input).await?;
+            show_done(context, &name, index, "deleted")
+        }
+    }
+}
+
+async fn store(context: &Context, args: Store) -> Outcome {
+    let Store { name, receivers, user, api_key, header, file, surplus } = args;
+    if !surplus.is_empty() {
+        let refusal = "secret: other users can see a command line; leave the secret out, and type it at the prompt";
+        return Err(Error::invalid(refusal).into());
+    }
+    let remote = context.remote().await?;
+    let is_key = api_key || header.is_some();
+    let is_password = !is_key && !receivers.is_empty();
+    let secret = match (is_key, is_password) {
+        (true, _) => secret::read(file, "API key")?.trim().to_owned(),
+        (_, true) => secret::read(file, "Password")?,
+        _ => secret::read(file, "Address of the webhook")?,
+    };
+    if is_password && secret.trim() != secret {
+        context.out.note("the password begins or ends with a space, which is stored too");
+    }
+    let input = json!({ "name": name, "secret": secret, "receivers": receivers, "user": user,
+        "api_key": api_key, "header": header });
+    show_done(context, &name, remote.change("action:credentials.store.v1", input).await?, "stored")
+}
+
+async fn list(remote: &Remote) -> Result<Answer<CredentialList>> {
+    remote.ask("query:credentials.list.v1", json!({})).await
+}
+
+fn show_done(context: &Context, name: &str, index: Option<u64>, done: &str) -> Outcome {
+    context
+        .out
+        .show(&json!({ "name": name, "index": index }), || format!("credential {name}: {done}"))
+}
+
+fn row(credential: &Credential) -> Vec<String> {
+    let Credential { name, kind, receivers, state, reason, command, .. } = credential;
+    let kind = match kind {
+        CredentialKind::Webhook => "webhook",
+        CredentialKind::Password => "password",
+        CredentialKind::ApiKey => "api-key",
+        CredentialKind::Oauth => "oauth",
+        CredentialKind::Unreadable => "unreadable; store it again",
+    };
+    let state = match state {
+        None => String::new(),
+        Some(CredentialState::Connected) => "connected".into(),
+        Some(CredentialState::Failing) => {
+            format!("failing: {}", reason.as_deref().unwrap_or_default())
+        }
+        Some(CredentialState::Reconnect) => {
+            format!("reconnect: run `{}`", command.as_deref().unwrap_or_default())
+        }
+    };
+    vec![name.clone(), kind.into(), receivers.join(" "), printable(&state).into_owned()]
+}

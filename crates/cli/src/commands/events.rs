@@ -1,0 +1,112 @@
+//! `althing events`: messages at topics, for extensions and programs.
+
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{printable, time},
+    values::{self, Source},
+};
+use althing_extensions::{EventLogged, EventPage, Published, SUBSCRIBE};
+use althing_protocol::{Kind, limits::VALUE_BYTES_MAX};
+use serde_json::json;
+use std::time::Duration;
+
+/// One call waits this long for an event. The client's own limit of time is longer.
+const WAIT_MS: u64 = 5_000;
+/// The pause after a call that may succeed later.
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// Publish events at topics, and wait for them
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+An event is an entry of the log. Each subscriber of its topic gets it, in the order of the log.
+
+Examples:
+  althing events publish door/opened '{\"room\": \"hall\"}'
+  althing events subscribe door
+  althing events subscribe door --after 0 --no-wait")]
+pub(crate) enum Command {
+    /// Publish an event
+    Publish {
+        /// The topic, like door/opened
+        topic: String,
+        #[arg(help = format!("The payload as JSON: {}", values::HELP), default_value = "null")]
+        payload: Source,
+    },
+    Subscribe(Subscribe),
+}
+
+/// Print the events of a topic and of the topics below it, until Ctrl-C
+#[derive(Debug, clap::Args)]
+pub(crate) struct Subscribe {
+    /// The topic [default: all topics]
+    topic: Option<String>,
+    /// Begin after this entry of the log [default: now]
+    #[arg(long, value_name = "INDEX")]
+    after: Option<u64>,
+    /// End after the events that the log has now
+    #[arg(long, requires = "after")]
+    no_wait: bool,
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    match command {
+        Command::Publish { topic, payload } => {
+            context.refuse_key("events")?;
+            let input = json!({ "topic": topic, "payload": payload.read_json(VALUE_BYTES_MAX)? });
+            let logged: EventLogged =
+                context.remote().await?.ask("action:events.publish.v1", input).await?;
+            context.out.show(&logged, || format!("published at entry {}", logged.index))
+        }
+        Command::Subscribe(args) => {
+            let remote = context.remote().await?;
+            tokio::select! {
+                ended = subscribe(context, &remote, &args) => ended,
+                Ok(()) = tokio::signal::ctrl_c() => Ok(()),
+            }
+        }
+    }
+}
+
+/// The cursor is here, so the subscription goes on across restarts and elections.
+async fn subscribe(context: &Context, remote: &Remote, args: &Subscribe) -> Outcome {
+    let start: EventPage = remote.ask(SUBSCRIBE, json!({ "topic": args.topic })).await?;
+    let (mut after, wait_ms) =
+        (args.after.unwrap_or(start.next), if args.no_wait { 0 } else { WAIT_MS });
+    if args.after.is_none() {
+        print(context, &start)?;
+    }
+    if !args.no_wait {
+        context.out.note(&format!("waiting for events after entry {after}"));
+    }
+    loop {
+        let input = json!({ "topic": args.topic, "after": after, "wait_ms": wait_ms });
+        let page: EventPage = match remote.ask(SUBSCRIBE, input).await {
+            Err(error)
+                if !args.no_wait && matches!(error.kind, Kind::Unavailable | Kind::Exhausted) =>
+            {
+                tracing::warn!("{error}; trying again");
+                tokio::time::sleep(PAUSE).await;
+                continue;
+            }
+            page => page?,
+        };
+        print(context, &page)?;
+        after = page.next;
+        if args.no_wait && after >= start.next {
+            return Ok(());
+        }
+    }
+}
+
+fn print(context: &Context, page: &EventPage) -> Outcome {
+    if page.gap {
+        // A program gets no notes, and must learn of this too.
+        tracing::warn!("the log has lost entries before {}; events may be missing", page.next + 1);
+    }
+    page.events.iter().try_for_each(|event| {
+        let Published { topic, payload, publisher, index, time_us } = event;
+        let line = || format!("{index}  {}  {topic}  {payload}  {publisher}", time(*time_us));
+        context.out.item(event, || printable(&line()).into_owned())
+    })
+}

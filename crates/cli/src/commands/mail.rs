@@ -1,0 +1,305 @@
+//! `althing mail`: mailboxes whose messages become capsules.
+
+use super::grant;
+use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{number, printable, table, time},
+    values::{self, Source},
+};
+use althing_mail::{
+    Account, AccountList, CERTIFICATES_BYTES_MAX, Fetched, State, WRITER_METHODS, folder_of,
+};
+use althing_node::outputs::admin::{Grant, Grants};
+use althing_protocol::{Error, Kind, NODE_ROLE, Result, SYS};
+use serde_json::{Value, json};
+use std::time::{Duration, Instant};
+
+const ACCOUNTS: &str = "query:mail.accounts.v1";
+/// `connect` waits this long for the first answer of the server.
+const CONNECT_WAIT: Duration = Duration::from_secs(40);
+const LOOK: Duration = Duration::from_millis(200);
+
+/// Store the messages of IMAP mailboxes as capsules, each once
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Without a command, shows the accounts, their states, and when mail was last seen.
+
+Examples:
+  althing credentials store home --for imaps://imap.example.org --user anna@example.org
+  althing mail connect home imaps://imap.example.org --folder Receipts
+  althing mail fetch old imaps://imap.example.org --credential home --folder Archive --to /post")]
+pub(crate) struct Args {
+    #[command(subcommand)]
+    command: Option<Command>,
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Command {
+    /// Let a node follow a mailbox from now on; replaces an account of that name
+    Connect {
+        #[command(flatten)]
+        mailbox: Mailbox,
+        /// Look at all folders, and test the connection, this often: 1s to 25m [default: 60s]
+        #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+        every: Option<Duration>,
+        /// If the connected node dies, another takes over within this time: 3s to 1h [default: 5m]
+        #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+        lease: Option<Duration>,
+    },
+    /// Fetch the new messages of a mailbox now, and end
+    Fetch {
+        #[command(flatten)]
+        mailbox: Mailbox,
+        /// If no message is new, wait this long for one: up to 5m
+        #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+        wait: Option<Duration>,
+    },
+    /// Forget an account; its messages and its credential stay
+    #[command(visible_alias = "rm")]
+    Disconnect {
+        /// The account, as `althing mail` shows it
+        account: String,
+    },
+    /// Show the accounts
+    #[command(alias = "status")]
+    List,
+}
+
+#[derive(Debug, clap::Args)]
+struct Mailbox {
+    /// A name for the mailbox: 1 to 64 of a-z 0-9 - _
+    account: String,
+    /// imaps://HOST[:PORT] for TLS, or imap://HOST[:PORT] for STARTTLS
+    address: String,
+    /// The credential with user and password, or with the OAuth grant [default: ACCOUNT]
+    #[arg(long, value_name = "NAME")]
+    credential: Option<String>,
+    /// A folder on the server; may be repeated
+    #[arg(long = "folder", value_name = "NAME", default_value = "INBOX")]
+    folders: Vec<String>,
+    /// The folder of the capsules [default: /receipts/mail/ACCOUNT]
+    #[arg(long, value_name = "PATH")]
+    to: Option<String>,
+    /// Pass over messages that arrived before this day
+    #[arg(long, value_name = "YYYY-MM-DD")]
+    since: Option<String>,
+    /// Mark the fetched messages as read [default: nothing changes in the mailbox]
+    #[arg(long)]
+    mark_read: bool,
+    /// Trust only the issuers in this PEM file [default: the issuers that each machine trusts]
+    #[arg(long, value_name = "FILE")]
+    ca: Option<String>,
+    /// A server that owes an answer for this long counts as dead: 1s to 5m
+    #[arg(long, value_name = "DURATION", value_parser = values::duration, default_value = "30s")]
+    silence: Duration,
+}
+
+impl Mailbox {
+    fn path(&self) -> Result<String> {
+        folder_of(&self.account, self.to.as_deref())
+    }
+
+    fn input(&self) -> Result<Value> {
+        let Self { account, address, folders, since, mark_read, .. } = self;
+        let read = |file| Source::File(file).read_text(2 * CERTIFICATES_BYTES_MAX + 2);
+        let ca = self.ca.clone().map(read).transpose()?;
+        let credential = self.credential.as_ref().unwrap_or(account);
+        let source = json!({"address": address, "credential": credential, "folders": folders,
+            "path": self.path()?, "since": since, "mark_read": mark_read, "ca": ca,
+            "timeout_s": seconds(self.silence)});
+        Ok(json!({"account": account, "source": source}))
+    }
+}
+
+fn seconds(duration: Duration) -> u32 {
+    duration.as_secs().try_into().unwrap_or(u32::MAX)
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let remote = match args.command {
+        Some(Command::Fetch { .. }) => {
+            context.refuse_key("fetched mails")?;
+            context.patient_remote().await?
+        }
+        _ => context.remote().await?,
+    };
+    match args.command.unwrap_or(Command::List) {
+        Command::List => {
+            let list: Answer<AccountList> = remote.ask(ACCOUNTS, json!({})).await?;
+            context.out.show(&list, || in_words(&list.accounts))
+        }
+        Command::Connect { mailbox, every, lease } => {
+            let mut input = mailbox.input()?;
+            (input["poll_s"], input["lease_s"]) =
+                (json!(every.map(seconds)), json!(lease.map(seconds)));
+            connect(context, &remote, &mailbox, input).await
+        }
+        Command::Fetch { mailbox, wait } => fetch(context, &remote, &mailbox, wait).await,
+        Command::Disconnect { account } => {
+            let before = find(&remote, &account).await?;
+            let index =
+                remote.change("action:mail.disconnect.v1", json!({"account": account})).await?;
+            close_folder(context, &remote, before).await?;
+            let done =
+                format!("account {account}: disconnected; its messages and its credential stay");
+            context.out.show(&json!({ "index": index }), || done)
+        }
+    }
+}
+
+async fn connect(context: &Context, remote: &Remote, mailbox: &Mailbox, input: Value) -> Outcome {
+    let (name, before) = (&mailbox.account, find(remote, &mailbox.account).await?);
+    let index = set(context, remote, &mailbox.path()?, input).await?;
+    close_folder(context, remote, before).await?;
+    let begun = Instant::now();
+    while let Some(account) = find(remote, name).await? {
+        if account.state != State::Connecting || begun.elapsed() > CONNECT_WAIT {
+            return match account.trouble {
+                None => context.out.show(&json!(account), || in_words(&[account])),
+                Some(trouble) => {
+                    context
+                        .out
+                        .note(&format!("the account {name} is kept, and the nodes try again"));
+                    let kind = if account.may_pass { Kind::Unavailable } else { Kind::Conflict };
+                    Err(Error::new(kind, format!("account {name}: {trouble}")).into())
+                }
+            };
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+    context.out.show(&json!({ "index": index }), || format!("account {name}: set"))
+}
+
+async fn fetch(
+    context: &Context,
+    remote: &Remote,
+    mailbox: &Mailbox,
+    wait: Option<Duration>,
+) -> Outcome {
+    let (mut input, path, mut all) = (mailbox.input()?, mailbox.path()?, Fetched::default());
+    input["wait_s"] = wait.map_or(0, seconds).into();
+    loop {
+        let Fetched { stored, known, too_large, more } =
+            remote.ask("action:mail.fetch.v1", input.clone()).await?;
+        all.stored.extend(stored);
+        (all.known, all.too_large) = (all.known + known, all.too_large + too_large);
+        if !more {
+            break;
+        }
+        input["wait_s"] = 0.into();
+    }
+    context.out.show(&json!(all), || {
+        let [stored, known, too_large] =
+            [all.stored.len() as u64, all.known, all.too_large].map(number);
+        format!("{}: {stored} new, {known} known, {too_large} too large", printable(&path))
+    })
+}
+
+/// The accounts, if the caller may see them.
+async fn accounts(remote: &Remote) -> Result<Option<Vec<Account>>> {
+    Ok(remote.ask_if_offered::<AccountList>(ACCOUNTS).await?.map(|list| list.accounts))
+}
+
+async fn find(remote: &Remote, name: &str) -> Result<Option<Account>> {
+    Ok(accounts(remote).await?.into_iter().flatten().find(|account| account.name == name))
+}
+
+/// The id of the grant that lets the nodes write mails at `path`.
+async fn grant_at(remote: &Remote, path: &str) -> Result<Option<u64>> {
+    let list = remote.ask_if_offered::<Grants>("query:grant.list.v1").await?;
+    let is_it = |grant: &Grant| json!(grant) == json!(Grant { id: grant.id, ..writer(path) });
+    Ok(list.and_then(|list| list.grants.into_iter().find(is_it)).map(|grant| grant.id))
+}
+
+fn writer(path: &str) -> Grant {
+    let draft = grant::draft(&format!("role:{NODE_ROLE}"), SYS, WRITER_METHODS);
+    Grant { prefix: Some(path.into()), ..draft }
+}
+
+/// Stores the account, and lets the nodes write at `path`. If the caller may not grant, the account's state names
+/// the command.
+async fn set(context: &Context, remote: &Remote, path: &str, input: Value) -> Result<Option<u64>> {
+    // The grant comes first, because a node begins to fetch at once.
+    let is_new =
+        grant_at(remote, path).await?.is_none() && grant::add(remote, &writer(path)).await.is_ok();
+    let set = remote.change("action:mail.connect.v1", input).await;
+    match &set {
+        Ok(_) if is_new => {
+            context.out.note(&format!("role:{NODE_ROLE} may now read and write below {path}"))
+        }
+        Err(_) if is_new => _ = revoke(remote, path).await,
+        _ => {}
+    }
+    set
+}
+
+async fn revoke(remote: &Remote, path: &str) -> Result<()> {
+    match grant_at(remote, path).await? {
+        Some(id) => remote.call("action:grant.revoke.v1", json!({ "id": id })).await.map(drop),
+        None => Ok(()),
+    }
+}
+
+/// Revokes the grant of a `former` account, unless an account still writes there.
+async fn close_folder(context: &Context, remote: &Remote, former: Option<Account>) -> Result<()> {
+    let Some(Account { path, is_followed: true, .. }) = former else { return Ok(()) };
+    let is_used = |all: Vec<Account>| all.iter().any(|it| it.is_followed && it.path == path);
+    if !accounts(remote).await?.is_none_or(is_used)
+        && let Err(error) = revoke(remote, &path).await
+    {
+        context
+            .out
+            .note(&format!("role:{NODE_ROLE} may still write below {path}: {}", error.message));
+    }
+    Ok(())
+}
+
+fn in_words(accounts: &[Account]) -> String {
+    let none = "no accounts; add one with `althing mail connect NAME imaps://HOST`";
+    let head = ["ACCOUNT", "STATE", "SERVER", "TO", "MAILS", "LAST MAIL SEEN"];
+    let mut lines = vec![table(&head, accounts.iter().map(row), none)];
+    for Account { name, trouble, too_large, .. } in accounts {
+        lines.extend(
+            trouble.as_ref().map(|trouble| printable(&format!("{name}: {trouble}")).into_owned()),
+        );
+        if *too_large > 0 {
+            lines.push(format!(
+                "{name}: messages that were too large, and stay in the mailbox: {too_large}"
+            ));
+        }
+    }
+    lines.join("\n")
+}
+
+fn row(account: &Account) -> Vec<String> {
+    let Account { name, address, path, mails, last_mail_us, .. } = account.clone();
+    vec![name, state(account).into(), address, path, number(mails), last_seen(last_mail_us)]
+}
+
+fn state(account: &Account) -> &'static str {
+    match account.state {
+        State::Connecting => "connecting",
+        State::Connected if account.is_pushed => "connected",
+        State::Connected => "connected, polls",
+        State::Failing => "failing",
+        State::Reconnect => "reconnect",
+        State::Fetched => "fetched",
+    }
+}
+
+fn last_seen(us: Option<u64>) -> String {
+    us.map_or_else(|| "never".to_owned(), time)
+}
+
+/// The lines of `althing status`. A node that cannot tell has worse news, so a failure gives no line.
+pub(super) async fn status_lines(remote: &Remote) -> Vec<(&'static str, String)> {
+    let line = |it: Account| {
+        (
+            "mail",
+            format!("{}: {}; mail last seen: {}", it.name, state(&it), last_seen(it.last_mail_us)),
+        )
+    };
+    accounts(remote).await.ok().flatten().into_iter().flatten().map(line).collect()
+}

@@ -1,0 +1,51 @@
+//! `althing search`: the entries that are nearest in meaning.
+
+use crate::{
+    context::Context,
+    exit::Outcome,
+    output::{number, printable, table},
+};
+use althing_vdfs::similar::Similar;
+use serde_json::json;
+
+/// Find files by meaning, after `althing ai index` has read them
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Examples:
+  althing search something to eat
+  althing search 'repair of the car' --in /receipts --limit 3
+  althing search --like /notes/rent.txt")]
+pub(crate) struct Args {
+    /// Words that describe the files
+    #[arg(required_unless_present = "like")]
+    words: Vec<String>,
+    /// Find the entries that resemble this one: its path or UUID
+    #[arg(long, value_name = "ENTRY", conflicts_with = "words")]
+    like: Option<String>,
+    /// Search only this folder, with all folders in it
+    #[arg(long = "in", value_name = "FOLDER", default_value = "/")]
+    folder: String,
+    /// Most entries to show, up to 100
+    #[arg(long, default_value_t = 10)]
+    limit: usize,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let Args { words, like, folder, limit } = args;
+    let text = like.is_none().then(|| words.join(" "));
+    let input = json!({ "path": folder, "text": text, "like": like, "limit": limit });
+    let remote = context.patient_remote().await?;
+    let similar: Similar = remote.ask("query:vdfs.search_similar.v1", input).await?;
+    let remedy = format!("run `althing ai index {}`", printable(&folder));
+    if similar.outdated > 0 {
+        let count = number(similar.outdated);
+        context
+            .out
+            .note(&format!("changed since the last indexing, and left out: {count}; {remedy}"));
+    }
+    let rows = similar.results.iter();
+    let rows = rows.map(|found| vec![format!("{:.2}", found.score), found.entry.path.clone()]);
+    context.out.show(&similar, || {
+        table(&["SCORE", "PATH"], rows, &format!("no indexed entries; {remedy}"))
+    })
+}

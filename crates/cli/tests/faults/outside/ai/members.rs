@@ -1,0 +1,49 @@
+//! A node without models asks a node with models.
+
+use super::{ModelServer, install, refuses};
+use crate::{
+    cluster::Cluster,
+    machine::{Machine, until},
+};
+use serde_json::json;
+
+const WITHOUT_MODELS: &str = "ai.run_models=false";
+const ASK: [&str; 5] = ["ai", "ask", "Rye bread", "--prompt", "Name the food"];
+
+#[tokio::test]
+async fn a_node_without_models_asks_a_member_that_has_them() {
+    let mut cluster = Cluster::with(1, &[WITHOUT_MODELS]).await;
+    let small = &cluster.machines[0].user;
+    install(small, "embeddings");
+    refuses(small, &["ai", "embed", "bread"], "conflict", "ai.run_models");
+    refuses(small, &ASK, "conflict", "no node has an endpoint");
+
+    let server = ModelServer::start(|_| r#"{"food": "bread"}"#.into());
+    let settings = server.settings();
+    cluster.add_as("learner", Machine::new(&settings.each_ref().map(String::as_str))).await;
+    let large = cluster.machines[1].number("member").await;
+    let small = &cluster.machines[0].user;
+    until("the member is reached", async || small.run(&["ai", "provider"]).code == 0).await;
+    let labelled = small.json(&["ai", "classify", "Rye bread", "-l", "travel", "-l", "food"]);
+    assert!(labelled["result"]["label"] == "food" && labelled["member"] == large, "{labelled}");
+    let answer = small.json(&ASK);
+    assert!(answer["result"]["food"] == "bread" && answer["member"] == large, "{answer}");
+    assert!(small.run(&ASK).err.contains(&format!("on the machine of member {large}")));
+    assert_eq!(server.requests().len(), 1);
+
+    // The other member reads the PDF, and computes the embeddings.
+    let pdf = althing_receipt_samples::sample(1, 1).unwrap();
+    assert_eq!(small.run_with(&["capsule", "put", "-", "/a/scan"], &pdf.bytes).code, 0);
+    let read = ["ocr", "--capsule", "/a/scan"];
+    assert_eq!(small.says(&read), cluster.machines[1].user.says(&read));
+    let indexed = small.json(&["ai", "index", "/a"]);
+    assert!(indexed["indexed"] == 1 && indexed["unread"][0].is_null(), "{indexed}");
+    let found = small.json(&["search", &small.says(&read)]);
+    assert!(found["results"][0]["score"].as_f64().unwrap() > 0.9, "{found}");
+
+    cluster.machines[1].kill();
+    let silent = format!("member {large} does not answer");
+    // The command line would try again for half a minute.
+    let http = cluster.machines[0].http();
+    http.try_call("query:ai.generate_embedding.v1", json!({"text": "tea"})).refused(503, &silent);
+}

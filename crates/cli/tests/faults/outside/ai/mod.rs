@@ -1,0 +1,42 @@
+//! Labels, embeddings, prompts and search. The embedding model is the real one; the language model is a script.
+
+mod members;
+mod prompts;
+mod search;
+mod server;
+
+pub(super) use server::ModelServer;
+
+use crate::common::User;
+use serde_json::Value;
+use std::path::Path;
+
+const CLASSIFY: &str = "query:ai.classify_text.v1";
+
+fn install(user: &User, model: &str) {
+    let dir = format!("{}/../../target/models/{model}", env!("CARGO_MANIFEST_DIR"));
+    assert!(Path::new(&dir).exists(), "{dir} is missing: cargo xtask test");
+    user.says(&["models", "install", model, "--from", &dir]);
+}
+
+#[track_caller]
+fn refuses(user: &User, args: &[&str], kind: &str, words: &str) -> String {
+    let (_, found, message) = user.fails(args);
+    assert!(found == kind && message.contains(words), "{kind}: {words}? {found}: {message}");
+    message
+}
+
+#[track_caller]
+fn refuses_call(user: &User, operation: &str, input: &Value, kind: &str, words: &str) {
+    // Some inputs are too long for an argument.
+    user.write("input.json", &input.to_string());
+    let file = format!("@{}", user.path("input.json").display());
+    refuses(user, &["ops", "call", operation, &file], kind, words);
+}
+
+/// Makes a token with one grant, and gives the path of its file.
+fn token(user: &User, name: &str, grant: &[&str]) -> String {
+    let file = user.path(name).display().to_string();
+    user.says(&[&["token", "new", name, "--out", &file, "--grant"], grant].concat());
+    file
+}

@@ -1,0 +1,81 @@
+//! A server on loopback that speaks the chat completions of OpenAI.
+
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeMap,
+    io::{self, BufRead, BufReader, Read, Write},
+    net::{SocketAddr, TcpListener, TcpStream},
+    sync::{Arc, Mutex},
+    thread,
+};
+
+type Script = dyn Fn(&Value) -> (u16, String) + Send + Sync;
+
+pub(crate) struct ModelServer {
+    address: SocketAddr,
+    requests: Arc<Mutex<Vec<Value>>>,
+}
+
+/// The response of a server whose model says `content`.
+pub(super) fn completion(content: &str) -> (u16, String) {
+    (200, json!({"choices": [{"message": {"role": "assistant", "content": content}}]}).to_string())
+}
+
+impl ModelServer {
+    /// `model` gets the body of each request, and gives the words of the model.
+    pub(crate) fn start(model: impl Fn(&Value) -> String + Send + Sync + 'static) -> Self {
+        Self::at("127.0.0.1", move |request| completion(&model(request)))
+    }
+
+    /// `script` gives status and body. With the status 0, the server stays silent until the node hangs up.
+    pub(super) fn at(
+        host: &str,
+        script: impl Fn(&Value) -> (u16, String) + Send + Sync + 'static,
+    ) -> Self {
+        let listener = TcpListener::bind((host, 0)).unwrap();
+        let server = Self { address: listener.local_addr().unwrap(), requests: Arc::default() };
+        let (script, requests): (Arc<Script>, _) = (Arc::new(script), server.requests.clone());
+        thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                let (script, requests) = (script.clone(), requests.clone());
+                thread::spawn(move || serve(&stream, &*script, &requests));
+            }
+        });
+        server
+    }
+
+    pub(super) fn origin(&self) -> String {
+        format!("http://{}", self.address)
+    }
+
+    /// The settings of a node that uses this server.
+    pub(crate) fn settings(&self) -> [String; 2] {
+        [format!("ai.endpoint={}/v1", self.origin()), "ai.model=scripted".to_owned()]
+    }
+
+    /// The bodies of all requests so far. The field `headers` is added to each.
+    pub(crate) fn requests(&self) -> Vec<Value> {
+        self.requests.lock().unwrap().clone()
+    }
+}
+
+fn serve(mut stream: &TcpStream, script: &Script, requests: &Mutex<Vec<Value>>) -> io::Result<()> {
+    let mut reader = BufReader::new(stream);
+    let mut head =
+        reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty());
+    assert_eq!(head.next().as_deref(), Some("POST /v1/chat/completions HTTP/1.1"));
+    let pair = |line: String| line.split_once(": ").map(|(a, b)| (a.to_lowercase(), b.to_owned()));
+    let headers: BTreeMap<_, _> = head.filter_map(pair).collect();
+    let mut body = vec![0; headers["content-length"].parse().unwrap()];
+    reader.read_exact(&mut body)?;
+    let mut request: Value = serde_json::from_slice(&body)?;
+    request["headers"] = json!(headers);
+    requests.lock().unwrap().push(request.clone());
+    match script(&request) {
+        (0, _) => io::copy(&mut reader, &mut io::sink()).map(drop),
+        (status, body) => {
+            let head = format!("Content-Length: {}\r\nConnection: close", body.len());
+            stream.write_all(format!("HTTP/1.1 {status} X\r\n{head}\r\n\r\n{body}").as_bytes())
+        }
+    }
+}

@@ -1,0 +1,125 @@
+//! Manifests with grants that reach beyond the realm, and an extension that sends requests to its own node.
+
+use crate::{
+    capsules::alone,
+    machine::{HTTP_PORT, Machine},
+};
+use serde_json::{Value, json};
+use std::net::TcpListener;
+
+const PAGE: &str = include_str!("../../../../../docs/http.md");
+const PROBE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/extensions/probe.wasm");
+
+/// The first block of this language in the page, with the address of the test's node.
+fn block(language: &str, origin: &str) -> String {
+    let (_, rest) = PAGE.split_once(&format!("```{language}\n")).unwrap();
+    rest.split_once("```").unwrap().0.replace("http://127.0.0.1:3000", origin)
+}
+
+/// The probe sends its request when it starts, and logs the answer.
+fn answer(machine: &Machine) -> String {
+    machine.user.says(&["extension", "reload", "rates"]);
+    let logs = machine.http().call("query:extension.logs.v1", json!({"name": "rates"}));
+    let line = logs["lines"].as_array().unwrap().iter().rfind(|line| line["level"] == "info");
+    line.unwrap()["text"].as_str().unwrap().to_owned()
+}
+
+#[tokio::test]
+async fn a_domain_is_denied_granted_and_revoked_as_the_page_says() {
+    // A request through this proxy would get no answer.
+    let proxy = TcpListener::bind("127.0.0.1:0").unwrap();
+    let mut machine = Machine::new(&[]);
+    machine.set_variable("http_proxy", format!("http://{}", proxy.local_addr().unwrap()).as_ref());
+    machine.set_variable("no_proxy", "".as_ref());
+    machine.set_variable("NO_PROXY", "".as_ref());
+    machine.start().await;
+    let (user, origin) = (&machine.user, &format!("http://{}:{HTTP_PORT}", machine.address));
+    let input = json!({"url": format!("{origin}/healthz")}).to_string();
+    let steps = json!([{"ask": ["query:http.request.v1", null, input, 1]}]);
+    user.write(
+        "rates.toml",
+        &format!("name = 'rates'\nsettings.init = '{steps}'\n{}", block("toml", origin)),
+    );
+    let manifest = user.path("rates.toml").display().to_string();
+    let asked = user.run_with(&["extension", "install", PROBE, "--manifest", &manifest], b"n\n");
+    let question = asked.err;
+    assert!(question.contains(&block("text", origin)), "{question}");
+
+    let denial = format!("althing extension grant rates node/http_get --prefix {origin}\"");
+    assert!(answer(&machine).contains(&denial), "{}", answer(&machine));
+    assert!(
+        user.says(&["extension", "audit", "rates"]).contains("lacks a grant for node/http_get")
+    );
+    for (command, expected) in block("console", origin).lines().zip([r#""status":200"#, &denial]) {
+        user.says(&Vec::from_iter(command.split(' ').skip(2)));
+        assert!(answer(&machine).contains(expected), "{command}: {}", answer(&machine));
+    }
+    let (_, _, error) =
+        user.fails(&["extension", "grant", "rates", "node/http_get", "--prefix", "A.example/v1"]);
+    assert!(error.contains("use the prefix https://a.example/v1"), "{error}");
+    let said = user.says(&["extension", "grant", "rates", "node/ai_prompt"]);
+    assert!(said.contains("may leave the machine"), "{said}");
+}
+
+/// No version runs here, so nothing reaches these places.
+#[tokio::test]
+async fn a_request_comes_to_grants_at_the_places_that_it_names() {
+    let machine = alone(&[]).await;
+    let (http, probe) = (machine.http(), std::fs::read(PROBE).unwrap());
+    let stage = |operation: &str, mut request: Value| {
+        (request["operations"], request["reason"]) = (json!([operation]), "To test.".into());
+        http.put("/.althing/extensions?upload=u&offset=0", &probe).ok();
+        let (manifest, upload) =
+            (json!({"name": "x", "grants": [request]}), json!({"name": "u", "size": probe.len()}));
+        http.try_call("action:extension.stage.v1", json!({"manifest": manifest, "upload": upload}))
+    };
+    let domains = ["POST *.A.example:8443/v1/", "HEAD b.example"];
+    for (operation, request, expected) in [
+        (
+            "action:http.*",
+            json!({"allowed_domains": domains, "credentials": ["bank"], "path": "in"}),
+            "credential_use bank, http_get https://b.example, http_post https://*.a.example:8443/v1, put /in",
+        ),
+        ("query:credentials.get.v1", json!({"credentials": ["bank"]}), "credential_get bank"),
+        ("action:credentials.*", json!({}), "credential_store ext:x/, credential_use ext:x/"),
+        (
+            "action:mail.fetch.v1",
+            json!({"accounts": ["shop"], "credentials": ["post"], "path": "/in"}),
+            "credential_use post, mail_fetch shop, get /in, put /in",
+        ),
+        ("query:ai.classify_text.v1", json!({}), "ai_labels "),
+        ("query:ai.classify_text.v1", json!({"prompts": true}), "ai_labels , ai_prompt "),
+        ("action:events.*", json!({"topics": ["orders"]}), "events_publish orders"),
+    ] {
+        let grants = stage(operation, request).json()["staged"]["requests"][0]["grants"].take();
+        let short =
+            |grant: &Value| ["method", "prefix"].map(|it| grant[it].as_str().unwrap()).join(" ");
+        assert_eq!(
+            Vec::from_iter(grants.as_array().unwrap().iter().map(short)).join(", "),
+            expected
+        );
+    }
+    let widest = stage("*", json!({"path": "/in"})).json()["staged"]["requests"].to_string();
+    assert!(
+        !["http_", "credential_", "mail_", "ai_", "events_"].iter().any(|it| widest.contains(it)),
+        "{widest}"
+    );
+    for (operation, request, words) in [
+        ("query:http.request.v1", json!({}), "add a line like allowed_domains"),
+        ("query:http.request.v1", json!({"allowed_domains": ["*"]}), "is no place"),
+        (
+            "query:kv.get.v1",
+            json!({"path": "/a", "allowed_domains": ["a.example"]}),
+            "no operation that uses",
+        ),
+        ("query:credentials.*", json!({"credentials": ["bank"]}), "no operation that uses"),
+        ("action:credentials.connect.v1", json!({}), "no grant opens this"),
+        (
+            "action:mail.fetch.v1",
+            json!({"accounts": [""], "path": "/in"}),
+            "add a line like accounts",
+        ),
+    ] {
+        stage(operation, request).refused(400, words);
+    }
+}

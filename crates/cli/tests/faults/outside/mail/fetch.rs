@@ -1,0 +1,133 @@
+//! Single fetches: each message comes once, and the mailbox stays as it is.
+
+use super::*;
+use crate::{capsules::alone, extensions::ask};
+use std::time::{Duration, SystemTime};
+
+#[tokio::test]
+async fn each_message_comes_once() {
+    let machine = alone(&[]).await;
+    let (server, http) = (Dovecot::start(machine.address, &[]), machine.http());
+    log_in(&machine, &server.address, "sesame");
+    let all = input(&server.address, json!({"folders": ["INBOX", "Käufe", "Archive"]}));
+
+    // More than one transaction takes; the same mail in three folders; mails that break the rules.
+    (0..70).for_each(|number| server.deliver("INBOX", &number.to_string(), letter(number)));
+    server.deliver("K&AOQ-ufe", "a", letter(0));
+    server.deliver("Archive", "a", format!("Received: by another way\r\n{}", letter(0)));
+    server.deliver("Archive", "b", letter(0).replace("Number", "The same id, another text"));
+    let latin = b"Content-Type: text/plain; charset=utf-8\r\n\r\nK\xe4se {3}\r\n)\r\na1 OK no end";
+    server.deliver("Archive", "c", latin);
+    server.deliver("Archive", "d", "");
+    let mut limited = all.clone();
+    limited["limit"] = 5.into();
+    let first = http.call(FETCH, limited);
+    assert_eq!((counts(&first), &first["more"]), ((4, 1), &json!(true)));
+    let bytes = |path: &Value| http.get(path.as_str().unwrap()).ok();
+    assert!(first["stored"].as_array().unwrap().iter().any(|path| bytes(path) == latin));
+    assert_eq!(counts(&http.call(FETCH, all.clone())), (69, 1));
+    assert_eq!(counts(&http.call(FETCH, all.clone())), (0, 0));
+    assert_eq!((server.files("new").len(), capsules(&machine, "/post/")), (70, 73));
+
+    // The server numbers its messages anew, and a message that a person has deleted stays deleted.
+    http.remove(first["stored"][0].as_str().unwrap());
+    for folder in ["INBOX", "Archive"] {
+        renumber(&server, folder);
+    }
+    server.deliver("INBOX", "70", letter(70));
+    assert_eq!(counts(&http.call(FETCH, all)), (1, 74));
+    assert_eq!((account(&machine)["mails"].as_u64(), capsules(&machine, "/post/")), (Some(74), 73));
+
+    // More old messages than one listing takes lie before a new one.
+    let long_ago = SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000_000);
+    for number in 1_000..2_100 {
+        let old = fs::File::create(server.folder("INBOX").join(format!("new/{number}"))).unwrap();
+        old.set_modified(long_ago).unwrap();
+    }
+    server.deliver("INBOX", "3000", letter(71));
+    let told = json!({"since": "2020-01-01", "mark_read": true});
+    assert_eq!(counts(&http.call(FETCH, input(&server.address, told))), (1, 71));
+    assert_eq!(server.files("cur").iter().filter(|name| name.ends_with(",S")).count(), 72);
+
+    http.try_call(FETCH, input(&server.address, json!({"folders": ["Bills"]})))
+        .refused(404, "Bills");
+    assert!(http.needs("mail-home"));
+}
+
+/// Gives a folder another UIDVALIDITY, and UIDs near the end of their range.
+fn renumber(server: &Dovecot, folder: &str) {
+    let folder = server.folder(folder);
+    for file in fs::read_dir(&folder).unwrap().flatten() {
+        if file.file_name().to_str().unwrap().starts_with("dovecot.") {
+            fs::remove_file(file.path()).unwrap();
+        }
+    }
+    fs::write(folder.join("dovecot-uidlist"), "3 V7 N4000000000\n").unwrap();
+}
+
+#[tokio::test]
+async fn a_fetch_needs_its_grants_and_runs_alone() {
+    let machine = alone(&[]).await;
+    let (server, http) = (Dovecot::start(machine.address, &[]), machine.http());
+    log_in(&machine, &server.address, "sesame");
+    let mut fetch = input(&server.address, json!({}));
+    let guest = machine.guest(&["--grant", "sys/status"]);
+    for (method, at) in [
+        ("node/mail_fetch", "home"),
+        ("node/credential_use", "home"),
+        ("sys/get", "/post"),
+        ("sys/put", "/post"),
+    ] {
+        guest.try_call(FETCH, fetch.clone()).refused(403, method);
+        machine.user.says(&["grant", "guest", method, "--prefix", at]);
+    }
+    let elsewhere = server.address.replace(&PORT.to_string(), "3144");
+    guest.try_call(FETCH, input(&elsewhere, json!({}))).refused(403, "may go only to");
+    assert!(!server.log().contains("Login"));
+
+    fetch["wait_s"] = 100.into();
+    let waiting = std::thread::spawn({
+        let fetch = fetch.clone();
+        move || guest.call(FETCH, fetch)
+    });
+    until("the first fetch has logged in", async || server.log().contains("Login")).await;
+    http.try_call(FETCH, fetch).refused(409, "another fetch runs");
+    server.deliver("INBOX", "1", letter(1));
+    assert_eq!(counts(&waiting.join().unwrap()), (1, 0));
+
+    for number in 1..64 {
+        let key = format!("/.althing/mail/{number}");
+        http.call("action:kv.put.v1", json!({"key": key, "value": "damaged"}));
+    }
+    assert!(machine.user.says(&["mail"]).contains("its settings are damaged"));
+    let one_more = ["mail", "connect", "more", &server.address, "--credential", "home"];
+    assert!(machine.user.fails(&one_more).2.contains("limit of 64 accounts"));
+    assert!(!machine.user.says(&["grants"]).contains("/receipts/mail"));
+}
+
+#[tokio::test]
+async fn an_extension_fetches_with_a_handle() {
+    let machine = alone(&[]).await;
+    let server = Dovecot::start(machine.address, &[]);
+    log_in(&machine, &server.address, "sesame");
+    server.deliver("INBOX", "1", letter(1));
+    let store = "action:credentials.store.v1";
+    let own = json!({"name": "postman/own", "secret": "x", "user": "anna", "receivers": [server.address]});
+    let (given, mut chosen) =
+        (input(&server.address, json!({})), input(&server.address, json!({})));
+    chosen["source"]["credential"] = "postman/own".into();
+    let grants = json!([
+        {"operations": [FETCH], "accounts": ["home"], "credentials": ["home"], "path": "/post", "reason": "To test."},
+        {"operations": [store], "reason": "To test."},
+    ]);
+    let init = [ask(store, &own), ask(FETCH, &chosen), ask(FETCH, &given)];
+    let probe = machine
+        .http()
+        .probe("postman")
+        .install(json!({"grants": grants, "settings": {"init": init}}));
+    until("the answers", async || probe.lines("info").len() == 3).await;
+    let answers = probe.lines("info");
+    // A server that the extension has chosen needs a grant if it lies in the house.
+    assert!(answers[1].contains("node/http_private"), "{answers:?}");
+    assert!(answers[2].contains("/post/2025-03-04-"), "{answers:?}");
+}

@@ -1,0 +1,116 @@
+//! MCP: the tools of a token, the guard, and input that breaks the protocol. `crates/mcp/tests` has a real client.
+
+use crate::{
+    capsules::alone,
+    machine::{HTTP_PORT, Machine},
+};
+use serde_json::{Value, json};
+use std::{fs, process::Command};
+
+const LIST: &str = r#"{"jsonrpc": "2.0", "id": 1, "method": "tools/list"}"#;
+
+/// Makes a token, and gives the path of its file.
+fn token(machine: &Machine, name: &str, flags: &[&str]) -> String {
+    let file = machine.user.path(name).display().to_string();
+    machine.user.says(&[&["token", "new", name, "--out", &file], flags].concat());
+    file
+}
+
+fn tools(machine: &Machine, token: &str) -> Vec<String> {
+    let listed = machine.user.json(&["--token-file", token, "mcp", "tools"]);
+    let tools = listed["tools"].as_array().unwrap().iter();
+    tools.map(|tool| tool["name"].as_str().unwrap().to_owned()).collect()
+}
+
+/// The body of the answer, and then its status.
+fn post(machine: &Machine, headers: &[&str], body: &str) -> String {
+    let mut curl = Command::new("curl");
+    curl.args(["--silent", "--noproxy", "*", "--max-time", "120", "--write-out", " %{http_code}"]);
+    let usual = ["content-type: application/json", "accept: application/json, text/event-stream"];
+    curl.args(usual.iter().chain(headers).flat_map(|header| ["--header", header]));
+    curl.args(["--data-binary", body]).arg(format!("http://{}:{HTTP_PORT}/mcp", machine.address));
+    String::from_utf8(curl.output().unwrap().stdout).unwrap()
+}
+
+#[tokio::test]
+async fn a_token_gets_the_picked_tools_that_its_grants_reach() {
+    let machine = alone(&[]).await;
+    let user = &machine.user;
+    let local = machine.data().join("callers/local.token").display().to_string();
+    let has = |token: &str, name: &str| tools(&machine, token).iter().any(|tool| tool == name);
+    assert!(has(&local, "kv_put") && has(&local, "vdfs_search"));
+    for closed in ["credentials_get", "keys_export", "grant_add", "token_create", "http_request"] {
+        assert!(!has(&local, closed), "{closed}");
+    }
+
+    let picks = ["kv_*", "house_show", "program_call", "policy_set", "http_request"];
+    user.says(&[&["mcp", "pick"], &picks[..]].concat());
+    let cases: [(&[&str], &[&str]); 6] = [
+        (&["--grant", "sys/put", "--prefix", "/a"], &["kv_put", "kv_txn"]),
+        (&["--grant", "sys/get|status", "--prefix", "/a"], &["kv_get"]),
+        (&["--role", "reader"], &["house_show", "kv_get", "kv_list"]),
+        (&["--grant", "counter/add"], &["program_call"]),
+        (&["--grant", "node/http_post"], &["http_request"]),
+        // An exclusive grant keeps this token from `/.althing`.
+        (&["--grant", "sys/get|put"], &["kv_cas", "kv_get", "kv_put", "kv_txn"]),
+    ];
+    for (number, (flags, expected)) in cases.into_iter().enumerate() {
+        let token = token(&machine, &format!("t{number}"), flags);
+        assert_eq!(tools(&machine, &token), expected, "{flags:?}");
+    }
+
+    let writer = token(&machine, "writer", &["--role", "writer"]);
+    assert_eq!(user.fails(&["--token-file", &writer, "mcp", "pick", "*"]).1, "denied");
+    assert!(user.fails(&["mcp", "pick", "kv_gett"]).2.contains("\"kv_gett\": does not exist"));
+    assert!(user.fails(&["mcp", "pick", "query:kv.get.v1"]).2.contains("is kv_get"));
+    assert!(user.fails(&[&["mcp", "pick"], &["kv_get"; 513][..]].concat()).2.contains("than 512"));
+    assert!(has(&local, "policy_set") && !has(&local, "vdfs_search"), "a refusal changes nothing");
+
+    // Picks that cannot be read must not open the default tools.
+    user.says(&["kv", "put", "/.althing/mcp/picks", "kv_get"]);
+    assert!(user.fails(&["mcp", "tools"]).2.contains("althing mcp pick"));
+    user.says(&["mcp", "pick", "--none"]);
+    assert!(tools(&machine, &local).is_empty());
+}
+
+#[tokio::test]
+async fn strangers_and_rubbish_are_refused_and_the_server_goes_on() {
+    let machine = alone(&[]).await;
+    let file = token(&machine, "assistant", &["--role", "reader"]);
+    let bearer = format!("authorization: Bearer {}", fs::read_to_string(&file).unwrap().trim());
+    let large = machine.user.path("large");
+    fs::write(&large, vec![b' '; 16 << 20]).unwrap();
+    let (large, deep) = (format!("@{}", large.display()), "[".repeat(50_000));
+    for (headers, body, status) in [
+        (&[][..], LIST, "401"),
+        (&["authorization: Bearer wrong"], LIST, "401"),
+        (&[&*bearer, "origin: http://page.example"], LIST, "403"),
+        (&[&*bearer, "host: page.example"], LIST, "403"),
+        (&[&*bearer], "", "400"),
+        (&[&*bearer], "<html>", "400"),
+        (&[&*bearer], &deep, "400"),
+        (&[&*bearer], &large, "413"),
+        (&[&*bearer], LIST, "200"),
+    ] {
+        let answer = post(&machine, headers, body);
+        assert!(answer.ends_with(status), "{headers:?} {body:.20}: {answer:.500}");
+    }
+
+    let serve = |input: &[u8]| machine.user.run_with(&["--token-file", &file, "mcp"], input);
+    let hello = json!({"jsonrpc": "2.0", "id": 0, "method": "initialize", "params": {
+        "protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": {"name": "test", "version": "1"},
+    }});
+    let lines =
+        [format!("\u{feff}{hello}").into_bytes(), b"\xff{".into(), deep.into(), LIST.into()];
+    let ran = serve(&[lines.join(&b"\r\n"[..]), b"\r\n".into()].concat());
+    let answers: Vec<Value> =
+        ran.out.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let listed = answers.iter().find(|answer| answer["id"] == 1);
+    assert!(
+        ran.code == 0 && listed.is_some_and(|one| one["result"]["tools"].is_array()),
+        "{ran:?}"
+    );
+    let utf16: Vec<u8> = format!("{hello}\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let ran = serve(&utf16);
+    assert!(ran.code == 0 && ran.out.is_empty() && ran.err.contains("JSON in UTF-8"), "{ran:?}");
+}

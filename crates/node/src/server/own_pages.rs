@@ -1,0 +1,91 @@
+//! Pages of the machine's owner: the files of `DATA/pages`, and the client for them.
+//!
+//! A script here runs in the origin of the node's page, with the visitor's token. So the files come only from
+//! the data directory, whose writers have the token of this machine anyway. No grant can put a file here.
+
+use super::{page, refusal::Refusal};
+use crate::host::Host;
+use althing_protocol::Error;
+use axum::body::Body;
+use axum::extract::State;
+use axum::http::{HeaderValue, Uri, header};
+use axum::response::{IntoResponse, Redirect, Response};
+use percent_encoding::percent_decode_str;
+use std::{path::Path, sync::Arc};
+use tokio::fs;
+use tokio_util::codec::{BytesCodec, FramedRead};
+
+/// The beginning of their addresses.
+pub(super) const PAGES: &str = "/pages/";
+
+/// The module `althing/page` of the SDK for JavaScript. So a page needs no bundler.
+const CLIENT: [(&str, &str); 2] = [
+    ("althing/index.js", include_str!("../../../../sdk/js/src/page/index.js")),
+    ("althing/error.js", include_str!("../../../../sdk/js/src/page/error.js")),
+];
+
+/// Serves the file at the path of the request.
+pub(super) async fn file(State(host): State<Arc<Host>>, uri: Uri) -> Response {
+    let found = match name_in(uri.path()) {
+        Some(name) => answer(&host.features.own_pages, &name, &uri).await,
+        None => None,
+    };
+    found.unwrap_or_else(|| {
+        let path = uri.path();
+        let said =
+            format!("path {path:?}: is no readable file in the folder DATA/pages of this node");
+        Refusal::from(Error::not_found(said)).into_response()
+    })
+}
+
+async fn answer(folder: &Path, name: &str, uri: &Uri) -> Option<Response> {
+    let body = match CLIENT.iter().find(|(ours, _)| *ours == name) {
+        Some((_, text)) => Body::from(*text),
+        None => {
+            let path = folder.join(name);
+            let kind = fs::metadata(&path).await.ok()?;
+            if kind.is_dir() && !uri.path().ends_with('/') {
+                // Without the slash, the relative addresses of the page would lead elsewhere.
+                return Some(Redirect::temporary(&format!("{}/", uri.path())).into_response());
+            }
+            // A named pipe would hold a thread for ever.
+            let file = fs::File::open(kind.is_file().then_some(path)?).await.ok()?;
+            Body::from_stream(FramedRead::new(file, BytesCodec::new()))
+        }
+    };
+    let mut response = body.into_response();
+    let headers = response.headers_mut();
+    headers.extend(page::HEADERS.map(|(name, value)| (name, HeaderValue::from_static(value))));
+    headers.insert(header::CONTENT_TYPE, HeaderValue::from_static(page::kind_of(name)));
+    Some(response)
+}
+
+/// The file that an address names. A part with a dot in front could leave the folder, or be `.git`.
+fn name_in(path: &str) -> Option<String> {
+    let mut name = percent_decode_str(path.strip_prefix(PAGES)?).decode_utf8().ok()?.into_owned();
+    if name.is_empty() || name.ends_with('/') {
+        name.push_str("index.html");
+    }
+    name.split('/').all(|part| !part.is_empty() && !part.starts_with('.')).then_some(name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::name_in;
+
+    #[test]
+    fn an_address_stays_in_the_folder() {
+        for (path, name) in [
+            ("/pages/notes/", Some("notes/index.html")),
+            ("/pages/notes/a%20b.js", Some("notes/a b.js")),
+            ("/pages/../callers/local.token", None),
+            ("/pages/%2e%2e%2fcallers/local.token", None),
+            ("/pages//etc/passwd", None),
+            ("/pages/%2Fetc/passwd", None),
+            ("/pages/notes/.git/config", None),
+            ("/pages/%ff", None),
+        ] {
+            assert_eq!(name_in(path).as_deref(), name, "{path}");
+        }
+    }
+}

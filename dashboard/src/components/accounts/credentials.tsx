@@ -1,0 +1,50 @@
+import { type Credential, KINDS } from "../../accounts.ts";
+import { useAnswer } from "../../answer.ts";
+import { plain } from "../../words.ts";
+import { Command } from "../command.tsx";
+import { Problem } from "../problem.tsx";
+import { Heading } from "./heading.tsx";
+
+export function Credentials() {
+  const { value, error } = useAnswer<{ credentials: Credential[] }>("query:credentials.list.v1");
+  return (
+    <section aria-labelledby="credentials">
+      <h2 id="credentials">Credentials</h2>
+      <Problem error={error} />
+      {value?.credentials.length === 0 && <Empty />}
+      <ul class="list padded">
+        {value?.credentials.map((credential) => (
+          <Item key={credential.name} credential={credential} />
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function Empty() {
+  return (
+    <div class="empty">
+      <p>
+        <b>The house keeps no credentials.</b> This command shows how to store a password or a key,
+        and how to log in with a browser:
+      </p>
+      <Command>althing credentials --help</Command>
+    </div>
+  );
+}
+
+function Item({ credential }: { credential: Credential }) {
+  const { name, kind, state, user, receivers, reason, command } = credential;
+  return (
+    <li>
+      <Heading name={name} state={state} />
+      <small>
+        {KINDS[kind]}
+        {user !== undefined && ` of ${plain(user)}`}
+        {receivers && `, only for ${plain(receivers.join(", "))}`}
+      </small>
+      {reason !== undefined && <p class="problem">{plain(reason)}</p>}
+      {command !== undefined && <Command>{plain(command)}</Command>}
+    </li>
+  );
+}

@@ -1,0 +1,73 @@
+import type { Mailbox } from "../../accounts.ts";
+import { useAnswer } from "../../answer.ts";
+import { count, plain } from "../../words.ts";
+import { Command } from "../command.tsx";
+import { Problem } from "../problem.tsx";
+import { Ago } from "../time.tsx";
+import { Heading } from "./heading.tsx";
+
+export function Mailboxes() {
+  const { value, error } = useAnswer<{ accounts: Mailbox[] }>("query:mail.accounts.v1");
+  return (
+    <section aria-labelledby="mailboxes">
+      <h2 id="mailboxes">Mailboxes</h2>
+      <Problem error={error} />
+      {value?.accounts.length === 0 && <Empty />}
+      <ul class="list padded">
+        {value?.accounts.map((mailbox) => (
+          <Item key={mailbox.name} mailbox={mailbox} />
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function Empty() {
+  return (
+    <div class="empty">
+      <p>
+        <b>No mailbox is connected.</b> With one, receipts come by mail. The first command asks for
+        the password.
+      </p>
+      <Command>althing credentials store home --for imaps://HOST --user USER</Command>
+      <Command>althing mail connect home imaps://HOST</Command>
+    </div>
+  );
+}
+
+function Item({ mailbox }: { mailbox: Mailbox }) {
+  const { name, state, address, folders, path, last_mail_us, mails, too_large, trouble } = mailbox;
+  return (
+    <li>
+      <Heading name={name} state={state} />
+      <p>
+        {last_mail_us === undefined ? (
+          "No mail was seen yet."
+        ) : (
+          <>
+            Mail was last seen <Ago ms={last_mail_us / 1_000} />. {count(mails, "mail")} came in
+            all.
+          </>
+        )}
+      </p>
+      <small>
+        From {plain(folders.join(", "))} at {plain(address)} to {plain(path)}
+      </small>
+      {too_large > 0 && (
+        <p class="attention">Too large, and left on the server: {count(too_large, "mail")}.</p>
+      )}
+      {trouble !== undefined && <Trouble text={trouble} />}
+    </li>
+  );
+}
+
+/** If the remedy is a command, the node ends its text with that command. */
+function Trouble({ text }: { text: string }) {
+  const [, reason = text, command] = /^(.*); run `([^`]+)`$/s.exec(text) ?? [];
+  return (
+    <>
+      <p class="problem">{plain(reason)}</p>
+      {command !== undefined && <Command>{plain(command)}</Command>}
+    </>
+  );
+}

@@ -1,0 +1,22 @@
+//! The official client of MCP, unpatched, against a real node. The tests are in `crates/mcp/tests`.
+
+use super::{
+    s3::{lint, python_clients},
+    tested,
+};
+use crate::{
+    Result,
+    checkout::{debug_althing, root},
+    counts::{Runner, Tested},
+};
+use std::process::Command;
+
+const CLIENT: &str = "mcp==2.4.1";
+
+pub(super) fn test() -> Result<Tested> {
+    let tests = root().join("crates/mcp/tests");
+    lint(&tests)?;
+    let mut unittest = Command::new(python_clients(&[CLIENT], "mcp")?.join("python"));
+    unittest.args(["-B", "-m", "unittest"]).env("ALTHING_BINARY", debug_althing()?);
+    tested(Runner::Python, unittest.current_dir(tests))
+}

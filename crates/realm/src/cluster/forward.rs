@@ -211,6 +211,8 @@ impl Core {
         let begun = Instant::now();
         let until = begun + READ_WAIT;
         loop {
+            // A read that waits for the last other voter fails when that voter goes. The next try needs nobody.
+            let was_alone = self.is_alone();
             let tried = match self.leader()? {
                 Leader::Here => {
                     let log = self.cluster.log()?;
@@ -221,7 +223,7 @@ impl Core {
                 Leader::Nowhere => Err(no_leader()),
             };
             match tried {
-                Err(error) if error.kind == Kind::Unavailable && !self.is_alone() => {
+                Err(error) if error.kind == Kind::Unavailable && !was_alone => {
                     if Instant::now() + PAUSE >= until {
                         return Err(error);
                     }
@@ -291,7 +293,8 @@ impl Core {
         (silent.len() * 2 >= voters && !silent.is_empty()).then(|| {
             Error::unavailable(format!(
                 "{} of {voters} voters do not answer: {}; start their nodes, or say where they are now with \
-                 `althing up --meet`; what this node has applied can be read with the freshness `local`",
+                 `althing up --meet`; what this node has applied can be read with the freshness `local`; \
+                 if they are gone for good, see `althing recover --help`",
                 silent.len(),
                 silent.join(", ")
             ))

@@ -88,6 +88,25 @@ async fn two_voters_become_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_read_that_waits_for_the_last_other_voter_survives_its_removal() {
+    let dir = tempfile::tempdir().unwrap();
+    let first = found(dir.path()).await;
+    let second = join(&first, dir.path(), 2).await;
+    let voters = || first.standing().unwrap().members.voters.len();
+    until("two voters", async || voters() == 2).await;
+    // Some reads are always on their way, so the change of members overtakes one of them.
+    let readers = (0..16).map(|_| async {
+        while voters() > 1 {
+            first.view(Freshness::Linearizable).await.unwrap();
+        }
+    });
+    tokio::join!(futures::future::join_all(readers), run(&first, sys::member_remove(2)));
+    for node in [&first, &second] {
+        node.shutdown().await.unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_leader_can_be_removed() {
     let dir = tempfile::tempdir().unwrap();
     let [first, second, third] = three(dir.path()).await;

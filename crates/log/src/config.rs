@@ -40,6 +40,8 @@ pub struct LogConfig {
     /// How long a proposal waits to be decided and applied, in milliseconds. It may take effect
     /// later all the same.
     pub decide_wait_ms: u64,
+    /// No follower gets this entry or an earlier one, but a snapshot. This node can still read them.
+    pub withheld_upto: Option<u64>,
 }
 
 impl LogConfig {
@@ -55,6 +57,7 @@ impl LogConfig {
             election_ms: 250,
             leader_wait_ms: 10_000,
             decide_wait_ms: 30_000,
+            withheld_upto: None,
         }
     }
 

@@ -37,6 +37,7 @@
 mod acknowledged;
 mod cluster;
 mod config;
+mod copy;
 mod fault;
 mod flight;
 mod follow;
@@ -45,6 +46,7 @@ mod machine;
 mod membership;
 mod metrics;
 mod offline;
+mod recover;
 mod refusal;
 mod remote;
 mod replica;
@@ -65,10 +67,12 @@ mod suite;
 
 pub use cluster::{Members, Progress, Standing, Watch};
 pub use config::{LogConfig, NODE_MAX};
+pub use copy::LogCopy;
 pub use log::{Item, Log};
 pub use membership::voters;
 pub use metrics::Metrics;
 pub use offline::{Kept, fit};
+pub use recover::{Rest, go_on_alone, owner};
 pub use refusal::Refusal;
 pub use replica::{Committed, Halt, Position, Replica, SnapshotFile};
 pub use start::Begin;

@@ -187,6 +187,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             .await?;
         self.engine.trigger().purge_log(upto).await.map_err(fatal)?;
         self.wait_for("the purge", |seen| seen.purged.is_some_and(|id| id.index >= upto)).await?;
+        self.store.purge_withheld(upto).await.map_err(|error| self.fault.error(error))?;
         self.first_kept()
     }
 

@@ -105,7 +105,7 @@ fn position(meta: &SnapshotMeta) -> Position {
     }
 }
 
-fn committed(entry: Entry) -> Committed {
+pub(crate) fn committed(entry: Entry) -> Committed {
     let at = entry.log_id;
     let stored =
         |members: Membership| membership::encode_stored(&StoredMembership::new(Some(at), members));

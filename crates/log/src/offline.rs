@@ -49,7 +49,7 @@ pub fn fit(dir: &Path, at: &Position) -> Result<()> {
     closed
 }
 
-fn fit_storage(storage: &mut dyn Storage, at: &Position) -> io::Result<()> {
+pub(crate) fn fit_storage(storage: &mut dyn Storage, at: &Position) -> io::Result<()> {
     go_on_behind(storage, Id { term: at.term, node: at.node, index: at.index })?;
     // A node that has a leader's entries has heard of its term.
     let heard = Vote { term: at.term, node: at.node, committed: false };
@@ -60,14 +60,14 @@ fn fit_storage(storage: &mut dyn Storage, at: &Position) -> io::Result<()> {
     Ok(())
 }
 
-fn open(dir: &Path) -> Result<(u64, Box<dyn Storage>)> {
+pub(crate) fn open(dir: &Path) -> Result<(u64, Box<dyn Storage>)> {
     let node = Dir::owner(dir)?;
     let config = LogConfig::new(dir, node);
     let storage = Segments::open(Dir::open(dir, node)?, &config)?;
     Ok((node, Box::new(storage)))
 }
 
-fn failed(dir: &Path, error: &io::Error) -> Error {
+pub(crate) fn failed(dir: &Path, error: &io::Error) -> Error {
     Error::conflict(format!("the log in {}: {error}", dir.display()))
 }
 

@@ -130,7 +130,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let fault = Fault::default();
         let showing = replica.clone();
         let appended = Arc::new(move |index, bytes: &_| showing.appended(index, bytes));
-        let store = Store::new(storage, fault.clone(), appended);
+        let store = Store::new(storage, fault.clone(), appended).withholding(config.withheld_upto);
         let applied = replica.applied();
         if start == Start::Restore {
             begin_behind(&store, &config, &applied, &fault).await?;

@@ -39,6 +39,17 @@ pub struct Applied {
     pub timestamp_us: u64,
     /// What guests wrote to their log: on this node only, in no digest.
     pub logs: Vec<LogLine>,
+    /// The grants under which instructions ran, in order: on this node only, in no digest.
+    pub granted: Vec<Granted>,
+}
+
+/// A grant that let an instruction run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Granted {
+    /// The place of the instruction in its entry.
+    pub position: u32,
+    /// The id of the grant.
+    pub grant: u64,
 }
 
 /// A line that a guest wrote to its log.
@@ -74,6 +85,7 @@ pub(crate) struct EntryRun<'a> {
     /// budget keeps its verdict from being recorded.
     books: Writes,
     pub(crate) logs: Vec<LogLine>,
+    granted: Vec<Granted>,
     pub(crate) hooks: HookMemory,
     /// Only when the run is to be explained.
     pub(crate) notes: Option<Box<Notes>>,
@@ -108,6 +120,7 @@ impl<'a> EntryRun<'a> {
             scope: Some(Scope::new(view)),
             books: Writes::new(),
             logs: Vec::new(),
+            granted: Vec::new(),
             hooks: HookMemory::default(),
             notes: None,
         })
@@ -126,10 +139,10 @@ impl<'a> EntryRun<'a> {
             Some(v1::entry::Kind::Checkpoint(_)) | None => {}
         }
         let mut writes = scope.into_writes();
-        writes.merge(self.books);
+        writes.merge(mem::take(&mut self.books));
         let result = v1::Result { outcomes, writes: writes.digest().0.to_vec() };
-        let timestamp_us = self.timestamp_us;
-        Ok((Applied { writes, result, timestamp_us, logs: self.logs }, self.notes))
+        let Self { timestamp_us, logs, granted, notes, .. } = self;
+        Ok((Applied { writes, result, timestamp_us, logs, granted }, notes))
     }
 
     /// The batch of an entry, unless the whole envelope is refused.
@@ -190,7 +203,7 @@ impl<'a> EntryRun<'a> {
         let (highest, now_us) = (session.highest, self.timestamp_us);
         let asked =
             Asked { batch, highest, sequence, instruction, now_us, may_switch: self.may_switch };
-        let verdict = self.machine.verdict(self.scope()?, &self.table, &asked)?;
+        let verdict = self.verdict(&asked, position)?;
         let outcome = match &verdict {
             Verdict::Decided(outcome) => outcome.clone(),
             Verdict::Unseated(error) | Verdict::Refused(error) => self.failed(error),
@@ -206,6 +219,22 @@ impl<'a> EntryRun<'a> {
         session.used = self.index;
         let (books, digest) = (&mut self.books, digest(instruction));
         Ok(sessions::decide(books, &batch.author, batch.session, sequence, digest, outcome))
+    }
+
+    /// The verdict on an instruction. If the instruction may run, each of its grants is noted once.
+    fn verdict(&mut self, asked: &Asked<'_>, position: u32) -> Result<Verdict, Halt> {
+        let scope = self.scope.as_ref().ok_or_else(lost_scope)?;
+        let (first, all) = (self.granted.len(), &mut self.granted);
+        let verdict = self.machine.verdict(scope, &self.table, asked, |grant| {
+            let one = Granted { position, grant };
+            if !all[first..].contains(&one) {
+                all.push(one);
+            }
+        })?;
+        if !matches!(verdict, Verdict::Run(_)) {
+            all.truncate(first);
+        }
+        Ok(verdict)
     }
 
     /// Runs one admitted instruction: all of it, or nothing of it, reaches the scope.

@@ -1,11 +1,11 @@
 //! The state a realm is born with.
 
-use crate::{Fault, Halt, grants, keyspace, members, programs};
+use crate::{grants, keyspace, members};
 use althing_protocol::{
     Error, FORMAT, NODE_ROLE, PublicKey, Result, SEMANTICS, SEMANTICS_FIRST, SYS, decode, limits,
     v1,
 };
-use althing_state::{Key, Scope, View, Writes};
+use althing_state::{Key, Writes};
 use prost::Message;
 
 /// What members sign in the log.
@@ -60,8 +60,24 @@ pub fn check_genesis(bytes: &[u8]) -> Result<v1::Genesis> {
 /// As [`check_genesis`].
 pub fn genesis_writes(genesis: &[u8]) -> Result<Writes> {
     let genesis = check_genesis(genesis)?;
-    let founder = PublicKey::try_from(genesis.founder.as_slice())?;
     let node = PublicKey::try_from(genesis.node.as_slice())?;
+    let mut writes = Writes::new();
+    for (id, grant) in genesis_grants(&genesis)? {
+        writes.put(Key::new(keyspace::GRANT, &id.to_be_bytes()), grant.encode_to_vec());
+    }
+    let member = members::first(&node);
+    writes.put(members::key(member.id), member.encode_to_vec());
+    writes.put(grants::role_key(NODE_ROLE, &node), Vec::new());
+    writes.put_semantics(genesis.semantics);
+    Ok(writes)
+}
+
+/// The grants with which a realm begins, and their ids.
+///
+/// # Errors
+/// `invalid` for a malformed key of the founder.
+pub fn genesis_grants(genesis: &v1::Genesis) -> Result<Vec<(u64, v1::Grant)>> {
+    let founder = PublicKey::try_from(genesis.founder.as_slice())?;
     let everything = v1::Grant {
         subject: format!("key:{founder}"),
         program: "*".into(),
@@ -74,72 +90,5 @@ pub fn genesis_writes(genesis: &[u8]) -> Result<Writes> {
         method: NODE_METHODS.into(),
         ..v1::Grant::default()
     };
-    let mut writes = Writes::new();
-    for (id, grant) in (1_u64..).zip([&everything, &for_nodes].into_iter().chain(&genesis.grants)) {
-        writes.put(Key::new(keyspace::GRANT, &id.to_be_bytes()), grant.encode_to_vec());
-    }
-    let member = members::first(&node);
-    writes.put(members::key(member.id), member.encode_to_vec());
-    writes.put(grants::role_key(NODE_ROLE, &node), Vec::new());
-    writes.put_semantics(genesis.semantics);
-    Ok(writes)
-}
-
-/// The writes that put the node with the key `node` into the place of member `id`, and let `operator` do
-/// everything; none if that node is the member. They are for a realm that comes back from a snapshot on
-/// another machine. No entry does this, because nobody could sign it.
-///
-/// Programs whose image is not on the machine are disabled: a call of one would wait for the image, and all
-/// that follows in the log would wait too.
-///
-/// # Errors
-/// When this node's disk fails, or there is no such member.
-pub fn adoption_writes(
-    view: &View,
-    id: u64,
-    node: &PublicKey,
-    operator: &PublicKey,
-    has_image: &dyn Fn(&[u8]) -> bool,
-) -> Result<Option<Writes>, Halt> {
-    let mut scope = Scope::new(view.clone());
-    let mut adopt = || -> Result<bool, Fault> {
-        let all = members::list(&scope)?;
-        let member = all.into_iter().find(|member| member.id == id).ok_or_else(|| {
-            Error::internal(format!("member {id}: is not in the state that was restored"))
-        })?;
-        let before = PublicKey::try_from(member.key.as_slice())?;
-        if before == *node {
-            return Ok(false);
-        }
-        let member = v1::Member { key: node.0.to_vec(), address: String::new(), ..member };
-        scope.put(members::key(id), member.encode_to_vec())?;
-        scope.delete(grants::role_key(NODE_ROLE, &before))?;
-        scope.put(grants::role_key(NODE_ROLE, node), Vec::new())?;
-        let everything = v1::Grant {
-            subject: format!("key:{operator}"),
-            program: "*".into(),
-            method: "*".into(),
-            ..v1::Grant::default()
-        }
-        .encode_to_vec();
-        // No entry has so many instructions that one of them has given this id.
-        let grant = view.applied().index << 8 | 0xff;
-        grants::touch(&mut scope, &everything)?;
-        scope.put(Key::new(keyspace::GRANT, &grant.to_be_bytes()), everything)?;
-        let (index, author) = (view.applied().index, operator.0.to_vec());
-        for mut info in programs::list(&scope)? {
-            let has_all = info.active.as_ref().is_none_or(|active| has_image(&active.image));
-            if !has_all && info.disabled.is_none() {
-                let author = author.clone();
-                info.disabled = Some(v1::Disabled { index, author, removing: false });
-                scope.put(programs::key(&info.program), info.encode_to_vec())?;
-            }
-        }
-        Ok(true)
-    };
-    match adopt() {
-        Ok(is_new) => Ok(is_new.then(|| scope.into_writes())),
-        Err(Fault::Halt(halt)) => Err(halt),
-        Err(Fault::Outcome(error)) => Err(Halt::new(error.message)),
-    }
+    Ok((1..).zip([everything, for_nodes].into_iter().chain(genesis.grants.clone())).collect())
 }

@@ -99,13 +99,20 @@ impl<'a> From<&'a PublicKey> for Subject<'a> {
     }
 }
 
+/// A grant with its id.
+#[derive(Debug)]
+struct Held {
+    id: u64,
+    grant: v1::Grant,
+}
+
 /// All grants and roles of one state, ready to be asked.
 #[derive(Debug, Default)]
 pub struct GrantTable {
-    by_key: BTreeMap<PublicKey, Vec<v1::Grant>>,
-    by_role: BTreeMap<String, Vec<v1::Grant>>,
-    by_program: BTreeMap<String, Vec<v1::Grant>>,
-    to_any: Vec<v1::Grant>,
+    by_key: BTreeMap<PublicKey, Vec<Held>>,
+    by_role: BTreeMap<String, Vec<Held>>,
+    by_program: BTreeMap<String, Vec<Held>>,
+    to_any: Vec<Held>,
     exclusive: Vec<v1::Grant>,
     roles: BTreeMap<PublicKey, BTreeSet<String>>,
     /// Here because the door and apply hold the table for every entry: the number costs them no read.
@@ -116,12 +123,12 @@ impl GrantTable {
     pub(crate) fn load(state: &impl Read) -> Result<Self, Halt> {
         let semantics = decode_semantics(state.read(&Key::semantics())?.as_deref())?;
         let mut table = Self { semantics, ..Self::default() };
-        for (_, bytes) in state.pairs(keyspace::GRANT, b"", usize::MAX)? {
+        for (key, bytes) in state.pairs(keyspace::GRANT, b"", usize::MAX)? {
             let grant: v1::Grant = decode_stored("grant", &bytes)?;
             if grant.exclusive {
                 table.exclusive.push(grant.clone());
             }
-            table.list_for(&grant.subject)?.push(grant);
+            table.list_for(&grant.subject)?.push(Held { id: id_of(&key), grant });
         }
         for (key, _) in state.pairs(keyspace::ROLE, b"", usize::MAX)? {
             let (role, member) = split_role(&key)?;
@@ -131,7 +138,7 @@ impl GrantTable {
     }
 
     /// Every stored subject has passed [`check_subject`].
-    fn list_for(&mut self, subject: &str) -> Result<&mut Vec<v1::Grant>, Halt> {
+    fn list_for(&mut self, subject: &str) -> Result<&mut Vec<Held>, Halt> {
         let malformed = || Halt::new(format!("state: subject {subject:?} of a grant is malformed"));
         Ok(match subject.split_once(':') {
             Some(("key", key)) => {
@@ -175,7 +182,15 @@ impl GrantTable {
         need: &Need,
         now_us: u64,
     ) -> Result<&v1::Grant> {
-        let subject = subject.into();
+        Ok(&self.held(subject.into(), need, now_us)?.grant)
+    }
+
+    /// The id of the grant that [`granting`](Self::granting) finds.
+    pub(crate) fn granting_id(&self, key: &PublicKey, need: &Need, now_us: u64) -> Result<u64> {
+        Ok(self.held(key.into(), need, now_us)?.id)
+    }
+
+    fn held(&self, subject: Subject<'_>, need: &Need, now_us: u64) -> Result<&Held> {
         self.find(subject, need, now_us).map_err(|reserved| denial(subject, need, reserved))
     }
 
@@ -196,13 +211,13 @@ impl GrantTable {
         subject: Subject<'_>,
         need: &Need,
         now_us: u64,
-    ) -> std::result::Result<&v1::Grant, bool> {
+    ) -> std::result::Result<&Held, bool> {
         let reaches = |grant: &&v1::Grant| is_live(grant, now_us) && covers(grant, need);
         let floor = self.exclusive.iter().filter(reaches).map(|grant| grant.prefix.len()).max();
         self.grants_of(subject)
-            .filter(reaches)
-            .filter(|grant| grant.prefix.len() >= floor.unwrap_or(0))
-            .max_by_key(|grant| grant.prefix.len())
+            .filter(|held| reaches(&&held.grant))
+            .filter(|held| held.grant.prefix.len() >= floor.unwrap_or(0))
+            .max_by_key(|held| held.grant.prefix.len())
             .ok_or(floor.is_some())
     }
 
@@ -213,7 +228,7 @@ impl GrantTable {
 
     /// Whether anything at all is granted to `key`.
     pub fn knows(&self, key: &PublicKey, now_us: u64) -> bool {
-        self.grants_of(Subject::Key(key)).any(|grant| is_live(grant, now_us))
+        self.grants_of(Subject::Key(key)).any(|held| is_live(&held.grant, now_us))
     }
 
     /// Whether somebody gave `key` itself a role, or a grant that holds. What is granted to everybody does not
@@ -222,7 +237,7 @@ impl GrantTable {
         let own = self.by_key.get(key);
         let own = own.map_or(&[][..], Vec::as_slice);
         let is_more = |role: &str| own.is_empty() || !role.starts_with(TOKEN_ROLE);
-        own.iter().any(|grant| is_live(grant, now_us)) || self.roles(key).any(is_more)
+        own.iter().any(|held| is_live(&held.grant, now_us)) || self.roles(key).any(is_more)
     }
 
     /// The roles of `key`.
@@ -233,7 +248,7 @@ impl GrantTable {
     /// When the last grant that `key` itself has ends, in microseconds since 1970; 0 for never, none without one.
     pub fn ends_us(&self, key: &PublicKey) -> Option<u64> {
         let own = self.by_key.get(key)?.iter();
-        let ends = own.map(|grant| grant.expires_us);
+        let ends = own.map(|held| held.grant.expires_us);
         ends.max_by_key(|ends| if *ends == 0 { u64::MAX } else { *ends })
     }
 
@@ -251,7 +266,7 @@ impl GrantTable {
         self.roles.get(key).is_some_and(|roles| roles.contains(role))
     }
 
-    fn grants_of(&self, subject: Subject<'_>) -> impl Iterator<Item = &v1::Grant> {
+    fn grants_of(&self, subject: Subject<'_>) -> impl Iterator<Item = &Held> {
         let (own, roles) = match subject {
             Subject::Key(key) => (self.by_key.get(key), self.roles.get(key)),
             Subject::Program(program) => (self.by_program.get(program), None),
@@ -263,11 +278,16 @@ impl GrantTable {
     /// Whether a key could still change the grants at `now_us`: nobody may lock everybody out.
     pub(crate) fn has_grantor(&self) -> bool {
         let need = Need::new(althing_protocol::SYS, "grant");
-        let lasting = |grant: &v1::Grant| grant.expires_us == 0 && covers(grant, &need);
+        let lasting = |held: &Held| held.grant.expires_us == 0 && covers(&held.grant, &need);
         let is_held = |role: &str| self.roles.values().any(|roles| roles.contains(role));
         self.by_key.values().flatten().any(lasting)
             || self.by_role.iter().any(|(role, grants)| grants.iter().any(lasting) && is_held(role))
     }
+}
+
+/// The id of the grant that is stored under `key`.
+pub(crate) fn id_of(key: &[u8]) -> u64 {
+    key.try_into().map_or(0, u64::from_be_bytes)
 }
 
 fn is_live(grant: &v1::Grant, now_us: u64) -> bool {

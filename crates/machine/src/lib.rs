@@ -48,13 +48,14 @@ mod natives;
 mod programs;
 mod proposal;
 mod query;
+mod recovery;
 mod semantics;
 mod sessions;
 pub mod sys;
 mod upkeep;
 
 pub use actor::{ActorDifference, ActorLetters, ActorPage, ActorReplay, ActorState};
-pub use apply::{Applied, EntryAt, LogLine};
+pub use apply::{Applied, EntryAt, Granted, LogLine};
 pub use calendar::Calendar;
 pub use capsules::Contents;
 pub use context::Context;
@@ -62,12 +63,13 @@ pub use explain::{
     CalleeExplained, DeliveryExplained, Explained, GrantUsed, HOST_CALLS_EXPLAINED_MAX, HostCall,
     InstructionExplained,
 };
-pub use genesis::{adoption_writes, check_genesis, genesis_writes};
+pub use genesis::{check_genesis, genesis_grants, genesis_writes};
 pub use grants::{GrantTable, Subject};
 pub use halt::{Fault, Halt};
 pub use machine::{Images, Machine};
 pub use native::{Call, Native};
 pub use proposal::{Admission, Handling, Prerequisite};
 pub use query::KvPage;
+pub use recovery::{Heir, Recovery, adoption_writes};
 pub use sessions::Session;
 pub use upkeep::{Budget, Due, Tick, Upkeep};

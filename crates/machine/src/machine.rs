@@ -107,12 +107,13 @@ impl Machine {
         )))
     }
 
-    /// Session, then grant and ownership, then route.
+    /// Session, then grant and ownership, then route. `granted` is told the id of the grant that meets each need.
     pub(crate) fn verdict(
         &self,
         state: &impl Read,
         table: &GrantTable,
         asked: &Asked<'_>,
+        mut granted: impl FnMut(u64),
     ) -> Result<Verdict, Halt> {
         let Asked { batch, highest, sequence, instruction, now_us, .. } = *asked;
         let author = &batch.author;
@@ -140,8 +141,9 @@ impl Machine {
             Err(error) => return Ok(Verdict::Refused(error)),
         };
         for need in &needs {
-            if let Err(error) = table.allow(author, need, now_us) {
-                return Ok(Verdict::Refused(error));
+            match table.granting_id(author, need, now_us) {
+                Ok(id) => granted(id),
+                Err(error) => return Ok(Verdict::Refused(error)),
             }
             if let Err(error) = programs::check_manager(state, table, author, need, now_us)? {
                 return Ok(Verdict::Refused(error));
@@ -166,6 +168,14 @@ impl Machine {
         if !asked.may_switch && is_switch(instruction) {
             return Err(self.natives.sys.unknown(semantics, &instruction.method));
         }
+        self.needs_of(semantics, instruction)
+    }
+
+    /// The grants that `instruction` needs under the number `semantics`, whoever signs it.
+    ///
+    /// # Errors
+    /// `invalid` or `not-found`, when a native program refuses method or args.
+    pub fn needs_of(&self, semantics: u32, instruction: &v1::Instruction) -> Result<Vec<Need>> {
         match self.natives.find(semantics, instruction) {
             Some(native) => native.needs(semantics, &instruction.method, &instruction.args),
             None => programs::call_need(&instruction.program_id, &instruction.method),

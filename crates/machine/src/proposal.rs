@@ -71,7 +71,7 @@ impl Machine {
         let mut decided = Vec::new();
         for (sequence, instruction) in (batch.sequence..).zip(&batch.instructions) {
             let asked = Asked { batch, highest, sequence, instruction, now_us, may_switch: true };
-            match self.verdict(view, &table, &asked)? {
+            match self.verdict(view, &table, &asked, drop)? {
                 Verdict::Run(_) => highest = highest.max(sequence),
                 Verdict::Decided(outcome) => decided.push(outcome),
                 Verdict::Unseated(error) | Verdict::Refused(error) => return Ok(Err(error)),

@@ -67,10 +67,7 @@ impl Machine {
         let pairs = view.pairs(keyspace::GRANT, b"", limits::GRANTS_MAX + 1)?;
         pairs
             .iter()
-            .map(|(key, bytes)| {
-                let id = key.as_slice().try_into().map_or(0, u64::from_be_bytes);
-                Ok((id, decode_stored("grant", bytes)?))
-            })
+            .map(|(key, bytes)| Ok((crate::grants::id_of(key), decode_stored("grant", bytes)?)))
             .collect()
     }
 

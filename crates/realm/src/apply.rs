@@ -3,6 +3,7 @@
 mod in_place;
 
 use crate::{
+    audit,
     checked::Checked,
     checkpoint::{COPIED, vouched},
     divergence::Divergence,
@@ -239,12 +240,16 @@ impl Applier {
             result_chain: next_result_chain(&applied.result_chain, committed.index, &result),
             ..placed(applied, committed)
         };
+        let is_signed = matches!(entry.kind, Some(v1::entry::Kind::Signed(_)));
+        // A light observer ran nothing, so it does not know the grants.
+        let has_note = is_signed && self.core.light.get().is_none();
+        let note = has_note.then(|| audit::note::encode(&ran.granted));
         self.tip.merge(ran.writes);
-        self.tip.record(committed.index, result);
+        self.tip.record_noted(committed.index, result, note);
         self.tip.add_instructions((ran.result.outcomes.len() as u64).saturating_sub(1));
         self.tip.set_applied(applied);
         self.core.logs.extend(ran.logs);
-        if let Some(v1::entry::Kind::Signed(_)) = &entry.kind {
+        if is_signed {
             self.core.count(&ran.result.outcomes);
         }
         Ok(Some(Ran { outcomes: ran.result.outcomes }))

@@ -36,6 +36,10 @@ impl Keep {
 
 /// Cuts the log if it has more than the options say.
 pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
+    // A backup is reading the log. On a disk that runs short, the cut goes first and the backup fails.
+    if core.saving.try_write().is_err() && !core.disk.is_short() {
+        return Ok(());
+    }
     let options = &core.options;
     let bytes_keep = match core.disk.is_short() {
         true => options.log_bytes_keep.min(BYTES_KEEP_SHORT),
@@ -65,6 +69,21 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     tokio::task::spawn_blocking(prune).await.map_err(internal)?.map_err(internal)?;
     tracing::info!(first_kept, "the log was compacted");
     Ok(())
+}
+
+/// If the state was ahead of the log at the start, the log begins anew behind the state. That is a cut too, so
+/// this node keeps the chains of that entry.
+pub(crate) async fn note_new_beginning(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
+    let (durable, state_hash) = core.store.durable_values();
+    if log.first_kept()? != durable.index + 1 {
+        return Ok(());
+    }
+    let store = core.store.clone();
+    let note = move || match store.checkpoint_get(durable.index)? {
+        Some(_) => Ok(()),
+        None => store.checkpoint_put(&durable.checkpoint(state_hash)),
+    };
+    tokio::task::spawn_blocking(note).await.map_err(internal)?.map_err(internal)
 }
 
 impl Core {

@@ -10,7 +10,7 @@ use crate::{
     show::{ShownExplanation, show_explanation},
 };
 use althing_blobs::Blobs;
-use althing_machine::{Applied as Ran, EntryAt, Halt, Images, Machine, genesis_writes};
+use althing_machine::{Applied as Ran, EntryAt, Granted, Halt, Images, Machine, genesis_writes};
 use althing_protocol::{
     Error, Hash, ProgramId, Result, decode, next_entry_chain, next_result_chain, v1,
 };
@@ -20,7 +20,7 @@ use althing_sandbox::{
 use althing_state::{Applied, Flusher, Store, Tip, snapshot};
 use prost::Message;
 use std::{
-    collections::HashMap,
+    collections::{BTreeMap, BTreeSet, HashMap},
     fs::{self, File},
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
@@ -48,6 +48,48 @@ impl Realm {
         index: u64,
         snapshot: Option<String>,
     ) -> Result<ShownExplanation> {
+        self.replaying(index, move |realm, handle| {
+            let base = realm.base_before(index, snapshot.as_deref())?;
+            let scratch = Scratch::new(&realm.core.options.dir)?;
+            let mut replay = Replay::new(realm, &base, &scratch)?;
+            let item = replay.run_until(realm, handle, index, |_, _| {})?;
+            show_explanation(&item, base.index(), replay.explain(&item)?)
+        })
+        .await
+    }
+
+    /// Runs the entries `wanted` again, and finds the grants under which their instructions ran.
+    ///
+    /// # Errors
+    /// As [`explain`](Self::explain).
+    pub(crate) async fn grants_by_replay(
+        self: Arc<Self>,
+        wanted: BTreeSet<u64>,
+    ) -> Result<BTreeMap<u64, Vec<Granted>>> {
+        let mut found = BTreeMap::new();
+        let (Some(&first), Some(&last)) = (wanted.first(), wanted.last()) else { return Ok(found) };
+        self.replaying(last, move |realm, handle| {
+            let base = realm.base_before(first, None)?;
+            realm.check_no_recovery(base.index(), last)?;
+            let scratch = Scratch::new(&realm.core.options.dir)?;
+            let mut replay = Replay::new(realm, &base, &scratch)?;
+            let item = replay.run_until(realm, handle, last, |index, granted| {
+                if wanted.contains(&index) {
+                    found.insert(index, granted);
+                }
+            })?;
+            found.insert(last, replay.entry(&item)?);
+            Ok(found)
+        })
+        .await
+    }
+
+    /// Gives `work`, which runs the log up to entry `index`, the one thread for replays.
+    async fn replaying<T: Send + 'static>(
+        self: Arc<Self>,
+        index: u64,
+        work: impl FnOnce(&Self, &Handle) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         if self.core.light.get().is_some() {
             return Err(Error::conflict(
                 "explain: this observer runs no entries; ask a member of the realm",
@@ -68,7 +110,7 @@ impl Realm {
         let (handle, (done, outcome)) = (Handle::current(), oneshot::channel());
         // A thread of its own: guests need the stack, and a replay takes its time.
         let explain = move || {
-            let told = self.explain_here(&handle, index, snapshot.as_deref());
+            let told = work(&self, &handle);
             drop(alone);
             // Who asked may have gone.
             let _ = done.send(told);
@@ -81,12 +123,8 @@ impl Realm {
         outcome.await.map_err(internal)?
     }
 
-    fn explain_here(
-        &self,
-        handle: &Handle,
-        index: u64,
-        snapshot: Option<&str>,
-    ) -> Result<ShownExplanation> {
+    /// The state from which a replay reaches entry `index`.
+    fn base_before(&self, index: u64, snapshot: Option<&str>) -> Result<Base> {
         let first = self.first_kept()?;
         let base = match snapshot {
             Some(name) => Base::named(&self.core.options.dir, name, index)?,
@@ -100,29 +138,8 @@ impl Realm {
                 first - 1
             )));
         }
-        let scratch = Scratch::new(&self.core.options.dir)?;
-        let mut replay = Replay::new(self, &base, &scratch)?;
-        let from = base.index();
-        let mut next = from + 1;
-        loop {
-            // A realm that stopped keeps its log: what stopped it is worth explaining.
-            if self.core.arrivals.get().is_none() {
-                return Err(Error::unavailable("explain: the node is shutting down"));
-            }
-            let limit = PAGE_ENTRIES.min(index + 1 - next);
-            let page = handle.block_on(self.entries(next, limit, PAGE_BYTES))?;
-            if page.first().map(|item| item.index) != Some(next) {
-                return Err(Error::internal(format!("entry {next}: missing in the log")));
-            }
-            for item in page {
-                if item.index == index {
-                    let explained = replay.explain(&item)?;
-                    return show_explanation(&item, from, explained);
-                }
-                replay.entry(&item)?;
-                next = item.index + 1;
-            }
-        }
+        self.check_no_recovery(base.index(), index)?;
+        Ok(base)
     }
 }
 
@@ -237,17 +254,45 @@ impl Replay {
         Ok(Self { machine, tip: store.tip(), flusher: store.flusher() })
     }
 
-    /// Runs an entry; it must give what it gave before.
-    fn entry(&mut self, item: &LogEntry) -> Result<()> {
+    /// Runs the entries before `index`, and tells `ran` the grants of each. Gives the entry at `index`.
+    fn run_until(
+        &mut self,
+        realm: &Realm,
+        handle: &Handle,
+        index: u64,
+        mut ran: impl FnMut(u64, Vec<Granted>),
+    ) -> Result<LogEntry> {
+        loop {
+            // A realm that stopped keeps its log: what stopped it is worth explaining.
+            if realm.core.arrivals.get().is_none() {
+                return Err(Error::unavailable("explain: the node is shutting down"));
+            }
+            let next = self.tip.applied().index + 1;
+            let limit = PAGE_ENTRIES.min(index + 1 - next);
+            let page = handle.block_on(realm.entries(next, limit, PAGE_BYTES))?;
+            if page.first().map(|item| item.index) != Some(next) {
+                return Err(Error::internal(format!("entry {next}: missing in the log")));
+            }
+            for item in page {
+                if item.index == index {
+                    return Ok(item);
+                }
+                ran(item.index, self.entry(&item)?);
+            }
+        }
+    }
+
+    /// Runs an entry; it must give what it gave before. Gives the grants that it used.
+    fn entry(&mut self, item: &LogEntry) -> Result<Vec<Granted>> {
         let applied = self.tip.applied().clone();
         let applied = Applied { index: item.index, term: item.term, ..applied };
         let Some(bytes) = &item.entry else {
             self.tip.set_applied(applied);
-            return Ok(());
+            return Ok(Vec::new());
         };
         let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
         let ran = self.machine.apply(self.tip.view(), at(item.index, &entry));
-        let Ran { writes, result, timestamp_us, .. } =
+        let Ran { writes, result, timestamp_us, granted, .. } =
             ran.map_err(|error| cannot_run(item.index, &error))?;
         let result = result.encode_to_vec();
         if item.result.as_ref().is_some_and(|recorded| *recorded != result) {
@@ -268,7 +313,7 @@ impl Replay {
             self.tip.freeze();
             self.flusher.flush().map_err(internal)?;
         }
-        Ok(())
+        Ok(granted)
     }
 
     fn explain(&self, item: &LogEntry) -> Result<Option<althing_machine::Explained>> {

@@ -64,6 +64,9 @@ impl Queue {
 
 /// Runs until it is aborted.
 pub(crate) async fn run(core: Arc<Core>, log: RealmLog) {
+    if let Err(error) = crate::compaction::note_new_beginning(&core, &log).await {
+        tracing::warn!(%error, "until the log is cut again, `althing log verify` cannot begin");
+    }
     let mut ticks = interval(TICK);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut files_looked_at = Instant::now();

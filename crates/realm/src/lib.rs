@@ -13,7 +13,10 @@
 //! and the verifier (signatures), apply (guests), the flusher (disk).
 
 mod apply;
+mod audit;
 mod authors;
+mod backlog;
+mod backup;
 mod checked;
 mod checkpoint;
 mod cluster;
@@ -21,6 +24,7 @@ mod compaction;
 mod disk;
 mod divergence;
 mod door;
+mod examine;
 mod explain;
 mod fingerprint;
 mod flusher;
@@ -42,6 +46,7 @@ mod proposer;
 mod queries;
 mod reads;
 mod realm;
+mod recover;
 mod repair;
 mod replica;
 mod show;
@@ -62,15 +67,19 @@ pub use althing_machine::GrantTable;
 pub use althing_protocol::Need;
 pub use althing_sandbox::{Backend, Reservation};
 pub use althing_state::View;
-pub use cluster::{Bulk, CatchUp, Desk, Identity};
+pub use backup::{Moment, Rebuild};
+pub use cluster::{Bulk, CatchUp, Desk, Identity, OtherHistory};
 pub use divergence::{Beginning, ChainsShown, Divergence, ValuesShown};
 pub use door::now_us;
+pub use examine::{AtRest, Examined};
+pub use log_clock::{CLOCK_US_MIN, Lead};
 pub use logs::LoggedLine;
 pub use observe::{FetchImage, FetchResults, Guide};
 pub use operations::{InviteShown, JobTroubles, MemberList, MemberNow, MemberShown, blocking};
 pub use options::{Elsewhere, Founding, Options};
 pub use reads::{Freshness, LogEntry};
 pub use realm::{Opening, Realm};
+pub use recover::{FormerMember, Recovered, Stuck, Survived};
 pub use repair::Repaired;
 pub use show::{
     BytesShown, CallShown, ChangeShown, ChangedKey, DeliveryShown, GrantShown, InstructionShown,

@@ -5,7 +5,9 @@
 //! If it stood still instead, timers would not fire, and grants would not end, until the machine's clock
 //! had caught up.
 
-use crate::door::now_us;
+use crate::{Realm, door::now_us, halt::internal};
+use althing_protocol::{Error, Result};
+use althing_state::Store;
 use std::{
     sync::{Mutex, PoisonError},
     time::Instant,
@@ -13,6 +15,70 @@ use std::{
 
 /// Entries come a little after the time that they carry: this is no difference, in microseconds.
 const LAG_US_MAX: u64 = 5_000_000;
+/// No clock that is set shows an earlier time: the first of January 2026. A board without a battery for its
+/// clock starts in 1970.
+pub const CLOCK_US_MIN: u64 = 1_767_225_600_000_000;
+/// If the log's clock leads by more, one of the two clocks is wrong or was wrong.
+const LEAD_US_MAX: u64 = 60_000_000;
+/// The name of [`Lead::accepted_us`] among the node's own values.
+const ACCEPTED: &str = "clock lead";
+
+/// How far the log's clock is ahead of this machine's clock.
+///
+/// A node cannot tell whether its clock is behind now, or whether a leader's clock was ahead once. A person can.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Lead {
+    /// The lead now, in microseconds.
+    pub us: u64,
+    /// The lead at the time when a person said that this machine's clock is right.
+    pub accepted_us: u64,
+}
+
+impl Lead {
+    /// Whether this machine's clock may be behind.
+    pub fn is_unexplained(self) -> bool {
+        self.us.saturating_sub(self.accepted_us) > LEAD_US_MAX
+    }
+}
+
+impl Realm {
+    /// The lead of the log's clock. Reads the disk.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    pub fn clock_lead(&self) -> Result<Lead> {
+        Ok(Lead { us: self.core.clock.ahead_us(), accepted_us: accepted_us(&self.core.store)? })
+    }
+
+    /// Notes that this machine's clock is right, whatever the log's clock shows. Gives the lead. Blocks.
+    ///
+    /// # Errors
+    /// `conflict` when the machine's clock is not set.
+    pub fn accept_clock(&self) -> Result<u64> {
+        accept(&self.core.store, self.clock_lead()?)
+    }
+}
+
+/// The log's clock stands still while its node is stopped.
+pub(crate) fn lead_at_rest(store: &Store) -> Result<Lead> {
+    let us = LogClock::new(store.view().applied().timestamp_us).ahead_us();
+    Ok(Lead { us, accepted_us: accepted_us(store)? })
+}
+
+pub(crate) fn accept(store: &Store, lead: Lead) -> Result<u64> {
+    if now_us() < CLOCK_US_MIN {
+        return Err(Error::conflict(
+            "clock of this machine: shows a year before 2026, which cannot be right; set the clock",
+        ));
+    }
+    store.meta_put(ACCEPTED, &lead.us.to_le_bytes()).map_err(internal)?;
+    Ok(lead.us)
+}
+
+fn accepted_us(store: &Store) -> Result<u64> {
+    let stored = store.meta_get(ACCEPTED).map_err(internal)?;
+    Ok(stored.and_then(|bytes| bytes.try_into().ok()).map_or(0, u64::from_le_bytes))
+}
 
 /// The clock of one node's log.
 #[derive(Debug)]
@@ -115,6 +181,11 @@ mod tests {
         let passed = Duration::from_micros(time(&realm) - begun.1);
         assert!(passed >= Duration::from_millis(30), "it stands still: {passed:?}");
         assert!(passed <= begun.0.elapsed() + Duration::from_secs(1), "{passed:?}");
+        assert!(realm.clock_lead().unwrap().is_unexplained());
+        realm.accept_clock().unwrap();
+        assert!(!realm.clock_lead().unwrap().is_unexplained());
+        realm.core.clock.saw(ahead + YEAR_US);
+        assert!(realm.clock_lead().unwrap().is_unexplained(), "a second leap is news");
         realm.shutdown().await.unwrap();
     }
 }

@@ -72,7 +72,7 @@ impl Realm {
         bytes_max: usize,
         with_results: bool,
     ) -> Result<Vec<v1::LogRecord>> {
-        let first = self.log.first_kept()?;
+        let first = self.first_to_run()?;
         if from < first {
             return Err(Error::not_found(format!(
                 "entry {from}: is no longer kept; the first entry kept is {first}"

@@ -21,6 +21,11 @@ pub mod admin {
     };
 }
 
+/// The output of `audit.list`.
+pub mod audit {
+    pub use crate::operations::audit::{AuditGrant, AuditPage, AuditRecord};
+}
+
 /// Outputs of `kv.*`.
 pub mod kv {
     pub use crate::operations::kv::{Item, Page};

@@ -121,6 +121,25 @@ impl Realm {
         tokio::task::spawn_blocking(attach).await.map_err(internal)?
     }
 
+    /// The last entries of `range`: at most `window` of them, and only as many as fit into `bytes_max`. If they do
+    /// not fit, `window` shrinks, so that the next call on the way back does not read in vain.
+    pub(crate) async fn entries_before(
+        &self,
+        range: std::ops::Range<u64>,
+        window: &mut u64,
+        bytes_max: usize,
+    ) -> Result<Vec<LogEntry>> {
+        loop {
+            let begin = range.end.saturating_sub(*window).max(range.start);
+            let entries = self.entries(begin, range.end - begin, bytes_max).await?;
+            if entries.len() as u64 == range.end - begin {
+                return Ok(entries);
+            }
+            // One entry always fits.
+            *window = (*window / 2).max(1);
+        }
+    }
+
     /// First entry that is kept.
     ///
     /// # Errors

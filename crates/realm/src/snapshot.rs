@@ -4,9 +4,10 @@ use crate::{
     Options, Realm, cluster,
     halt::internal,
     realm::{Core, state_path},
+    recover::{self, FormerMember, Recovered},
 };
 use althing_blobs::Blobs;
-use althing_machine::{adoption_writes, capsules::held_in_row, sys::decode_pair};
+use althing_machine::{Heir, adoption_writes, capsules::held_in_row, sys::decode_pair};
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result, SYS, realm_id};
 use althing_state::{View, snapshot};
 use schemars::JsonSchema;
@@ -64,7 +65,8 @@ impl Realm {
     /// a log that begins behind it. `replaced` is the directory of a realm that this is to take the
     /// place of: the snapshot must be of that realm, and the blobs, which no snapshot holds, are
     /// copied from there. If the one voter of the snapshot has another key than `owner`, the node of
-    /// `owner` takes its place, and the operator of `owner` may do everything.
+    /// `owner` takes its place, and the operator of `owner` may do everything. If several members vote, `owner` is
+    /// required, and its node becomes the only member, as in [`Realm::recover`].
     ///
     /// # Errors
     /// What is wrong with the snapshot, the directory or the disk.
@@ -133,7 +135,7 @@ impl Core {
 }
 
 /// Writes `view` beside `path`. `rename` gives the finished file its name.
-fn save(
+pub(crate) fn save(
     view: &View,
     path: &Path,
     rename: impl FnOnce(NamedTempFile) -> Result<File, PersistError>,
@@ -166,6 +168,8 @@ pub struct Restoration {
     pub is_elsewhere: bool,
     /// The number of the restored node among the members.
     pub member: u64,
+    /// If several members voted: the nodes that lost their membership.
+    pub former: Vec<FormerMember>,
 }
 
 /// The machine that a realm comes to.
@@ -194,19 +198,24 @@ fn restore_state(
     if let Some(replaced) = replaced {
         crate::identity::check(replaced, &realm_id(&header.genesis))?;
     }
-    let voter = only_voter(&header, file)?;
+    let voter = only_voter(&header)?;
     let store = snapshot::restore(&state, open(file)?, None, &althing_state::Options::default());
     let store = store.map_err(|e| broken(file, &e))?;
     if let Some(replaced) = replaced {
         copy_dir(&replaced.join("blobs"), &dir.join("blobs")).map_err(|e| at(&e))?;
         sync(dir).map_err(|e| at(&e))?;
     }
-    let blobs = Blobs::open(dir.join("blobs")).map_err(Error::from)?;
-    let has_image = |image: &[u8]| {
-        Hash::try_from(image).is_ok_and(|hash| blobs.size(&hash).is_ok_and(|size| size.is_some()))
+    let snapshot = RestoredSnapshot::new(&header);
+    let Some(voter) = voter else {
+        let owner = owner.ok_or_else(|| internal("no machine for a realm of several voters"))?;
+        let Recovered { is_elsewhere, member, former, .. } = recover::alone(dir, &store, owner)?;
+        return Ok(Restoration { snapshot, is_elsewhere, member, former });
     };
+    let blobs = Blobs::open(dir.join("blobs")).map_err(Error::from)?;
+    let has_image = &|image: &[u8]| has_image(&blobs, image);
     let adopt = |Owner { node, operator }| {
-        adoption_writes(&store.view(), voter, &node, &operator, &has_image)
+        let heir = Heir { member: voter, node: &node, operator: &operator, has_image };
+        adoption_writes(&store.view(), heir)
     };
     let adoption = owner.map(adopt).transpose().map_err(internal)?.flatten();
     let is_elsewhere = adoption.is_some();
@@ -220,7 +229,7 @@ fn restore_state(
     cluster::is_member(&store, voter, Default::default())?;
     store.meta_put(RESTORED, b"yes").map_err(internal)?;
     crate::identity::write(dir, &realm_id(&header.genesis))?;
-    Ok(Restoration { snapshot: RestoredSnapshot::new(&header), is_elsewhere, member: voter })
+    Ok(Restoration { snapshot, is_elsewhere, member: voter, former: Vec::new() })
 }
 
 fn open(file: &Path) -> Result<File> {
@@ -235,18 +244,14 @@ fn broken(file: &Path, error: &snapshot::SnapshotError) -> Error {
     Error::invalid(format!("snapshot {}: {error}", file.display()))
 }
 
-/// The member that the restored node is. Where others vote they have a realm of their own: going back
-/// alone would make two of one.
-fn only_voter(header: &snapshot::Header, file: &Path) -> Result<u64> {
+/// The member that the restored node is, unless several vote.
+fn only_voter(header: &snapshot::Header) -> Result<Option<u64>> {
     let voters = althing_log::voters(&header.applied.membership).map_err(internal)?;
-    match voters.iter().collect::<Vec<_>>().as_slice() {
-        [only] => Ok(**only),
-        _ => Err(Error::conflict(format!(
-            "snapshot {}: has several voters, members {voters:?}, and one of them cannot go back alone; \
-             repair a damaged node with `althing repair`, and let a lost one join again",
-            file.display()
-        ))),
-    }
+    Ok(voters.first().copied().filter(|_| voters.len() == 1))
+}
+
+pub(crate) fn has_image(blobs: &Blobs, image: &[u8]) -> bool {
+    Hash::try_from(image).is_ok_and(|hash| blobs.size(&hash).is_ok_and(|size| size.is_some()))
 }
 
 /// Present until the log behind a restored state is begun.

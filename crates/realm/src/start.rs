@@ -27,7 +27,7 @@ use crate::{
 };
 use althing_blobs::Blobs;
 use althing_log::LogConfig;
-use althing_machine::{Machine, check_genesis};
+use althing_machine::{Machine, Recovery, check_genesis};
 use althing_protocol::{Error, Hash, Result, realm_id};
 use althing_sandbox::{
     Engine, EngineOptions,
@@ -95,6 +95,7 @@ impl Parts {
         let light = Light::open(&store, options.light.clone().filter(|_| cluster.observes()))?;
         let log = LogConfig {
             flush_wait_us: options.log_flush_wait_us,
+            withheld_upto: Recovery::of(&view).map_err(internal)?.map(|recovery| recovery.index),
             ..LogConfig::new(dir.join("log"), cluster.me)
         };
         let (arrivals_in, arrivals) = mpsc::channel(ARRIVALS_MAX);
@@ -200,6 +201,7 @@ impl Parts {
                 tokio::spawn(cluster::reconcile(Arc::clone(core))),
                 tokio::spawn(cluster::watch_health(Arc::clone(core))),
                 tokio::spawn(cluster::prefetch(Arc::clone(core), staged)),
+                tokio::spawn(cluster::watch_lines(Arc::clone(core))),
                 tokio::spawn(cluster::tick(Arc::clone(core))),
             ],
         };
@@ -270,11 +272,11 @@ async fn open_log(config: LogConfig, replica: Arc<LogReplica>) -> Result<RealmLo
     }
 }
 
-fn open_error(path: &Path, error: &althing_state::StateError) -> Error {
+pub(crate) fn open_error(path: &Path, error: &althing_state::StateError) -> Error {
     Error::unavailable(format!("state in {}: {error}", path.display()))
 }
 
-fn spawn(
+pub(crate) fn spawn(
     name: &str,
     stack_bytes: usize,
     core: &Arc<Core>,

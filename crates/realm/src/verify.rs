@@ -47,12 +47,12 @@ pub struct Verified {
 }
 
 /// The walk so far.
-struct Walk {
+pub(crate) struct Walk {
     realm: RealmId,
-    chains: [Hash; 2],
+    pub(crate) chains: [Hash; 2],
     /// Chains after each index that a checkpoint may name: multiples of the interval.
     marks: Vec<(u64, [Hash; 2])>,
-    done: Verified,
+    pub(crate) done: Verified,
 }
 
 impl Realm {
@@ -66,22 +66,7 @@ impl Realm {
         let view = self.core.store.view();
         let target = view.applied().clone();
         drop(view);
-        let mut walk = Walk {
-            realm: self.core.id,
-            chains,
-            marks: vec![(next.saturating_sub(1), chains)],
-            done: Verified {
-                from,
-                to: target.index,
-                entries: 0,
-                signatures: 0,
-                checkpoints: 0,
-                entry_chain: target.entry_chain.to_string(),
-                result_chain: target.result_chain.to_string(),
-                state_index: 0,
-                state_hash: String::new(),
-            },
-        };
+        let mut walk = Walk::new(self.core.id, (from, chains, next), &target);
         while next <= target.index {
             let limit = PAGE_ENTRIES.min(target.index + 1 - next);
             let page = self.entries(next, limit, PAGE_BYTES).await?;
@@ -136,7 +121,27 @@ impl Realm {
 }
 
 impl Walk {
-    fn page(&mut self, mut next: u64, page: Vec<crate::LogEntry>) -> Result<()> {
+    /// A walk that begins with `chains` before the entry `next`, and is to end at `target`.
+    pub(crate) fn new(
+        realm: RealmId,
+        (from, chains, next): (VerifyRange, [Hash; 2], u64),
+        target: &althing_state::Applied,
+    ) -> Self {
+        let done = Verified {
+            from,
+            to: target.index,
+            entries: 0,
+            signatures: 0,
+            checkpoints: 0,
+            entry_chain: target.entry_chain.to_string(),
+            result_chain: target.result_chain.to_string(),
+            state_index: 0,
+            state_hash: String::new(),
+        };
+        Self { realm, chains, marks: vec![(next.saturating_sub(1), chains)], done }
+    }
+
+    pub(crate) fn page(&mut self, mut next: u64, page: Vec<crate::LogEntry>) -> Result<()> {
         let mut envelopes = Vec::new();
         for item in &page {
             if item.index != next {

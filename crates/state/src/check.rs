@@ -6,7 +6,7 @@ use crate::{
     error::guarded,
     range::Span,
     store::open_file,
-    tables::{CHECKPOINTS, META, RESULTS, unseal},
+    tables::{CHECKPOINTS, META, RESULTS, open_notes, unseal},
 };
 use althing_protocol::Hash;
 use redb::{ReadTransaction, ReadableTable};
@@ -80,6 +80,12 @@ fn check_rows(txn: &ReadTransaction) -> Result<(u64, u64), StateError> {
             let (index, row) = row?;
             unseal(&name, &index.value().to_le_bytes(), row.value())?;
             *count += 1;
+        }
+    }
+    if let Some(notes) = open_notes(txn)? {
+        for row in notes.iter()? {
+            let (index, row) = row?;
+            unseal("notes", &index.value().to_le_bytes(), row.value())?;
         }
     }
     for row in txn.open_table(META)?.iter()? {

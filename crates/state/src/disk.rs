@@ -7,7 +7,7 @@ use crate::{
     error::guarded,
     key::shown,
     range::{Order, Span},
-    tables::{RESULTS, STATE, read_head, unseal},
+    tables::{ByIndex, RESULTS, STATE, open_notes, read_head, unseal},
 };
 use arc_swap::ArcSwapOption;
 use redb::{ReadOnlyTable, ReadableDatabase, ReadableTableMetadata};
@@ -25,7 +25,8 @@ type StateTable = ReadOnlyTable<&'static [u8], &'static [u8]>;
 
 struct Tables {
     state: StateTable,
-    results: ReadOnlyTable<u64, &'static [u8]>,
+    results: ByIndex,
+    notes: Option<ByIndex>,
     /// Never stale, because the tables of one transaction never change.
     remembered: RwLock<BTreeMap<Key, Option<Value>>>,
 }
@@ -55,6 +56,7 @@ impl Disk {
         let tables = Tables {
             state: txn.open_table(STATE)?,
             results: txn.open_table(RESULTS)?,
+            notes: open_notes(&txn)?,
             remembered: RwLock::default(),
         };
         Ok(Self {
@@ -111,6 +113,14 @@ impl Disk {
             };
             let row = unseal("results", &index.to_le_bytes(), row.value())?;
             Ok(Some(Fingerprint::split(index, row)?.1.to_vec()))
+        })
+    }
+
+    pub(crate) fn note(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
+        self.read(|tables| {
+            let Some(notes) = &tables.notes else { return Ok(None) };
+            let Some(row) = notes.get(index)? else { return Ok(None) };
+            Ok(Some(unseal("notes", &index.to_le_bytes(), row.value())?.to_vec()))
         })
     }
 

@@ -6,7 +6,7 @@ use crate::{
     disk::Disk,
     error::guarded,
     store::{Shared, Store},
-    tables::{RESULTS, STATE, seal, unseal, write, write_position},
+    tables::{NOTES, RESULTS, STATE, seal, unseal, write, write_position},
     view::{Base, Frozen},
     writes::Writes,
 };
@@ -128,11 +128,16 @@ impl Flusher {
     fn write_results(&self, txn: &WriteTransaction, frozen: &Frozen) -> Result<(), StateError> {
         let floor = self.shared.results_floor.load(Ordering::Relaxed);
         let mut table = txn.open_table(RESULTS)?;
+        let mut notes = txn.open_table(NOTES)?;
         let mut row = Vec::new();
-        for (index, result) in frozen.results.range(floor..) {
-            table.insert(index, seal(&mut row, &index.to_le_bytes(), result))?;
+        for (index, kept) in frozen.results.range(floor..) {
+            table.insert(index, seal(&mut row, &index.to_le_bytes(), &kept.row))?;
+            if let Some(note) = &kept.note {
+                notes.insert(index, seal(&mut row, &index.to_le_bytes(), note))?;
+            }
         }
         table.retain_in(..floor, |_, _| false)?;
+        notes.retain_in(..floor, |_, _| false)?;
         Ok(())
     }
 

@@ -19,6 +19,10 @@
 //! that the *stream* is whole. That the state hash is the realm's own is for the caller to compare
 //! with a checkpoint it trusts.
 
+mod plain;
+
+pub use plain::write_plain;
+
 use crate::{
     Applied, KEYSPACE_BYTES_MAX, Key, Options, StateError, Store, Value, View, decode_semantics,
     digest::StateSum, key::shown, scope::check_pair, tables,
@@ -120,6 +124,13 @@ pub struct Header {
 /// # Errors
 /// When the disk or `out` fails, or the store closed the view meanwhile.
 pub fn write(view: &View, out: impl Write) -> Result<Header> {
+    let (header, out) = write_head(view, out)?;
+    let mut frame = zstd::stream::write::Encoder::new(out, ZSTD_LEVEL)?;
+    write_pairs(view, &header, &mut frame)?;
+    write_end(frame.finish()?).map(|()| header)
+}
+
+fn write_head<W: Write>(view: &View, out: W) -> Result<(Header, Hashing<W>)> {
     let (sum, pairs) = view.tally()?;
     let header = Header {
         semantics: view.semantics()?,
@@ -132,21 +143,25 @@ pub fn write(view: &View, out: impl Write) -> Result<Header> {
     out.write_all(MAGIC)?;
     out.write_all(&header.semantics.to_le_bytes())?;
     header.write(&mut out)?;
+    Ok((header, out))
+}
 
-    let mut frame = zstd::stream::write::Encoder::new(out, ZSTD_LEVEL)?;
+fn write_pairs(view: &View, header: &Header, frame: &mut impl Write) -> Result<()> {
     let mut written = 0;
     for pair in view.pairs()? {
         let (key, value) = pair?;
-        write_block(&mut frame, key.as_bytes())?;
-        write_block(&mut frame, &value)?;
+        write_block(frame, key.as_bytes())?;
+        write_block(frame, &value)?;
         written += 1;
     }
-    assert_eq!(written, pairs, "the pairs of a view are counted before they are written");
-    let mut out = frame.finish()?;
+    assert_eq!(written, header.pairs, "the pairs of a view are counted before they are written");
+    Ok(())
+}
+
+fn write_end(mut out: Hashing<impl Write>) -> Result<()> {
     let check = out.hash();
     out.inner.write_all(&check.0)?;
-    out.inner.flush()?;
-    Ok(header)
+    Ok(out.inner.flush()?)
 }
 
 /// Reads the header alone, without checking the rest.

@@ -9,6 +9,7 @@
 //! | `head` | name (string) | see below | what the file is, and where the state in it stands |
 //! | `state` | keyspace ‖ 0 ‖ key | value | the replicated pairs: all that the state hash covers |
 //! | `results` | index (u64) | entry chain ‖ result chain ‖ encoded `Result` | outcomes of the entries kept, and the chains after each; local to the node |
+//! | `notes` | index (u64) | any bytes | the realm's note beside a result; local to the node. A file may lack the table, and older programs ignore it |
 //! | `checkpoints` | index (u64) | entry chain ‖ result chain ‖ state hash | written by the realm, each in a transaction of its own |
 //! | `meta` | name (string) | any bytes | small things of the node, each in a transaction of its own |
 //!
@@ -36,7 +37,8 @@
 use crate::{Applied, Key, StateError, decode_semantics, digest::StateSum, key::shown, local};
 use althing_protocol::{SEMANTICS, SEMANTICS_FIRST};
 use redb::{
-    Database, Durability, ReadTransaction, ReadableTable, Table, TableDefinition, WriteTransaction,
+    Database, Durability, ReadOnlyTable, ReadTransaction, ReadableTable, Table, TableDefinition,
+    WriteTransaction,
 };
 
 /// The newest version that this program reads. All versions up to it have the same layout.
@@ -45,6 +47,7 @@ pub const FORMAT: u32 = SEMANTICS;
 pub(crate) const HEAD: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("head");
 pub(crate) const STATE: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("state");
 pub(crate) const RESULTS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("results");
+pub(crate) const NOTES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("notes");
 pub(crate) const CHECKPOINTS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("checkpoints");
 pub(crate) const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("meta");
 
@@ -178,6 +181,7 @@ fn fill_state<E: From<StateError>>(
 fn clear(txn: &WriteTransaction) -> Result<(), StateError> {
     txn.delete_table(STATE)?;
     txn.delete_table(RESULTS)?;
+    txn.delete_table(NOTES)?;
     txn.delete_table(CHECKPOINTS)?;
     txn.open_table(RESULTS)?;
     txn.open_table(CHECKPOINTS)?;
@@ -192,6 +196,17 @@ fn create_tables(txn: &WriteTransaction, genesis: &[u8]) -> Result<(), StateErro
     let mut row = Vec::new();
     head.insert("genesis", seal(&mut row, b"genesis", genesis))?;
     Ok(())
+}
+
+/// A table of rows by index, open for reading.
+pub(crate) type ByIndex = ReadOnlyTable<u64, &'static [u8]>;
+
+/// The table `notes`, which the first flush makes.
+pub(crate) fn open_notes(txn: &ReadTransaction) -> Result<Option<ByIndex>, StateError> {
+    match txn.open_table(NOTES) {
+        Err(redb::TableError::TableDoesNotExist(_)) => Ok(None),
+        opened => Ok(Some(opened?)),
+    }
 }
 
 /// What `head` says.

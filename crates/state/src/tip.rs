@@ -9,7 +9,7 @@ use crate::{
     snapshot::{Header, SnapshotError, Unpacking},
     store::Shared,
     tables,
-    view::{Base, Frozen, Layers, Results},
+    view::{Base, Frozen, Kept, Layers, Results},
     writes::weight,
 };
 use althing_protocol::Hash;
@@ -27,8 +27,8 @@ pub struct Tip {
     results: Results,
     applied: Arc<Applied>,
     load: Load,
-    /// The result of the entry that has no position yet.
-    recorded: Option<(u64, Vec<u8>)>,
+    /// Result and note of the entry that has no position yet.
+    recorded: Option<(u64, Vec<u8>, Option<Vec<u8>>)>,
     /// Something was merged or recorded that `applied` does not cover yet.
     unplaced: bool,
 }
@@ -41,7 +41,7 @@ impl Tip {
         let base = shared.base();
         let (fresh, results) = (published.fresh.clone(), published.results.clone());
         let pairs: usize = fresh.iter().map(|(key, value)| weight(key, value.as_ref())).sum();
-        let outcomes: usize = results.values().map(|result| result.len()).sum();
+        let outcomes: usize = results.values().map(|kept| kept.bytes()).sum();
         let load = Load {
             entries: fresh.len(),
             bytes: pairs + outcomes,
@@ -91,8 +91,16 @@ impl Tip {
     /// # Panics
     /// When that entry is applied already, or another one is not ended.
     pub fn record(&mut self, index: u64, result: impl Into<Vec<u8>>) {
+        self.record_noted(index, result, None);
+    }
+
+    /// The same, with a note that stays as long as the result. No hash and no chain covers the note.
+    ///
+    /// # Panics
+    /// As [`record`](Self::record).
+    pub fn record_noted(&mut self, index: u64, result: impl Into<Vec<u8>>, note: Option<Vec<u8>>) {
         assert!(index > self.applied.index, "entry {index} is applied already");
-        let before = self.recorded.replace((index, result.into()));
+        let before = self.recorded.replace((index, result.into(), note));
         assert!(before.is_none(), "an entry before {index} is not ended");
         self.unplaced = true;
     }
@@ -109,12 +117,12 @@ impl Tip {
     pub fn set_applied(&mut self, applied: Applied) {
         let (from, to) = (self.applied.index, applied.index);
         assert!(to >= from, "applied index goes back from {from} to {to}");
-        if let Some((index, result)) = self.recorded.take() {
+        if let Some((index, result, note)) = self.recorded.take() {
             assert!(index == to, "entry {to} ends with the result of entry {index}");
-            let row = Fingerprint::before(&applied, &result);
-            self.load.bytes += row.len();
+            let kept = Kept { row: Fingerprint::before(&applied, &result), note };
+            self.load.bytes += kept.bytes();
             self.load.instructions += 1;
-            self.results.insert(index, row.into());
+            self.results.insert(index, Arc::new(kept));
         }
         match Arc::get_mut(&mut self.applied) {
             Some(unshared) => *unshared = applied,

@@ -12,8 +12,21 @@ use althing_protocol::Hash;
 use imbl::OrdMap;
 use std::{cell::RefCell, fmt, ops::Bound, sync::Arc};
 
-/// Results by index with the chains before them, not on disk yet.
-pub(crate) type Results = OrdMap<u64, Arc<[u8]>>;
+/// Results by index, not on disk yet.
+pub(crate) type Results = OrdMap<u64, Arc<Kept>>;
+
+/// What a node keeps of one entry, outside the state hash.
+pub(crate) struct Kept {
+    /// The chains, then the result.
+    pub(crate) row: Vec<u8>,
+    pub(crate) note: Option<Vec<u8>>,
+}
+
+impl Kept {
+    pub(crate) fn bytes(&self) -> usize {
+        self.row.len() + self.note.as_ref().map_or(0, Vec::len)
+    }
+}
 
 /// What the flusher is writing: complete up to one entry, and no longer changing.
 pub(crate) struct Frozen {
@@ -209,12 +222,26 @@ impl View {
     /// # Errors
     /// When the disk fails, or the store closed this view.
     pub fn result(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
-        let Layers { base, results, .. } = &*self.0;
-        let frozen = || base.frozen.as_ref().and_then(|frozen| frozen.results.get(&index));
-        match results.get(&index).or_else(frozen) {
-            Some(row) => Ok(Some(Fingerprint::split(index, row)?.1.to_vec())),
-            None => base.disk.result(index),
+        match self.kept_in_memory(index) {
+            Some(kept) => Ok(Some(Fingerprint::split(index, &kept.row)?.1.to_vec())),
+            None => self.0.base.disk.result(index),
         }
+    }
+
+    /// The [note](crate::Tip::record_noted) beside the result of the entry at `index`, if it has one.
+    ///
+    /// # Errors
+    /// When the disk fails, or the store closed this view.
+    pub fn note(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
+        match self.kept_in_memory(index) {
+            Some(kept) => Ok(kept.note.clone()),
+            None => self.0.base.disk.note(index),
+        }
+    }
+
+    fn kept_in_memory(&self, index: u64) -> Option<&Arc<Kept>> {
+        let Layers { base, results, .. } = &*self.0;
+        results.get(&index).or_else(|| base.frozen.as_ref()?.results.get(&index))
     }
 
     /// Both chains after the entry at `index`; none when this view does not reach it, or when no
@@ -230,7 +257,7 @@ impl View {
         // An entry without a result, the consensus engine's own, moves no chain on.
         let frozen = || base.frozen.as_ref().and_then(|frozen| frozen.results.get_prev(&index));
         match results.get_prev(&index).or_else(frozen) {
-            Some((at, row)) => Ok(Some(Fingerprint::split(*at, row)?.0)),
+            Some((at, kept)) => Ok(Some(Fingerprint::split(*at, &kept.row)?.0)),
             None => base.disk.fingerprint(index),
         }
     }

@@ -30,6 +30,8 @@ pub(crate) struct Store {
     fault: Fault,
     appended: Appended,
     unflushed_bytes: Arc<AtomicUsize>,
+    /// The engine takes the entries up to this one for purged.
+    withheld_upto: Option<u64>,
 }
 
 /// Shown each command as it is appended.
@@ -42,6 +44,25 @@ impl Store {
             fault,
             appended,
             unflushed_bytes: Arc::default(),
+            withheld_upto: None,
+        }
+    }
+
+    pub(crate) fn withholding(self, withheld_upto: Option<u64>) -> Self {
+        Self { withheld_upto, ..self }
+    }
+
+    /// The name of the entry at `index`, if it is kept.
+    fn id_at(&self, index: u64) -> io::Result<Option<Id>> {
+        Ok(self.read(index..index + 1, 0)?.first().map(|record| record.id))
+    }
+
+    /// Purges up to `upto` if that entry is withheld: the engine purges nothing that it takes for purged.
+    pub(crate) async fn purge_withheld(&self, upto: u64) -> io::Result<()> {
+        let withheld = self.withheld_upto.filter(|withheld| upto <= *withheld).map(|_| upto);
+        match withheld.map(|upto| self.id_at(upto)).transpose()?.flatten() {
+            Some(upto) => self.durably(|storage| storage.purge(upto)).await,
+            None => Ok(()),
         }
     }
 
@@ -258,6 +279,8 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
 
     async fn get_log_state(&mut self) -> io::Result<LogState<Types<A, T>>> {
         let State { last, purged, .. } = self.state()?;
+        let withheld = self.withheld_upto.map(|index| self.id_at(index)).transpose()?;
+        let purged = withheld.flatten().or(purged);
         Ok(LogState { last_purged_log_id: purged.map(log_id), last_log_id: last.map(log_id) })
     }
 

@@ -18,7 +18,7 @@ pub(crate) struct Book {
 
 impl Book {
     /// From what the state says. While `told`, which another member said, is of a later entry, it adds
-    /// who came since, and where members are by now. What they are remains what the state says.
+    /// who came since, and the keys and addresses of now. Their roles remain what the state says.
     pub(crate) fn new(state: Members, told: Members, in_log: BTreeSet<u64>) -> Self {
         let as_of = state.as_of.max(told.as_of);
         let is_newer = told.as_of > state.as_of;
@@ -27,7 +27,11 @@ impl Book {
         for member in told.members.into_iter().filter(|_| is_newer) {
             match members.entry(member.id) {
                 Entry::Vacant(unknown) => drop(unknown.insert(member)),
-                Entry::Occupied(mut known) => known.get_mut().address = member.address,
+                // After a restore on another machine, a member has another key than in the genesis.
+                Entry::Occupied(known) => {
+                    let known = known.into_mut();
+                    (known.key, known.address) = (member.key, member.address);
+                }
             }
         }
         let key = |member: &v1::Member| PublicKey::try_from(member.key.as_slice()).ok();

@@ -5,12 +5,18 @@ use super::health::hear;
 use crate::realm::Core;
 use althing_protocol::{Error, Result};
 use futures::{StreamExt, stream::FuturesUnordered};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 /// Clocks that differ by more are not the same, in microseconds.
 pub(super) const DIFFERENCE_US_MAX: i64 = 5_000_000;
 /// What a leader asks that hands over, in milliseconds.
 const HAND_OVER_RETRY_MS: u64 = 500;
+/// How often a silent voter is asked for its clock, and the pause between two questions.
+const ASKS_MAX: usize = 4;
+const ASK_PAUSE: Duration = Duration::from_millis(250);
 
 /// Whether a majority of the voters shares a clock that is not this node's.
 pub(super) fn judge(core: &Core, voters: &BTreeSet<u64>) -> Option<String> {
@@ -57,6 +63,18 @@ pub(super) fn is_off(id: u64, clocks_us: &BTreeMap<u64, i64>, quorum: usize) -> 
     off_by(others.map(|(_, us)| us.saturating_sub(own_us)).collect(), quorum).is_some()
 }
 
+/// The clock of voter `id` less this node's. One missed answer of a busy voter must not let a wrong clock into
+/// the log, whose time never goes back.
+async fn hear_patiently(core: &Core, id: u64) -> Result<i64> {
+    for _ in 1..ASKS_MAX {
+        if let Ok(offset_us) = hear(core, id).await {
+            return Ok(offset_us);
+        }
+        tokio::time::sleep(ASK_PAUSE).await;
+    }
+    hear(core, id).await
+}
+
 impl Core {
     /// # Errors
     /// `unavailable` when this node's clock was found to be off: it is about to hand over.
@@ -77,7 +95,7 @@ impl Core {
     /// `unavailable` when it is off.
     pub(super) async fn check_clock(&self, voters: &BTreeSet<u64>) -> Result<()> {
         let others = voters.iter().filter(|id| **id != self.cluster.me);
-        let mut asked: FuturesUnordered<_> = others.map(|id| hear(self, *id)).collect();
+        let mut asked: FuturesUnordered<_> = others.map(|id| hear_patiently(self, *id)).collect();
         let (mut offsets_us, quorum) = (Vec::new(), quorum(voters));
         while may_be_off(&offsets_us, asked.len(), quorum)
             && let Some(heard) = asked.next().await
@@ -107,7 +125,7 @@ mod tests {
     use bytes::Bytes;
     use futures::{FutureExt, future::BoxFuture};
     use prost::Message;
-    use std::sync::Arc;
+    use std::{sync::Arc, time::Instant};
 
     const S: i64 = 1_000_000;
 
@@ -173,8 +191,8 @@ mod tests {
         }
     }
 
-    /// A node that says how it is, and has a clock so many seconds off.
-    struct Other(i64);
+    /// A node that says how it is, and has a clock so many seconds off. Before the instant, it is too busy to answer.
+    struct Other(i64, Instant);
 
     impl Handler for Other {
         fn standing(&self, _: &PublicKey) -> Result<Standing> {
@@ -183,7 +201,7 @@ mod tests {
 
         fn admits(&self, _: &PublicKey, _: &RealmId, kind: Kind) -> Result<()> {
             match kind {
-                kind::HEALTH => Ok(()),
+                kind::HEALTH if Instant::now() >= self.1 => Ok(()),
                 _ => Err(Error::unavailable("it says how it is, and nothing else")),
             }
         }
@@ -207,7 +225,8 @@ mod tests {
     /// Makes a node with key `n` a member that does no more than [`Other`].
     async fn add(realm: &Realm, n: u8, offset_s: i64) -> Peers {
         let config = PeersConfig { listen: Some("127.0.0.1:0".parse().unwrap()) };
-        let peers = Peers::start(config, &key(n), Arc::new(Other(offset_s))).await.unwrap();
+        let other = Other(offset_s, Instant::now() + 2 * ASK_PAUSE);
+        let peers = Peers::start(config, &key(n), Arc::new(other)).await.unwrap();
         let secret = key(200 + n);
         let invite = v1::MemberInvite {
             invite: secret.public().0.to_vec(),

@@ -224,7 +224,11 @@ async fn ask_all(core: &Core) {
 /// Asks one; gives why it does not let this node in, if so.
 async fn ask(core: &Core, id: u64) -> Option<String> {
     let refused = |error: Error| (error.kind == Kind::Denied).then_some(error.message);
-    hear(core, id).await.err().and_then(refused)
+    let error = hear(core, id).await.err();
+    if let Some(member) = core.cluster.links.book().current().find(|member| member.id == id) {
+        core.cluster.lines.answered(member, error.as_ref());
+    }
+    error.and_then(refused)
 }
 
 /// Asks member `id` for its health.

@@ -12,6 +12,7 @@
 //!   ticks      what is due without an instruction
 //!   bulk       pipes for data that is too large for the log
 //!   desk       questions about work that only some members do
+//!   lines      the nodes that have another history since a recovery
 //!   office     what a leader sees to first        clock      whether this node's is that of the others
 //! ```
 
@@ -29,6 +30,7 @@ mod images;
 mod join;
 pub(crate) mod kind;
 mod leadership;
+mod lines;
 mod links;
 mod live;
 mod message;
@@ -52,6 +54,8 @@ pub use desk::Desk;
 pub(crate) use divergence::run as compare;
 pub(crate) use health::run as watch_health;
 pub(crate) use join::begin;
+pub use lines::OtherHistory;
+pub(crate) use lines::{Answer, knock, run as watch_lines};
 pub(crate) use links::Links;
 pub(crate) use live::{InLog, Live, LiveMember, SILENT_MS_MAX};
 pub(crate) use prefetch::{APPENDED_MAX, may_stage, run as prefetch};
@@ -67,7 +71,7 @@ use crate::{
     realm::Core, replica::RealmLog, transfer::Outbox,
 };
 use althing_log::Standing;
-use althing_machine::Machine;
+use althing_machine::{Machine, Recovery};
 use althing_peers::{Peers, PeersConfig};
 use althing_protocol::{Error, PublicKey, RealmId, Result, SecretKey, check_address, v1};
 use althing_state::Store;
@@ -114,6 +118,7 @@ pub(crate) struct Cluster {
     /// Labels that features set while the node runs. None takes a label away.
     changing: std::sync::Mutex<BTreeMap<String, Option<String>>>,
     pub(crate) links: Links,
+    lines: lines::Lines,
     /// Told whenever an entry may have changed who is a member, or another member said so.
     pub(crate) members_changed: watch::Sender<()>,
     /// Somebody unknown speaks as the log of a member does.
@@ -154,7 +159,10 @@ impl Cluster {
     ) -> Result<Self> {
         let me = member_of(store)?;
         let book = book(store, machine, BTreeSet::new())?;
+        let lines = lines::Lines::default();
+        lines.own_is(Recovery::of(&store.view()).map_err(internal)?);
         Ok(Self {
+            lines,
             me,
             identity,
             changing: std::sync::Mutex::default(),

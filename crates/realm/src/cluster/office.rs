@@ -58,12 +58,27 @@ impl Office {
         taken.as_ref().is_some_and(|taken| taken.holds(now))
     }
 
+    /// If the clock was set since the voters were asked, the time that it would show otherwise.
+    fn time_before_jump_us(&self) -> Option<u64> {
+        let taken = (*self.taken.lock().unwrap_or_else(PoisonError::into_inner))?;
+        let elapsed_us = || u64::try_from(taken.at.elapsed().as_micros()).unwrap_or(u64::MAX);
+        (!taken.holds(&Taken::now(taken.term))).then(|| taken.wall_us.saturating_add(elapsed_us()))
+    }
+
     fn take(&self, now: Taken) {
         *self.taken.lock().unwrap_or_else(PoisonError::into_inner) = Some(now);
     }
 }
 
 impl Core {
+    /// The time for an entry. An envelope waits at the door after [`Self::take_office`], and the clock may jump
+    /// meanwhile. No entry gets the new time until the voters were asked about it.
+    pub(crate) fn entry_time_us(&self) -> u64 {
+        // In this order, no jump falls between the check and the reading.
+        let now_us = self.clock.now_us();
+        self.cluster.office.time_before_jump_us().unwrap_or(now_us)
+    }
+
     /// Sees to it that this node may propose; most times that is known.
     ///
     /// # Errors
@@ -118,7 +133,30 @@ impl Core {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing;
+    use althing_protocol::v1;
+    use prost::Message;
     use std::time::Duration;
+
+    #[tokio::test(flavor = "multi_thread")]
+    #[allow(clippy::unwrap_used)]
+    async fn an_entry_that_waits_while_the_clock_jumps_gets_the_time_of_before() {
+        const DAY_US: u64 = 86_400_000_000;
+        let dir = tempfile::tempdir().unwrap();
+        let realm = testing::realm(dir.path()).await;
+        testing::put(&realm, "before", 1).await;
+        // After its end, no task of the realm takes the office anew.
+        realm.shutdown().await.unwrap();
+        let time_us = || {
+            let entry = realm.core.entry(v1::entry::Kind::Signed(v1::Signed::default()));
+            v1::Entry::decode(&entry[..]).unwrap().timestamp_us
+        };
+        let right_us = now_us();
+        assert!(time_us() >= right_us);
+        // The voters were asked when the clock showed a day less.
+        realm.core.cluster.office.take(Taken { wall_us: right_us - DAY_US, ..Taken::now(1) });
+        assert!((right_us - DAY_US..right_us - DAY_US / 2).contains(&time_us()));
+    }
 
     #[test]
     fn the_office_is_of_one_term_and_one_clock() {

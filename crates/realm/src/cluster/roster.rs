@@ -7,6 +7,7 @@
 use super::{book, kind, members, message::Members, number};
 use crate::{halt::internal, realm::Core};
 use althing_log::Standing;
+use althing_machine::Recovery;
 use althing_protocol::{Error, Result, decode, limits::MEMBERS_MAX};
 use bytes::Bytes;
 use futures::{StreamExt, stream::FuturesUnordered};
@@ -91,6 +92,7 @@ impl Core {
 
     /// Reads again who is a member.
     fn look_up_members(&self, in_log: BTreeSet<u64>) -> Result<()> {
+        self.cluster.lines.own_is(Recovery::of(&self.store.view()).map_err(internal)?);
         self.cluster.links.members_are(book(&self.store, &self.machine, in_log)?);
         Ok(())
     }

@@ -14,12 +14,18 @@ use futures::{FutureExt, future::BoxFuture};
 use prost::Message;
 use std::sync::{Arc, atomic::Ordering};
 
+/// Part of each refusal of a stranger, in every release.
+pub(super) const UNKNOWN: &str = "belongs to no member that this node knows";
+
 /// Serves the realm's members.
 pub(crate) struct Service(pub(crate) Arc<Core>);
 
 impl Handler for Service {
     fn standing(&self, key: &PublicKey) -> Result<Standing> {
-        self.0.cluster.links.book().standing(key)
+        match self.0.cluster.links.book().standing(key) {
+            Ok(Standing::Member) => Ok(Standing::Member),
+            standing => self.0.cluster.lines.refuse(key).map_or(standing, Err),
+        }
     }
 
     fn admits(&self, from: &PublicKey, realm: &RealmId, kind: Kind) -> Result<()> {
@@ -38,7 +44,9 @@ impl Handler for Service {
                 if OF_THE_LOG.contains(&kind) {
                     self.0.cluster.knocked.store(true, Ordering::Relaxed);
                 }
-                Err(stranger(from))
+                // Only the leader knows all members.
+                let parted = self.0.cluster.lines.refuse_stranger(from);
+                Err(parted.filter(|_| self.0.cluster.leads()).unwrap_or_else(|| stranger(from)))
             }
         }
     }
@@ -90,8 +98,7 @@ impl Core {
 
 fn stranger(key: &PublicKey) -> Error {
     Error::unavailable(format!(
-        "key {key}: belongs to no member that this node knows; to let the machine join, run `althing \
-         invite` on a member"
+        "key {key}: {UNKNOWN}; to let the machine join, run `althing invite` on a member"
     ))
 }
 

@@ -92,23 +92,27 @@ pub struct Grant {
     pub expires_us: Option<u64>,
 }
 
+impl Grant {
+    pub(crate) fn new(id: u64, grant: althing_protocol::v1::Grant) -> Self {
+        let (prefix, prefix_base64) = text::text_or_base64(grant.prefix);
+        Self {
+            id,
+            subject: grant.subject,
+            program: grant.program,
+            method: grant.method,
+            prefix: prefix.filter(|prefix| !prefix.is_empty()),
+            prefix_base64,
+            exclusive: grant.exclusive,
+            expires_us: (grant.expires_us > 0).then_some(grant.expires_us),
+        }
+    }
+}
+
 async fn grants(realm: Arc<Realm>, context: Context) -> Result<Grants> {
     let view = realm.view(context.read).await?;
     blocking(move || {
         let grants = realm.core.machine.grant_list(&view).map_err(internal)?;
-        let grants = grants.into_iter().map(|(id, grant)| {
-            let (prefix, prefix_base64) = text::text_or_base64(grant.prefix);
-            Grant {
-                id,
-                subject: grant.subject,
-                program: grant.program,
-                method: grant.method,
-                prefix: prefix.filter(|prefix| !prefix.is_empty()),
-                prefix_base64,
-                exclusive: grant.exclusive,
-                expires_us: (grant.expires_us > 0).then_some(grant.expires_us),
-            }
-        });
+        let grants = grants.into_iter().map(|(id, grant)| Grant::new(id, grant));
         Ok(Grants { grants: grants.collect() })
     })
     .await

@@ -113,13 +113,7 @@ async fn backwards(
     let mut found = Vec::new();
     while from > first_kept && end - from < LOOKED_MAX && found.len() < limit && bytes < PAGE_BYTES
     {
-        let begin = from.saturating_sub(window).max(first_kept);
-        let entries = realm.entries(begin, from - begin, PAGE_BYTES).await?;
-        if (entries.len() as u64) < from - begin {
-            // So large that not all fit: fewer at once do. One entry always fits.
-            window = (window / 2).max(1);
-            continue;
-        }
+        let entries = realm.entries_before(first_kept..from, &mut window, PAGE_BYTES).await?;
         for entry in entries.into_iter().rev() {
             if found.len() == limit {
                 break;

@@ -249,7 +249,7 @@ fn now(live: &Live, id: u64) -> Option<MemberNow> {
     })
 }
 
-fn member(member: v1::Member) -> MemberShown {
+pub(crate) fn member(member: v1::Member) -> MemberShown {
     let labels = member.labels();
     let labels = labels.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned()));
     MemberShown {

@@ -5,6 +5,7 @@
 
 pub(crate) mod actors;
 pub(crate) mod admin;
+pub(crate) mod audit;
 mod blobs;
 pub(crate) mod catalog;
 mod images;
@@ -42,6 +43,7 @@ impl Realm {
         all.extend(members::operations(self));
         all.extend(semantics::operations(self));
         all.extend(log::operations(self));
+        all.extend(audit::operations(self));
         all.extend(blobs::operations(self));
         all
     }

@@ -32,6 +32,8 @@
 mod fetch;
 mod own;
 
+pub(crate) use own::machine;
+
 use crate::{
     Options, Realm, checkpoint::COPIED, cluster, divergence::Divergence, halt::internal,
     realm::state_path, transfer::Offer,

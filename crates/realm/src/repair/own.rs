@@ -91,11 +91,11 @@ impl State {
 }
 
 /// One that reads the state, and runs nothing.
-fn machine(realm: RealmId) -> Machine {
+pub(crate) fn machine(realm: RealmId) -> Machine {
     struct None;
     impl Images for None {
         fn image(&self, _: &Hash) -> Result<Result<Arc<Image>>, Halt> {
-            Err(Halt::new("no image is run while a node is repaired"))
+            Err(Halt::new("no image is run while the node is stopped"))
         }
     }
     Machine::new(realm, Arc::new(None), Vec::new())

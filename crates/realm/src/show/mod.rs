@@ -17,7 +17,7 @@ pub use explain::{
     BytesShown, CallShown, ChangeShown, DeliveryShown, GrantShown, InstructionShown, LogShown,
     ShownExplanation,
 };
-pub(crate) use upkeep::is_upkeep;
+pub(crate) use upkeep::{is_of_machines, is_upkeep};
 
 use crate::{LogEntry, halt::internal};
 use althing_operations::text;
@@ -157,6 +157,11 @@ pub fn show_entry(item: &LogEntry) -> Result<ShownEntry> {
     Ok(shown)
 }
 
+/// One instruction in the words of [`ShownEntry::summary`].
+pub(crate) fn summary_of(instruction: &v1::Instruction, outcome: Option<v1::Outcome>) -> String {
+    summary::signed(&[show_instruction(instruction, outcome)])
+}
+
 /// All of an entry but its summary, which is made of the rest.
 fn show_parts(item: &LogEntry) -> Result<ShownEntry> {
     let mut shown = ShownEntry {
@@ -220,16 +225,20 @@ fn show_instructions(
     instructions: Vec<v1::Instruction>,
 ) -> Result<Vec<ShownInstruction>> {
     let mut outcomes = outcomes(item)?;
-    let shown = instructions.into_iter().map(|instruction| {
-        let outcome = outcomes.next().map(|outcome| show_outcome(&instruction, outcome));
-        let (args, args_base64) = show_args(&instruction);
-        let v1::Instruction { program_id, method, .. } = instruction;
-        ShownInstruction { program: program_id, method, args, args_base64, outcome }
-    });
-    Ok(shown.collect())
+    Ok(instructions.iter().map(|one| show_instruction(one, outcomes.next())).collect())
 }
 
-fn outcomes(item: &LogEntry) -> Result<impl Iterator<Item = v1::Outcome>> {
+fn show_instruction(
+    instruction: &v1::Instruction,
+    outcome: Option<v1::Outcome>,
+) -> ShownInstruction {
+    let outcome = outcome.map(|outcome| show_outcome(instruction, outcome));
+    let (args, args_base64) = show_args(instruction);
+    let (program, method) = (instruction.program_id.clone(), instruction.method.clone());
+    ShownInstruction { program, method, args, args_base64, outcome }
+}
+
+pub(crate) fn outcomes(item: &LogEntry) -> Result<impl Iterator<Item = v1::Outcome>> {
     let result = item.result.as_deref().map(v1::Result::decode).transpose().map_err(internal)?;
     Ok(result.unwrap_or_default().outcomes.into_iter())
 }

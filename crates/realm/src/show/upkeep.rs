@@ -23,7 +23,8 @@ pub(crate) fn is_upkeep(item: &LogEntry) -> bool {
     batch.is_ok_and(|batch| batch.instructions.iter().all(is_of_machines))
 }
 
-fn is_of_machines(instruction: &v1::Instruction) -> bool {
+/// Whether an instruction only keeps the realm going.
+pub(crate) fn is_of_machines(instruction: &v1::Instruction) -> bool {
     let (method, args) = (instruction.method.as_str(), instruction.args.as_slice());
     if instruction.program_id != SYS {
         return false;

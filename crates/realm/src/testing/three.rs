@@ -76,9 +76,10 @@ pub(crate) async fn found(dir: &Path) -> Arc<Realm> {
     Realm::open(options(dir, 1)).await.unwrap()
 }
 
-async fn join(realm: &Realm, dir: &TempDir, node: u8) -> Arc<Realm> {
+pub(crate) async fn join(realm: &Realm, dir: &TempDir, node: u8) -> Arc<Realm> {
     let known = || realm.members().unwrap()[0].address.clone();
     until("the address of the first member", async || !known().is_empty()).await;
+    let first = &realm.core.cluster.identity.as_ref().unwrap().key;
     let secret = key(200 + node);
     let invite = v1::MemberInvite {
         invite: secret.public().0.to_vec(),
@@ -86,7 +87,7 @@ async fn join(realm: &Realm, dir: &TempDir, node: u8) -> Arc<Realm> {
         expires_us: u64::MAX,
     };
     run(realm, sys::member_invite(&invite)).await;
-    let contacts = vec![Contact { address: known(), key: key(101).public() }];
+    let contacts = vec![Contact { address: known(), key: first.public() }];
     let token = JoinToken { realm: realm.id(), secret, contacts };
     let options = options(dir.path(), node);
     Realm::join(&options, &token).await.unwrap();

@@ -65,6 +65,9 @@ impl Outbox {
     /// says.
     pub(crate) async fn offer(&self, core: &Arc<Core>) -> Result<Arc<Outgoing>> {
         let _one_at_a_time = self.making.lock().await;
+        if let Ok(log) = core.cluster.log() {
+            self.withdraw_before(log.first_kept()?);
+        }
         if let Some(file) = self.newest() {
             file.touch();
             return Ok(file);
@@ -106,6 +109,16 @@ impl Outbox {
         let files = self.files();
         let offered = files.iter().filter(|file| file.is_offered());
         offered.max_by_key(|file| file.offer.applied.index).cloned()
+    }
+
+    /// A cut of the log may overtake a file while the file is made. The receiver of such a file would lack the
+    /// next entry, and would get the same file again and again.
+    fn withdraw_before(&self, first_kept: u64) {
+        let files = self.files();
+        files
+            .iter()
+            .filter(|file| file.offer.applied.index + 1 < first_kept)
+            .for_each(|file| file.age());
     }
 
     /// Drops files that nobody holds, and nobody has read from for long.
@@ -183,8 +196,7 @@ impl Outgoing {
         Instant::now() < *self.until()
     }
 
-    /// Nobody has read from it for long.
-    #[cfg(test)]
+    /// Ends the offer, as if nobody had read from the file for long.
     pub(super) fn age(&self) {
         *self.until() = Instant::now();
     }

@@ -281,6 +281,29 @@ async fn files_are_shared_found_and_gone_with_their_last_reader() {
     realm.shutdown().await.unwrap();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_file_that_a_cut_of_the_log_has_overtaken_is_not_offered() {
+    let dir = TempDir::new().unwrap();
+    let realm = realm(&dir.path().join("realm")).await;
+    let core = &realm.core;
+    put(&realm, "a", 3).await;
+    let overtaken = core.outbox.offer(core).await.unwrap();
+    // The cut knows nothing of a file that is still being made.
+    overtaken.age();
+    put(&realm, "b", 3).await;
+    put(&realm, "c", 3).await;
+    let index = *core.applied.borrow();
+    core.flush_soon.store(true, std::sync::atomic::Ordering::Relaxed);
+    core.flushed.subscribe().wait_for(|flushed| *flushed >= index).await.unwrap();
+    let first_kept = realm.log.compact(index).await.unwrap();
+    assert!(first_kept > overtaken.offer().applied.index + 1);
+    overtaken.chunk(0, 8).unwrap();
+
+    let offered = core.outbox.offer(core).await.unwrap();
+    assert!(offered.offer().applied.index + 1 >= first_kept);
+    realm.shutdown().await.unwrap();
+}
+
 fn hash() -> impl Strategy<Value = Hash> {
     any::<[u8; 32]>().prop_map(Hash)
 }

@@ -2,8 +2,8 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::nodes::{found, join, options, run, until, value};
-use althing_protocol::{Kind, sys};
-use althing_realm::{Freshness, Realm};
+use althing_protocol::sys;
+use althing_realm::{Freshness, Owner, Realm};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_only_voter_goes_back_whichever_member_it_is() {
@@ -16,10 +16,16 @@ async fn the_only_voter_goes_back_whichever_member_it_is() {
     run(&second, sys::put(b"/shared", b"1")).await;
     second.view(Freshness::Linearizable).await.unwrap();
     second.save_snapshot(&shared).await.unwrap();
-    let refused = Realm::restore(options(again.path(), 1), &shared, None, None).await.unwrap_err();
-    assert_eq!(refused.kind, Kind::Conflict, "{refused}");
-    assert!(refused.message.contains("althing repair"), "{refused}");
-    assert!(!options(again.path(), 1).dir.join("state.redb").exists(), "nothing is half done");
+    // Of several voters, a new machine takes the place of the first, and the others go.
+    let node = options(again.path(), 3).identity.unwrap().key.public();
+    let owner = Some(Owner { node, operator: node });
+    let restored = Realm::restore(options(again.path(), 3), &shared, None, owner).await.unwrap();
+    assert_eq!((restored.member, restored.former.len()), (1, 2));
+    let third = Realm::open(options(again.path(), 3)).await.unwrap();
+    run(&third, sys::put(b"/alone", b"1")).await;
+    assert!(value(&third, "/shared", Freshness::Linearizable).await.is_some());
+    third.verify(|_, _| {}).await.unwrap();
+    third.shutdown().await.unwrap();
 
     run(&second, sys::member_remove(1)).await;
     until("the second is alone", async || {

@@ -61,3 +61,22 @@ fn results_below_the_floor_go_with_the_next_flush() {
     let kept: Vec<u64> = (0..25).filter(|i| store.result(*i).unwrap().is_some()).collect();
     assert_eq!(kept, (14..=20).collect::<Vec<_>>());
 }
+
+#[test]
+fn a_note_changes_no_hash_and_goes_with_its_result() {
+    let store = crate::common::memory(Default::default());
+    let (mut tip, mut flusher) = (store.tip(), store.flusher());
+    let hash = store.state_hash_durable();
+    let noted = || (0..9).filter(|i| store.view().note(*i).unwrap().is_some()).collect::<Vec<_>>();
+    assert!(noted().is_empty(), "a file without the table has no notes");
+    for (index, expected) in [(1, &[1][..]), (2, &[1]), (3, &[1, 3]), (4, &[1, 3]), (5, &[3, 5])] {
+        tip.record_noted(index, *b"result", (index % 2 == 1).then(Vec::new));
+        tip.set_applied(althing_state::Applied { index, ..tip.applied().clone() });
+        store.prune_results(index.saturating_sub(3));
+        assert!(tip.freeze());
+        assert_eq!(store.view().note(index).unwrap().is_some(), index % 2 == 1);
+        flusher.flush().unwrap();
+        assert_eq!(noted(), expected);
+    }
+    assert_eq!(store.check().unwrap().state_hash, hash);
+}

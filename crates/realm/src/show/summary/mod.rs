@@ -68,7 +68,7 @@ pub(super) fn of(entry: &ShownEntry) -> String {
     }
 }
 
-fn signed(instructions: &[ShownInstruction]) -> String {
+pub(super) fn signed(instructions: &[ShownInstruction]) -> String {
     in_runs(instructions.iter().map(|instruction| {
         (deed(instruction), instruction.outcome.as_ref().is_none_or(|outcome| outcome.ok))
     }))

@@ -1,0 +1,69 @@
+//! A log that is made of the decided entries of another log, for a backup that comes back.
+
+use crate::Log;
+use crate::config::LogConfig;
+use crate::replica::Replica;
+use crate::store::{Dir, Id, Record, Segments, Storage, Vote};
+use althing_protocol::{Error, Result};
+use openraft::AsyncRuntime;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::mpsc;
+
+impl<R: Replica, T: AsyncRuntime> Log<R, T> {
+    /// The last entry that is purged. A copy of the log begins behind it.
+    pub fn purged(&self) -> Result<Option<Id>> {
+        Ok(self.store.state().map_err(|error| self.fault.error(error))?.purged)
+    }
+}
+
+/// A new log on disk that takes decided entries. All functions block.
+pub struct LogCopy {
+    dir: PathBuf,
+    storage: Box<Segments>,
+}
+
+impl LogCopy {
+    /// Begins the log of `node` in `dir`, behind the entry `purged`.
+    pub fn begin(dir: &Path, node: u64, purged: Option<Id>) -> Result<Self> {
+        let config = LogConfig { cache_bytes_max: 0, ..LogConfig::new(dir, node) };
+        let mut storage = Box::new(Segments::open(Dir::create(dir, node)?, &config)?);
+        purged.map_or(Ok(()), |id| storage.purge(id)).map_err(failed(dir))?;
+        Ok(Self { dir: dir.to_owned(), storage })
+    }
+
+    /// Adds entries behind the last one, and waits until they are on disk.
+    pub fn append(&mut self, records: Vec<Record>) -> Result<()> {
+        let (done, told) = mpsc::channel();
+        let write = || {
+            self.storage.append(records)?;
+            self.storage.flush(Box::new(move |flushed| drop(done.send(flushed))))?;
+            told.recv().map_err(io::Error::other)?
+        };
+        write().map_err(failed(&self.dir))
+    }
+
+    /// Notes that all entries are decided, and closes the files.
+    pub fn finish(self) -> Result<()> {
+        let Self { dir, mut storage } = self;
+        let close = || {
+            if let Some(last) = storage.state().last {
+                // A node that has a leader's entries has heard of its term.
+                storage.save_vote(Vote { term: last.term, node: last.node, committed: false })?;
+                storage.save_committed(last)?;
+            }
+            storage.close()
+        };
+        close().map_err(failed(&dir))
+    }
+}
+
+impl std::fmt::Debug for LogCopy {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "LogCopy in {}", self.dir.display())
+    }
+}
+
+fn failed(dir: &Path) -> impl Fn(io::Error) -> Error {
+    move |error| Error::unavailable(format!("the log in {}: {error}", dir.display()))
+}

@@ -1,0 +1,209 @@
+//! Writes that no entry makes, because nobody could sign or decide that entry. A stopped node makes them when
+//! it restores or recovers a realm. No other node repeats them: it gets the state that they leave.
+
+use crate::{
+    Fault, Halt,
+    grants::{self, Read, decode_stored},
+    keyspace, members, programs,
+};
+use althing_protocol::{Error, NODE_ROLE, PublicKey, SYS, limits, v1};
+use althing_state::{Key, Scope, View, Writes};
+use prost::Message;
+
+/// The path of the realm's own records, such as policies and keys.
+const RESERVED: &[u8] = b"/.althing";
+
+/// The last recovery in the history of a state.
+#[derive(Clone, PartialEq, Message)]
+pub struct Recovery {
+    /// The entry from which `member` was the only member.
+    #[prost(uint64, tag = "1")]
+    pub index: u64,
+    /// A random name for the history from that entry on. Two recoveries of one state get different names.
+    #[prost(string, tag = "2")]
+    pub line: String,
+    /// The member that went on alone.
+    #[prost(uint64, tag = "3")]
+    pub member: u64,
+    /// The time by that member's clock, in microseconds since the Unix epoch.
+    #[prost(uint64, tag = "4")]
+    pub at_us: u64,
+    /// Id, key and address of each node that lost its membership.
+    #[prost(message, repeated, tag = "5")]
+    pub former: Vec<v1::Member>,
+    /// The entries of earlier recoveries, oldest first.
+    #[prost(uint64, repeated, tag = "6")]
+    pub earlier: Vec<u64>,
+}
+
+/// The machine that takes a realm over.
+#[derive(Clone, Copy)]
+pub struct Heir<'a> {
+    /// The member whose place the machine has.
+    pub member: u64,
+    /// The key of its node.
+    pub node: &'a PublicKey,
+    /// The key of its operator.
+    pub operator: &'a PublicKey,
+    /// Whether the machine has an image.
+    pub has_image: &'a dyn Fn(&[u8]) -> bool,
+}
+
+impl std::fmt::Debug for Heir<'_> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Heir of member {}", self.member)
+    }
+}
+
+impl Recovery {
+    /// The last recovery of the state in `view`, if there was one.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn of(view: &View) -> Result<Option<Self>, Halt> {
+        view.read(&key())?.map(|bytes| decode_stored("recovery", &bytes)).transpose()
+    }
+
+    /// The writes that make `heir` the only member, as of the last entry in `view`, and let its operator do
+    /// everything. Also gives the record that they store, and the programs that they disable.
+    ///
+    /// # Errors
+    /// When this node's disk fails, or there is no such member.
+    pub fn begin(
+        view: &View,
+        heir: Heir<'_>,
+        line: String,
+        at_us: u64,
+    ) -> Result<(Self, Writes, Vec<String>), Halt> {
+        let before = Self::of(view)?;
+        let earlier = before.map(|before| [before.earlier, vec![before.index]].concat());
+        let (index, earlier) = (view.applied().index, earlier.unwrap_or_default());
+        let mut scope = Scope::new(view.clone());
+        let mut write = || -> Result<_, Fault> {
+            let former = dismiss_others(&mut scope, heir)?;
+            let disabled = take_over(&mut scope, heir)?;
+            grant_reserved(&mut scope, heir.operator)?;
+            for (invite, _) in members::invites(&scope)? {
+                scope.delete(members::invite_key(invite.as_bytes()))?;
+            }
+            Ok((former, disabled))
+        };
+        let (former, disabled) = write().map_err(halt)?;
+        let recovery = Self { index, line, member: heir.member, at_us, former, earlier };
+        let mut writes = scope.into_writes();
+        writes.put(key(), recovery.encode_to_vec());
+        Ok((recovery, writes, disabled))
+    }
+}
+
+/// The writes that put `heir` into the place of its member, and let its operator do everything; none if that
+/// node is the member. They are for a realm that comes back from a snapshot on another machine.
+///
+/// # Errors
+/// When this node's disk fails, or there is no such member.
+pub fn adoption_writes(view: &View, heir: Heir<'_>) -> Result<Option<Writes>, Halt> {
+    let mut scope = Scope::new(view.clone());
+    if member(&scope, heir.member).map_err(halt)?.key == heir.node.0 {
+        return Ok(None);
+    }
+    take_over(&mut scope, heir).map_err(halt)?;
+    Ok(Some(scope.into_writes()))
+}
+
+fn key() -> Key {
+    Key::new(keyspace::META, b"recovery")
+}
+
+fn halt(fault: Fault) -> Halt {
+    match fault {
+        Fault::Halt(halt) => halt,
+        Fault::Outcome(error) => Halt::new(error.message),
+    }
+}
+
+fn member(scope: &Scope, id: u64) -> Result<v1::Member, Fault> {
+    let found = members::list(scope)?.into_iter().find(|member| member.id == id);
+    let absent = || Error::internal(format!("member {id}: is not in the state that was restored"));
+    Ok(found.ok_or_else(absent)?)
+}
+
+/// Ends all memberships but the heir's. Gives the nodes that were members, with the node that the heir replaces.
+fn dismiss_others(scope: &mut Scope, heir: Heir<'_>) -> Result<Vec<v1::Member>, Fault> {
+    let mut former = members::list(scope)?;
+    former.retain(|member| member.is_current() && member.key != heir.node.0);
+    for member in former.iter().filter(|member| member.id != heir.member) {
+        let removed = v1::Member { removed: scope.applied().index, ..member.clone() };
+        scope.put(members::key(member.id), removed.encode_to_vec())?;
+        let key = PublicKey::try_from(member.key.as_slice())?;
+        scope.delete(grants::role_key(NODE_ROLE, &key))?;
+    }
+    let contact = |v1::Member { id, key, address, .. }| v1::Member {
+        id,
+        key,
+        address,
+        ..v1::Member::default()
+    };
+    Ok(former.into_iter().map(contact).collect())
+}
+
+/// Makes the heir a voter, and lets its operator do everything. Gives the programs that are disabled now.
+fn take_over(scope: &mut Scope, heir: Heir<'_>) -> Result<Vec<String>, Fault> {
+    let mut member = member(scope, heir.member)?;
+    let before = PublicKey::try_from(member.key.as_slice())?;
+    if before != *heir.node {
+        (member.key, member.address) = (heir.node.0.to_vec(), String::new());
+        scope.delete(grants::role_key(NODE_ROLE, &before))?;
+        scope.put(grants::role_key(NODE_ROLE, heir.node), Vec::new())?;
+    }
+    member.set_role(v1::MemberRole::Voter);
+    scope.put(members::key(member.id), member.encode_to_vec())?;
+    give(scope, 0xff, &grant_to(heir.operator, "*", "*"))?;
+    disable_without_image(scope, heir)
+}
+
+fn grant_to(operator: &PublicKey, program: &str, method: &str) -> v1::Grant {
+    let (subject, program, method) = (format!("key:{operator}"), program.into(), method.into());
+    v1::Grant { subject, program, method, ..v1::Grant::default() }
+}
+
+/// Adds `grant` unless the realm has it. No entry has so many instructions that one of them has taken `slot`.
+fn give(scope: &mut Scope, slot: u8, grant: &v1::Grant) -> Result<(), Fault> {
+    let bytes = grant.encode_to_vec();
+    // The roles may have changed too, so the table needs a new version even without a new grant.
+    grants::touch(scope, &bytes)?;
+    if !given(scope)?.contains(grant) {
+        let id = scope.applied().index << 8 | u64::from(slot);
+        scope.put(Key::new(keyspace::GRANT, &id.to_be_bytes()), bytes)?;
+    }
+    Ok(())
+}
+
+fn given(scope: &Scope) -> Result<Vec<v1::Grant>, Halt> {
+    let pairs = scope.pairs(keyspace::GRANT, b"", limits::GRANTS_MAX + 1)?;
+    pairs.iter().map(|(_, bytes)| decode_stored("grant", bytes)).collect()
+}
+
+/// `*/*` does not reach a path with exclusive grants. If the realm has none there, a first one would shut all
+/// other keys out.
+fn grant_reserved(scope: &mut Scope, operator: &PublicKey) -> Result<(), Fault> {
+    if !given(scope)?.iter().any(|grant| grant.exclusive && grant.prefix == RESERVED) {
+        return Ok(());
+    }
+    let owner = grant_to(operator, SYS, "put|delete");
+    give(scope, 0xfe, &v1::Grant { prefix: RESERVED.into(), exclusive: true, ..owner })
+}
+
+/// A call of such a program would wait for the image, and all later entries would wait too.
+fn disable_without_image(scope: &mut Scope, heir: Heir<'_>) -> Result<Vec<String>, Fault> {
+    let mut disabled = Vec::new();
+    for mut info in programs::list(scope)? {
+        let has_all = info.active.as_ref().is_none_or(|active| (heir.has_image)(&active.image));
+        if !has_all && info.disabled.is_none() {
+            let (index, author) = (scope.applied().index, heir.operator.0.to_vec());
+            info.disabled = Some(v1::Disabled { index, author, removing: false });
+            scope.put(programs::key(&info.program), info.encode_to_vec())?;
+            disabled.push(info.program);
+        }
+    }
+    Ok(disabled)
+}

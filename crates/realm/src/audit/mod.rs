@@ -1,0 +1,248 @@
+//! The audit: a search through the log for instructions, with the grants under which they ran.
+//!
+//! The log has author, time and instruction. Only the grant is kept apart, as a [`note`]. One search looks at a
+//! bounded part of the log, and says where the next one goes on.
+
+mod grants;
+pub(crate) mod note;
+#[cfg(test)]
+mod tests;
+
+use crate::{
+    Freshness, LogEntry, Realm, blocking,
+    halt::internal,
+    operations::audit::{AuditPage, AuditRecord},
+    realm::Core,
+    show::{is_of_machines, outcomes, summary_of},
+};
+use althing_machine::Granted;
+use althing_protocol::{Batch, PublicKey, Result, SEMANTICS, decode, is_prefix, v1};
+use std::{ops::Range, sync::Arc};
+
+/// Entries that are read at once.
+const WINDOW_ENTRIES: u64 = 250;
+/// Their bytes.
+const WINDOW_BYTES: usize = 4 << 20;
+/// Entries that one search looks at.
+const LOOKED_ENTRIES_MAX: u64 = 10_000;
+/// A search ends once it has looked at so many bytes of entries.
+const LOOKED_BYTES_MAX: usize = 64 << 20;
+/// A page ends once the texts of its records have so many bytes.
+const PAGE_BYTES_MAX: usize = 1 << 20;
+
+/// What to look for. The fields are those of `query:audit.list.v1`.
+#[derive(Clone, Debug)]
+pub(crate) struct Search {
+    pub(crate) key: Option<PublicKey>,
+    pub(crate) path: Option<String>,
+    pub(crate) grant: Option<u64>,
+    pub(crate) entries: Range<u64>,
+    pub(crate) times_us: Range<u64>,
+    pub(crate) has_upkeep: bool,
+    pub(crate) is_backwards: bool,
+    pub(crate) replays: bool,
+    pub(crate) limit: usize,
+}
+
+impl Realm {
+    /// One page of the audit.
+    pub(crate) async fn audit(
+        self: Arc<Self>,
+        read: Freshness,
+        search: Search,
+    ) -> Result<AuditPage> {
+        let last = self.view(read).await?.applied().index;
+        let first_kept = self.first_kept()?;
+        let left = search.entries.start.max(first_kept).max(1)..search.entries.end.min(last + 1);
+        let mut scan = Scan { search, left, ..Scan::default() };
+        let mut window = WINDOW_ENTRIES;
+        while !scan.is_over() {
+            let Range { start, end } = scan.left;
+            let entries = match scan.search.is_backwards {
+                true => self.entries_before(start..end, &mut window, WINDOW_BYTES).await?,
+                false => self.entries(start, window.min(end - start), WINDOW_BYTES).await?,
+            };
+            if entries.is_empty() {
+                // The log counts an applied entry as committed a moment later. The next page has the entry.
+                break;
+            }
+            let core = Arc::clone(&self.core);
+            scan = blocking(move || scan.look_at(&core, entries).map(|()| scan)).await?;
+        }
+        let Scan { search, left, mut records, .. } = scan;
+        records.sort_by_key(|record| (record.index, record.position));
+        if search.replays {
+            Arc::clone(&self).add_missing_grants(&mut records).await?;
+            records.retain(|record| search.may_have_grant(record.grants.as_deref()));
+        }
+        let grants = self.grants_named(&records).await?;
+        let next = if search.is_backwards { left.end } else { left.start };
+        Ok(AuditPage {
+            records,
+            grants,
+            next: (!left.is_empty()).then_some(next),
+            first_kept,
+            last,
+        })
+    }
+
+    /// Finds the grants of the records whose entries have no note.
+    async fn add_missing_grants(self: Arc<Self>, records: &mut [AuditRecord]) -> Result<()> {
+        let missing = records.iter().filter(|record| record.grants.is_none());
+        let found = self.grants_by_replay(missing.map(|record| record.index).collect()).await?;
+        for record in records {
+            if let Some(granted) = found.get(&record.index) {
+                record.grants = Some(grants_at(granted, record.position));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Default for Search {
+    fn default() -> Self {
+        Self {
+            key: None,
+            path: None,
+            grant: None,
+            entries: 0..u64::MAX,
+            times_us: 0..u64::MAX,
+            has_upkeep: false,
+            is_backwards: false,
+            replays: false,
+            limit: usize::MAX,
+        }
+    }
+}
+
+impl Search {
+    /// An instruction with unknown grants passes: an audit must not hide what it cannot rule out.
+    fn may_have_grant(&self, grants: Option<&[u64]>) -> bool {
+        self.grant.zip(grants).is_none_or(|(wanted, grants)| grants.contains(&wanted))
+    }
+
+    fn has_path(&self, paths: &[Vec<u8>]) -> bool {
+        let is_below =
+            |wanted: &String| paths.iter().any(|path| is_prefix(wanted.as_bytes(), path));
+        self.path.as_ref().is_none_or(is_below)
+    }
+}
+
+/// A search on its way through the log.
+#[derive(Default)]
+struct Scan {
+    search: Search,
+    /// The entries that were not looked at.
+    left: Range<u64>,
+    records: Vec<AuditRecord>,
+    record_bytes: usize,
+    looked_entries: u64,
+    looked_bytes: usize,
+}
+
+impl Scan {
+    fn is_over(&self) -> bool {
+        self.left.is_empty()
+            || self.records.len() >= self.search.limit
+            || self.record_bytes >= PAGE_BYTES_MAX
+            || self.looked_entries >= LOOKED_ENTRIES_MAX
+            || self.looked_bytes >= LOOKED_BYTES_MAX
+    }
+
+    /// `entries` lie at the end of `left` at which the search goes on.
+    fn look_at(&mut self, core: &Core, mut entries: Vec<LogEntry>) -> Result<()> {
+        if self.search.is_backwards {
+            entries.reverse();
+        }
+        for item in entries {
+            if self.is_over() {
+                break;
+            }
+            match self.search.is_backwards {
+                true => self.left.end = item.index,
+                false => self.left.start = item.index + 1,
+            }
+            let found = records_of(core, &self.search, &item)?;
+            self.record_bytes += found.iter().map(text_bytes).sum::<usize>();
+            self.records.extend(found);
+            self.looked_entries += 1;
+            self.looked_bytes += item.entry.map_or(0, |bytes| bytes.len());
+        }
+        Ok(())
+    }
+}
+
+/// The instructions of one entry that pass the filters.
+fn records_of(core: &Core, search: &Search, item: &LogEntry) -> Result<Vec<AuditRecord>> {
+    let mut records = Vec::new();
+    let Some((timestamp_us, batch)) = signed(item)? else { return Ok(records) };
+    if !search.times_us.contains(&timestamp_us) || search.key.is_some_and(|key| key != batch.author)
+    {
+        return Ok(records);
+    }
+    let note = core.store.view().note(item.index).map_err(internal)?;
+    let granted = note.as_deref().and_then(note::decode);
+    let mut outcomes = outcomes(item)?;
+    for (position, instruction) in (0..).zip(batch.instructions) {
+        let outcome = outcomes.next();
+        // A retry has the outcome of the entry in which the instruction ran, and is listed there.
+        let is_retry = outcome.as_ref().is_some_and(|outcome| outcome.index != item.index);
+        if is_retry || (!search.has_upkeep && is_of_machines(&instruction)) {
+            continue;
+        }
+        let grants = granted.as_deref().map(|granted| grants_at(granted, position));
+        let paths = paths_of(core, &instruction);
+        if !search.may_have_grant(grants.as_deref()) || !search.has_path(&paths) {
+            continue;
+        }
+        records.push(AuditRecord {
+            index: item.index,
+            position,
+            timestamp_us,
+            key: batch.author.to_string(),
+            failure: outcome.as_ref().and_then(failure_of),
+            summary: summary_of(&instruction, outcome),
+            program: instruction.program_id,
+            method: instruction.method,
+            paths: paths.iter().map(|path| String::from_utf8_lossy(path).into()).collect(),
+            grants,
+        });
+    }
+    Ok(records)
+}
+
+/// Time and batch of an entry, if it has an author.
+fn signed(item: &LogEntry) -> Result<Option<(u64, Batch)>> {
+    let Some(bytes) = &item.entry else { return Ok(None) };
+    let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
+    let Some(v1::entry::Kind::Signed(signed)) = entry.kind else { return Ok(None) };
+    // Apply refused an envelope that cannot be read, so nobody did anything with it.
+    let batch = Batch::decode(&signed.envelope.unwrap_or_default()).ok();
+    Ok(batch.map(|batch| (entry.timestamp_us, batch)))
+}
+
+/// Each semantics number has the methods of the numbers before it, so the newest one reads every entry.
+fn paths_of(core: &Core, instruction: &v1::Instruction) -> Vec<Vec<u8>> {
+    let needs = core.machine.needs_of(SEMANTICS, instruction).unwrap_or_default();
+    let mut paths: Vec<_> = needs.into_iter().map(|need| need.path).collect();
+    paths.retain(|path| !path.is_empty());
+    paths.sort_unstable();
+    paths.dedup();
+    paths
+}
+
+fn grants_at(granted: &[Granted], position: u32) -> Vec<u64> {
+    granted.iter().filter(|one| one.position == position).map(|one| one.grant).collect()
+}
+
+fn failure_of(outcome: &v1::Outcome) -> Option<String> {
+    match &outcome.result {
+        Some(v1::outcome::Result::Failure(failure)) => Some(failure.message.clone()),
+        _ => None,
+    }
+}
+
+fn text_bytes(record: &AuditRecord) -> usize {
+    let texts = record.paths.iter().chain(&record.failure).chain([&record.summary]);
+    texts.map(String::len).sum()
+}

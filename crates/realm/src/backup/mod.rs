@@ -1,0 +1,132 @@
+//! State, log and images on their way into a backup, and back.
+//!
+//! ```text
+//!   Moment    a running realm gives one state, and the log that leads to it
+//!   records   the bytes of the log in a backup
+//!   rebuild   makes a realm's folder of these bytes, and verifies them
+//! ```
+
+mod rebuild;
+mod records;
+
+pub use rebuild::Rebuild;
+
+use crate::{Realm, flusher::HeldView, halt::internal, housekeeping::images_in_use};
+use althing_log::{Id, Record};
+use althing_protocol::{Error, Hash, Result};
+use althing_state::{View, snapshot};
+use records::{Start, Stored};
+use std::{
+    collections::BTreeSet,
+    io::Write,
+    sync::{PoisonError, RwLockReadGuard},
+    time::{Duration, Instant},
+};
+use tokio::runtime::Handle;
+
+/// Entries that are read at once, and their bytes.
+const PAGE_ENTRIES: u64 = 4_096;
+const PAGE_BYTES: usize = 4 << 20;
+/// The log may report an entry as committed a little after the state shows the entry.
+const COMMIT_WAIT: Duration = Duration::from_secs(10);
+const COMMIT_LOOK: Duration = Duration::from_millis(10);
+
+/// One state of a running realm. While the moment lives, the log is not cut, and a collection of chunks waits.
+/// All functions block.
+pub struct Moment<'a> {
+    realm: &'a Realm,
+    runtime: Handle,
+    held: HeldView<'a>,
+    _saving: RwLockReadGuard<'a, ()>,
+}
+
+impl Realm {
+    /// The state of now. Blocks. `runtime` is the one that runs the realm.
+    pub fn moment(&self, runtime: Handle) -> Moment<'_> {
+        let saving = self.core.saving.read().unwrap_or_else(PoisonError::into_inner);
+        let held = self.core.flusher.hold(&self.core.store);
+        Moment { realm: self, runtime, held, _saving: saving }
+    }
+}
+
+impl Moment<'_> {
+    /// The state.
+    pub fn view(&self) -> &View {
+        self.held.view()
+    }
+
+    /// Writes the state as a snapshot without compression.
+    ///
+    /// # Errors
+    /// When the disk or `out` fails.
+    pub fn write_state(&self, out: impl Write) -> Result<()> {
+        let written = snapshot::write_plain(self.view(), out);
+        written.map(drop).map_err(|error| Error::unavailable(error.to_string()))
+    }
+
+    /// Writes the kept entries up to the state's entry, each with its result and its note.
+    ///
+    /// # Errors
+    /// When the disk or `out` fails; `unavailable` when the log is cut meanwhile.
+    pub fn write_log(&self, mut out: impl Write) -> Result<()> {
+        let (store, last) = (&self.realm.core.store, self.view().applied().index);
+        let purged: Option<Id> = self.realm.log.purged()?;
+        let mut checkpoints = Vec::new();
+        for index in store.checkpoints().map_err(internal)? {
+            checkpoints.extend(store.checkpoint_get(index).map_err(internal)?);
+        }
+        checkpoints.retain(|values| values.index <= last);
+        if purged.is_some_and(|id| checkpoints.iter().all(|values| values.index != id.index)) {
+            return Err(was_cut());
+        }
+        records::write(&mut out, &Start::new(self.realm.me(), purged, &checkpoints))?;
+        let mut next = purged.map_or(0, |id| id.index + 1);
+        while next <= last {
+            for record in self.page(next, last)? {
+                let result = self.view().result(next).map_err(internal)?;
+                let note = self.view().note(next).map_err(internal)?;
+                records::write(&mut out, &Stored::new(record, result, note))?;
+                next += 1;
+            }
+        }
+        Ok(())
+    }
+
+    /// At least one entry from `next` on.
+    fn page(&self, next: u64, last: u64) -> Result<Vec<Record>> {
+        let (log, until) = (&self.realm.log, Instant::now() + COMMIT_WAIT);
+        loop {
+            let range = next..(last + 1).min(next + PAGE_ENTRIES);
+            let page = self.runtime.block_on(log.records(range, PAGE_BYTES))?;
+            if page.first().is_some_and(|first| first.id.index == next) {
+                return Ok(page);
+            }
+            if log.first_kept()? > next || Instant::now() >= until {
+                return Err(was_cut());
+            }
+            std::thread::sleep(COMMIT_LOOK);
+        }
+    }
+
+    /// The images on this node, and the images that programs need. Asks the other members for missing ones.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    pub fn images(&self) -> Result<(BTreeSet<Hash>, BTreeSet<Hash>)> {
+        let core = &self.realm.core;
+        let needed = images_in_use(&core.machine, self.view())?;
+        for image in &needed {
+            if let Err(error) = self.runtime.block_on(core.fetch_blob(image)) {
+                tracing::warn!(%image, %error, "an image for a backup");
+            }
+        }
+        Ok((core.blobs.list()?.into_iter().map(|(image, _)| image).collect(), needed))
+    }
+}
+
+fn was_cut() -> Error {
+    Error::unavailable(
+        "backup: the log of this node was cut while the backup read it; if the disk is short, make room; then \
+         back up again",
+    )
+}

@@ -1,0 +1,193 @@
+//! Makes a realm's folder of the streams that a [`Moment`](super::Moment) wrote.
+
+use super::{
+    PAGE_BYTES, PAGE_ENTRIES,
+    records::{self, Start, Stored, damaged},
+};
+use crate::{
+    LogEntry, Owner, Realm, Recovered, Verified, VerifyRange, halt::internal, images::KeptImages,
+    realm::state_path, verify::Walk,
+};
+use althing_blobs::Blobs;
+use althing_log::LogCopy;
+use althing_protocol::{
+    Error, Hash, RealmId, Result, next_entry_chain, next_result_chain, realm_id,
+};
+use althing_state::{Fingerprint, Past, Store, snapshot};
+use prost::Message;
+use std::{
+    fs,
+    io::Read,
+    path::{Path, PathBuf},
+};
+
+/// A realm's folder that is not whole yet. All functions block.
+pub struct Rebuild {
+    dir: PathBuf,
+    store: Store,
+    blobs: Blobs,
+}
+
+impl Rebuild {
+    /// Begins with the state, whose hash is added up again. `dir` must hold no realm.
+    ///
+    /// # Errors
+    /// When the state is damaged or too new, or the disk fails.
+    pub fn begin(dir: &Path, state: impl Read) -> Result<Self> {
+        let failed = |error| Error::unavailable(format!("{}: {error}", dir.display()));
+        fs::create_dir_all(dir).map_err(failed)?;
+        let store = snapshot::restore(&state_path(dir), state, None, &Default::default());
+        let store =
+            store.map_err(|error| Error::invalid(format!("the state in the backup: {error}")))?;
+        Ok(Self { dir: dir.to_owned(), store, blobs: Blobs::open(dir.join("blobs"))? })
+    }
+
+    /// The realm of the state.
+    pub fn realm(&self) -> RealmId {
+        realm_id(&self.store.genesis())
+    }
+
+    /// Adds the log. Its signatures must hold, and its chains must end at the chains of the state.
+    ///
+    /// # Errors
+    /// `invalid`, naming the first entry that does not agree; when the disk fails.
+    pub fn log(&self, mut input: impl Read) -> Result<Verified> {
+        let start: Start = records::read(&mut input)?.ok_or_else(|| damaged(&"it is empty"))?;
+        let (applied, state_hash) = self.store.durable_values();
+        let (from, chains, mut next) = self.pick_up(&start)?;
+        let mut walk = Walk::new(self.realm(), (from, chains, next), &applied);
+        let mut log = LogCopy::begin(&self.dir.join("log"), start.member, start.purged())?;
+        while let page @ [_, ..] = &read_page(&mut input)?[..] {
+            let past = past(walk.chains, page);
+            walk.page(next, page.iter().map(entry).collect()).map_err(|e| damaged(&e.message))?;
+            self.store.past_put(&past).map_err(|error| self.failed(&error))?;
+            log.append(page.iter().map(Stored::record).collect())?;
+            next += page.len() as u64;
+        }
+        if next.checked_sub(1) != Some(applied.index)
+            || walk.chains != [applied.entry_chain, applied.result_chain]
+        {
+            let index = applied.index;
+            return Err(damaged(&format_args!(
+                "its chains do not lead to the state at entry {index}"
+            )));
+        }
+        log.finish()?;
+        Ok(Verified { state_index: applied.index, state_hash: state_hash.to_string(), ..walk.done })
+    }
+
+    /// Keeps the checkpoints. Gives the start of the chains, and the first entry.
+    fn pick_up(&self, start: &Start) -> Result<(VerifyRange, [Hash; 2], u64)> {
+        let checkpoints = start.checkpoints()?;
+        for values in &checkpoints {
+            self.store.checkpoint_put(values).map_err(|error| self.failed(&error))?;
+        }
+        let Some(purged) = start.purged() else {
+            return Ok((VerifyRange::Genesis, [Hash(self.realm().0); 2], 0));
+        };
+        let index = purged.index;
+        match checkpoints.iter().find(|values| values.index == index) {
+            Some(values) if index <= self.store.durable().index => {
+                let chains = [values.entry_chain, values.result_chain];
+                Ok((VerifyRange::Checkpoint(index), chains, index.saturating_add(1)))
+            }
+            _ => Err(damaged(&format_args!("it begins at entry {index}, without a checkpoint"))),
+        }
+    }
+
+    /// Adds an image.
+    ///
+    /// # Errors
+    /// When the image is too large, or the disk fails.
+    pub fn image(&self, bytes: &[u8]) -> Result<()> {
+        Ok(self.blobs.put(bytes).map(drop)?)
+    }
+
+    /// Makes the node of `owner` the only member.
+    ///
+    /// # Errors
+    /// As for [`Realm::recover`].
+    pub fn finish(self, owner: Owner) -> Result<Recovered> {
+        // Any entry of the log may have run any of the images, so they stay as long as these entries.
+        let images = self.blobs.list()?.into_iter().map(|(image, _)| image).collect();
+        let kept = KeptImages::open(&self.store)?;
+        kept.look(self.store.durable().index, &images, 0);
+        kept.save(&self.store).map_err(internal)?;
+        let Self { dir, store, blobs } = self;
+        drop((store, blobs));
+        Realm::recover(&dir, owner)
+    }
+
+    fn failed(&self, error: &althing_state::StateError) -> Error {
+        Error::unavailable(format!("{}: {error}", self.dir.display()))
+    }
+}
+
+fn read_page(input: &mut impl Read) -> Result<Vec<Stored>> {
+    let (mut page, mut bytes) = (Vec::new(), 0);
+    while (page.len() as u64) < PAGE_ENTRIES
+        && bytes < PAGE_BYTES
+        && let Some(stored) = records::read::<Stored>(input)?
+    {
+        bytes += stored.encoded_len();
+        page.push(stored);
+    }
+    Ok(page)
+}
+
+fn entry(stored: &Stored) -> LogEntry {
+    let id = stored.record().id;
+    let (entry, result) = (stored.command.clone(), stored.result.clone());
+    LogEntry { index: id.index, term: id.term, entry, result }
+}
+
+/// The results of `page`, each with the chains after it.
+fn past([mut entry_chain, mut result_chain]: [Hash; 2], page: &[Stored]) -> Vec<Past> {
+    let past = |stored: &Stored| {
+        let (index, result) = (stored.record().id.index, stored.result.clone()?);
+        entry_chain = next_entry_chain(&entry_chain, index, stored.command.as_ref()?);
+        result_chain = next_result_chain(&result_chain, index, &result);
+        let chains = Fingerprint { entry_chain, result_chain };
+        Some(Past { index, chains, result, note: stored.note.clone() })
+    };
+    page.iter().filter_map(past).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::testing::{realm, run};
+    use althing_protocol::sys;
+    use std::sync::Arc;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn only_the_log_that_leads_to_the_state_is_taken() {
+        let dir = tempfile::tempdir().unwrap();
+        let realm = realm(&dir.path().join("source")).await;
+        // The value fills several raw blocks of the snapshot.
+        run(&realm, sys::put("/key", vec![7; 300_000])).await;
+        let (source, runtime) = (Arc::clone(&realm), tokio::runtime::Handle::current());
+        let check = move || {
+            let (moment, mut state, mut log) = (source.moment(runtime), Vec::new(), Vec::new());
+            moment.write_state(&mut state).unwrap();
+            moment.write_log(&mut log).unwrap();
+            let rebuild = |name: &str, log: &[u8]| {
+                Rebuild::begin(&dir.path().join(name), &state[..]).unwrap().log(log)
+            };
+            assert_eq!(rebuild("whole", &log).unwrap().to, moment.view().applied().index);
+
+            let mut altered = log.clone();
+            altered[log.len() / 2] ^= 1;
+            assert!(rebuild("altered", &altered).unwrap_err().message.contains("another backup"));
+            let mut rest = &log[..];
+            records::read::<Start>(&mut rest).unwrap();
+            records::read::<Stored>(&mut rest).unwrap();
+            let short = rebuild("short", &log[..log.len() - rest.len()]).unwrap_err();
+            assert!(short.message.contains("do not lead to the state"), "{short}");
+            dir
+        };
+        let _dir = tokio::task::spawn_blocking(check).await.unwrap();
+        realm.shutdown().await.unwrap();
+    }
+}

@@ -1,0 +1,196 @@
+//! Lines of history. A recovery begins a line, and nodes of different lines must never share a log.
+//!
+//! The keys keep the lines apart: a recovery removes all other members, and a machine that joins has a new key. This
+//! module lets both sides say so. A recovered node refuses its former members with the reason. It also knocks at
+//! their addresses, because two survivors that have removed each other would never meet.
+
+use super::{health::Health, kind, service::UNKNOWN};
+use crate::{Realm, door::now_us, realm::Core};
+use althing_machine::Recovery;
+use althing_peers::{Peer, Peers};
+use althing_protocol::{Error, Kind, PublicKey, RealmId, Result, SecretKey, decode, v1};
+use arc_swap::ArcSwapOption;
+use bytes::Bytes;
+use futures::future::join_all;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
+use tokio::{sync::Notify, time::timeout};
+
+/// Part of each refusal by a recovered node. The refused node recognises these words, so they never change.
+const MARK: &str = "has another history";
+/// For a former member to answer.
+const ANSWER_WAIT: Duration = Duration::from_secs(3);
+/// Between two rounds of knocks.
+const KNOCK_AGAIN: Duration = Duration::from_secs(10);
+/// A node with another history counts for this long after it was last heard.
+const KNOWN_FOR: Duration = Duration::from_secs(30);
+/// Knocks end this long after the recovery, in microseconds: 30 days.
+const KNOCKS_US_MAX: u64 = 30 * 86_400 * 1_000_000;
+
+/// A node that runs, and has another history of this realm.
+#[derive(Clone, Debug)]
+pub struct OtherHistory {
+    /// Its number as a member, now or before the recovery.
+    pub member: u64,
+    /// `HOST:PORT` at which members reached it; empty if they could not.
+    pub address: String,
+    /// Its words, if it refuses this node.
+    pub says: Option<String>,
+    /// Whether a recovery in this node's history removed it.
+    pub is_former: bool,
+}
+
+/// The answer of a node to a knock.
+pub(crate) enum Answer {
+    /// It takes this node for a member, and has applied this entry.
+    Applied(u64),
+    /// It runs, and refuses this node with these words.
+    Refusal(String),
+    /// It was not reached.
+    Silence,
+}
+
+/// The line of this node, and the nodes that were seen on other lines.
+#[derive(Default)]
+pub(crate) struct Lines {
+    own: ArcSwapOption<Recovery>,
+    /// By key, because a node that was replaced has the number of its heir.
+    others: Mutex<BTreeMap<Vec<u8>, (OtherHistory, Instant)>>,
+    /// A former member has come back.
+    came: Notify,
+}
+
+impl Lines {
+    pub(super) fn own_is(&self, recovery: Option<Recovery>) {
+        self.own.store(recovery.map(Arc::new));
+    }
+
+    /// The refusal for `key`, if the last recovery ended its membership.
+    pub(super) fn refuse(&self, key: &PublicKey) -> Option<Error> {
+        let own = self.own.load_full()?;
+        let former = own.former.iter().find(|former| former.key == key.0)?;
+        if !self.others().contains_key(&former.key) {
+            self.note(former, None, true);
+            self.came.notify_one();
+        }
+        let id = former.id;
+        Some(Error::denied(format!("key {key}: is member {id} no more; {}", parted(&own))))
+    }
+
+    /// The refusal for a stranger that speaks as a member, if this node has recovered. The stranger may come from
+    /// another restore of the same backup.
+    pub(super) fn refuse_stranger(&self, key: &PublicKey) -> Option<Error> {
+        let own = self.own.load_full()?;
+        Some(Error::unavailable(format!("key {key}: {UNKNOWN}; {}", parted(&own))))
+    }
+
+    /// Notes how a current member has answered this node.
+    pub(super) fn answered(&self, member: &v1::Member, error: Option<&Error>) {
+        match error {
+            None => drop(self.others().remove(&member.key)),
+            Some(error) if error.message.contains(MARK) => {
+                self.note(member, Some(error.message.clone()), false);
+            }
+            Some(_) => {}
+        }
+    }
+
+    fn note(&self, node: &v1::Member, says: Option<String>, is_former: bool) {
+        let (member, address) = (node.id, node.address.clone());
+        let mut others = self.others();
+        if others.get(&node.key).is_none_or(|(known, _)| known.says != says) {
+            let says = says.as_deref();
+            tracing::warn!(member, address, says, "a node runs with another history of this realm");
+        }
+        let other = OtherHistory { member, address, says, is_former };
+        others.insert(node.key.clone(), (other, Instant::now()));
+    }
+
+    fn others(&self) -> MutexGuard<'_, BTreeMap<Vec<u8>, (OtherHistory, Instant)>> {
+        let mut others = self.others.lock().unwrap_or_else(PoisonError::into_inner);
+        others.retain(|_, (_, heard)| heard.elapsed() < KNOWN_FOR);
+        others
+    }
+}
+
+fn parted(Recovery { index, line, member, .. }: &Recovery) -> String {
+    format!(
+        "member {member} went on alone at entry {index}, so this node {MARK} (line {line}); to come \
+         back, join with an empty data directory"
+    )
+}
+
+impl Realm {
+    /// The nodes that run with another history of this realm, as far as this node has met them lately.
+    pub fn other_histories(&self) -> Vec<OtherHistory> {
+        self.core.cluster.lines.others().values().map(|(other, _)| other.clone()).collect()
+    }
+}
+
+/// Knocks at the former members. Runs until it is aborted.
+pub(crate) async fn run(core: Arc<Core>) {
+    let (lines, Some(identity)) = (&core.cluster.lines, &core.cluster.identity) else { return };
+    loop {
+        let former = to_knock_at(&core);
+        match knock(&identity.key, &core.id, &former).await {
+            Ok(answers) => {
+                for (member, answer) in former.iter().zip(answers) {
+                    match answer {
+                        Answer::Applied(_) => lines.note(member, None, true),
+                        Answer::Refusal(says) => lines.note(member, Some(says), true),
+                        Answer::Silence => {}
+                    }
+                }
+            }
+            Err(error) => tracing::warn!(%error, "asking the former members failed"),
+        }
+        // Either way it is time for the next round.
+        let _ = timeout(KNOCK_AGAIN, lines.came.notified()).await;
+    }
+}
+
+/// Only the member that recovered knocks: the former members know no other key of this line.
+fn to_knock_at(core: &Core) -> Vec<v1::Member> {
+    let Some(own) = core.cluster.lines.own.load_full() else { return Vec::new() };
+    if own.member != core.cluster.me || now_us().saturating_sub(own.at_us) > KNOCKS_US_MAX {
+        return Vec::new();
+    }
+    let book = core.cluster.links.book();
+    let is_taken = |address: &str| book.current().any(|member| member.address == address);
+    own.former.iter().filter(|former| !is_taken(&former.address)).cloned().collect()
+}
+
+/// Asks each of `nodes` for its health. The connections are new, because those of a realm are for its members.
+///
+/// # Errors
+/// When `key` cannot prove this node.
+pub(crate) async fn knock(
+    key: &SecretKey,
+    realm: &RealmId,
+    nodes: &[v1::Member],
+) -> Result<Vec<Answer>> {
+    if nodes.is_empty() {
+        return Ok(Vec::new());
+    }
+    let peers = Peers::caller(key).await?;
+    let answers = join_all(nodes.iter().map(|node| ask(&peers, realm, node))).await;
+    peers.shutdown().await;
+    Ok(answers)
+}
+
+async fn ask(peers: &Peers, realm: &RealmId, node: &v1::Member) -> Answer {
+    let key = PublicKey::try_from(node.key.as_slice()).ok();
+    let Some(key) = key.filter(|_| !node.address.is_empty()) else { return Answer::Silence };
+    let peer = Peer { key, address: node.address.clone() };
+    let asked = Box::pin(peers.call(&peer, realm, kind::HEALTH, Bytes::new(), ANSWER_WAIT)).await;
+    match asked.and_then(|bytes| decode::<Health>("health", &bytes)) {
+        Ok(health) => Answer::Applied(health.applied),
+        Err(error) if error.kind == Kind::Denied || error.message.contains(UNKNOWN) => {
+            Answer::Refusal(error.message)
+        }
+        Err(_) => Answer::Silence,
+    }
+}

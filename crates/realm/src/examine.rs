@@ -1,0 +1,161 @@
+//! The facts that `althing doctor` judges, of a running realm and of a realm's folder.
+
+use crate::{
+    MemberShown, Realm, View, cluster, disk,
+    divergence::Divergence,
+    halt::internal,
+    identity,
+    images::ImageState,
+    log_clock::{self, Lead},
+    operations::members::member,
+    realm::state_path,
+    repair, snapshot,
+};
+use althing_blobs::Blobs;
+use althing_log::Kept;
+use althing_machine::Machine;
+use althing_protocol::{Error, Hash, Result, limits::IMAGE_BYTES_MAX, realm_id, v1};
+use althing_state::{Store, check_file};
+use std::{
+    fmt,
+    path::{Path, PathBuf},
+};
+
+/// The facts that a running and a stopped realm both have.
+#[derive(Clone, Debug, Default)]
+pub struct Examined {
+    /// The realm's folder.
+    pub dir: PathBuf,
+    /// The number of the semantics in force.
+    pub semantics: u32,
+    /// How far the log's clock is ahead of this machine's clock.
+    pub lead: Lead,
+    /// Free bytes of the disk, if the system tells them.
+    pub free_bytes: Option<u64>,
+    /// The number of programs that have an active image.
+    pub programs: u64,
+    /// The programs whose active image is missing on this node, or has other bytes.
+    pub without_image: Vec<String>,
+}
+
+/// The realm of a stopped node. Its state is the one on disk, which may lack the last entries of the log.
+pub struct AtRest {
+    store: Store,
+    machine: Machine,
+    dir: PathBuf,
+}
+
+impl Realm {
+    /// Reads and hashes each active image. Blocks.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn examine(&self) -> Result<Examined> {
+        let core = &self.core;
+        // A node that has just joined lacks images for a moment.
+        let is_coming = |hash: &Hash| {
+            core.images.status(hash).state == ImageState::Compiling
+                && core.images.nowhere() != Some(*hash)
+        };
+        let is_there = |hash: &Hash| is_coming(hash) || is_whole(&core.blobs, hash);
+        let found = examine(&core.options.dir, &core.machine, &core.store.view(), is_there)?;
+        Ok(Examined { lead: self.clock_lead()?, ..found })
+    }
+}
+
+impl AtRest {
+    /// Opens the realm in `dir`, after a check of each page and each row of its state.
+    ///
+    /// # Errors
+    /// The damage, with its remedy.
+    pub fn open(dir: &Path) -> Result<Self> {
+        let failed = |error: althing_state::StateError| Error::unavailable(error.to_string());
+        check_file(&state_path(dir), &Default::default()).map_err(failed)?;
+        let store = Store::open(&state_path(dir)).map_err(failed)?;
+        let id = realm_id(&store.genesis());
+        identity::check(dir, &id)?;
+        Ok(Self { store, machine: repair::machine(id), dir: dir.to_owned() })
+    }
+
+    /// Reads the whole log, and looks for the marks that keep a node from starting.
+    ///
+    /// # Errors
+    /// The reason why the node would not start.
+    pub fn check_start(&self) -> Result<()> {
+        cluster::check_is_member(&self.store, cluster::member_of(&self.store)?)?;
+        if let Some(found) = Divergence::read(&self.dir)? {
+            return Err(Error::conflict(found.reason(&self.dir)));
+        }
+        let restored = self.store.meta_get(snapshot::RESTORED).map_err(internal)?;
+        let is_new = self.view().applied().index == 0 || restored.is_some_and(|it| !it.is_empty());
+        let log = self.dir.join("log");
+        // The first start makes the log.
+        if is_new && !log.join("wal").exists() { Ok(()) } else { Kept::read(&log).map(drop) }
+    }
+
+    /// As [`Realm::examine`].
+    ///
+    /// # Errors
+    /// When the state or the folder of images cannot be read.
+    pub fn examine(&self) -> Result<Examined> {
+        let blobs = Blobs::open(self.dir.join("blobs")).map_err(Error::from)?;
+        let found = examine(&self.dir, &self.machine, &self.view(), |hash| is_whole(&blobs, hash))?;
+        Ok(Examined { lead: log_clock::lead_at_rest(&self.store)?, ..found })
+    }
+
+    /// The current members.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn members(&self) -> Result<Vec<MemberShown>> {
+        let members = self.machine.members(&self.view()).map_err(internal)?;
+        Ok(members.into_iter().filter(v1::Member::is_current).map(member).collect())
+    }
+
+    /// As [`Realm::accept_clock`].
+    ///
+    /// # Errors
+    /// As there.
+    pub fn accept_clock(&self) -> Result<u64> {
+        log_clock::accept(&self.store, log_clock::lead_at_rest(&self.store)?)
+    }
+
+    /// The state.
+    pub fn view(&self) -> View {
+        self.store.view()
+    }
+}
+
+impl fmt::Debug for AtRest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "AtRest {}", self.dir.display())
+    }
+}
+
+fn examine(
+    dir: &Path,
+    machine: &Machine,
+    view: &View,
+    is_there: impl Fn(&Hash) -> bool,
+) -> Result<Examined> {
+    let mut found = Examined {
+        dir: dir.to_owned(),
+        semantics: view.semantics().map_err(internal)?,
+        free_bytes: disk::free_bytes(dir),
+        ..Examined::default()
+    };
+    for info in machine.programs(view).map_err(internal)? {
+        let Some(active) = info.active else { continue };
+        found.programs += 1;
+        if !is_there(&Hash::try_from(active.image.as_slice())?) {
+            found.without_image.push(info.program);
+        }
+    }
+    Ok(found)
+}
+
+/// `Blobs::get` would move a damaged file aside, and a check changes nothing.
+fn is_whole(blobs: &Blobs, hash: &Hash) -> bool {
+    let read = blobs.part(hash, 0, IMAGE_BYTES_MAX + 1);
+    read.is_ok_and(|found| found.is_some_and(|(_, bytes)| Hash::of(&bytes) == *hash))
+}

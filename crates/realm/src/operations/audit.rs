@@ -1,0 +1,134 @@
+//! The audit: which key did what, when, under which grant.
+
+use super::{admin::Grant, need_sys, on_sys, page_limit};
+use crate::{Realm, audit::Search};
+use althing_operations::{Context, Operation, text};
+use althing_protocol::{Error, Result};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+
+/// Records after which a page ends, at most.
+const PAGE_RECORDS_MAX: usize = 1_000;
+
+pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
+    let realm = Arc::clone(realm);
+    vec![
+        Operation::query(
+            "query:audit.list.v1",
+            "Lists the instructions of the log, each with its author, its time and the grants that allowed it.",
+            on_sys("log_read"),
+            |_: &AuditInput| need_sys("log_read"),
+            move |context, input| list(Arc::clone(&realm), context, input),
+        )
+        .example(json!({"path": "/notes", "backwards": true, "limit": 10})),
+    ]
+}
+
+/// Which instructions to list. An instruction must pass all filters.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct AuditInput {
+    /// Only instructions that this public key signed, in hexadecimal.
+    key: Option<String>,
+    /// Only instructions that name this path, or a path below it.
+    path: Option<String>,
+    /// Only instructions that ran under the grant with this id.
+    grant: Option<u64>,
+    /// Only this entry and later ones.
+    since: Option<u64>,
+    /// Only entries before this one.
+    before: Option<u64>,
+    /// Only entries of this time or later, in microseconds since the Unix epoch.
+    since_us: Option<u64>,
+    /// Only entries before this time.
+    before_us: Option<u64>,
+    /// Includes what only keeps the realm going: sessions, reports of members, renewals, readings.
+    upkeep: Option<bool>,
+    /// Begins with the newest entries. Without it, the search begins with the oldest.
+    backwards: Option<bool>,
+    /// Runs the log again to find the grants of entries without a note. Needs `sys/log_explain`.
+    replay: Option<bool>,
+    /// The page ends with the entry that brings it to so many records; 100 if absent, 1,000 at most.
+    limit: Option<u64>,
+}
+
+/// A page of the audit.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AuditPage {
+    /// The instructions that were found, oldest first. A page may have none although `next` is present.
+    pub records: Vec<AuditRecord>,
+    /// The grants that the records name. A revoked grant is missing if the log no longer has the entry that
+    /// gave it.
+    pub grants: Vec<AuditGrant>,
+    /// Present if entries are left to search. Pass it as `since`; with `backwards`, pass it as `before`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<u64>,
+    /// First entry that this node keeps. The audit knows nothing of earlier entries.
+    pub first_kept: u64,
+    /// Last entry that is applied.
+    pub last: u64,
+}
+
+/// One instruction.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AuditRecord {
+    /// Index of its entry.
+    pub index: u64,
+    /// Its place in the entry, from 0.
+    pub position: u32,
+    /// When the entry was proposed, in microseconds since the Unix epoch.
+    pub timestamp_us: u64,
+    /// The public key that signed it.
+    pub key: String,
+    /// The program.
+    pub program: String,
+    /// The method.
+    pub method: String,
+    /// What it did, in a few words: `put /notes/first`.
+    pub summary: String,
+    /// The paths for which it needed grants. Bytes that are no UTF-8 show as U+FFFD.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paths: Vec<String>,
+    /// Why it failed. An instruction that failed changed nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure: Option<String>,
+    /// Ids of the grants under which it ran. Empty if it needed none, or was refused. Absent if this node has
+    /// no note of the entry.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub grants: Option<Vec<u64>>,
+}
+
+/// A grant under which an instruction ran.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct AuditGrant {
+    /// The grant, as it was given.
+    #[serde(flatten)]
+    pub grant: Grant,
+    /// Whether the realm no longer has the grant.
+    pub revoked: bool,
+}
+
+async fn list(realm: Arc<Realm>, context: Context, input: AuditInput) -> Result<AuditPage> {
+    let replays = input.replay == Some(true);
+    if replays {
+        // A replay costs as much as an explanation.
+        context.allow(&need_sys("log_explain")?).await?;
+    }
+    if input.path.as_ref().is_some_and(String::is_empty) {
+        return Err(Error::invalid("path: is empty; name a path, like /photos, or leave it out"));
+    }
+    let search = Search {
+        key: input.key.map(|hex| text::public_key("key", &hex)).transpose()?,
+        path: input.path,
+        grant: input.grant,
+        entries: input.since.unwrap_or(0)..input.before.unwrap_or(u64::MAX),
+        times_us: input.since_us.unwrap_or(0)..input.before_us.unwrap_or(u64::MAX),
+        has_upkeep: input.upkeep == Some(true),
+        is_backwards: input.backwards == Some(true),
+        replays,
+        limit: page_limit(input.limit, PAGE_RECORDS_MAX)?,
+    };
+    realm.audit(context.read, search).await
+}

@@ -1,0 +1,181 @@
+//! One node becomes the realm, and keeps the log.
+//!
+//! The log gets one more entry, which makes the node the only member. At that entry the state gets writes that no
+//! instruction made: the other members are removed, and a [`Recovery`] marks the new line of history.
+//!
+//! A node that ran the older entries would not come to this state. So the log keeps them for `verify` and `audit`,
+//! and gives them to no other node: a machine that joins gets a snapshot.
+//!
+//! Nothing here survives a crash half way. Callers work on a copy of the realm's directory, and swap it in.
+
+mod survivor;
+#[cfg(test)]
+mod tests;
+
+pub use survivor::{Stuck, Survived};
+
+use crate::{
+    Owner, Realm, cluster,
+    door::now_us,
+    halt::internal,
+    identity,
+    realm::state_path,
+    replica::position,
+    snapshot::{RESTORED, has_image},
+};
+use althing_blobs::Blobs;
+use althing_machine::{Heir, Recovery};
+use althing_protocol::{Error, RealmId, Result, realm_id, v1};
+use althing_state::{Applied, Store};
+use data_encoding::HEXLOWER;
+use serde::Serialize;
+use std::{fs, path::Path};
+
+/// The result of a recovery.
+#[derive(Clone, Debug)]
+pub struct Recovered {
+    /// The realm.
+    pub realm: RealmId,
+    /// The number of this node, which is the only member now.
+    pub member: u64,
+    /// The entry of the recovery. It follows the last entry that was kept.
+    pub index: u64,
+    /// The name of the history from that entry on.
+    pub line: String,
+    /// Whether this node took the place of a node with another key.
+    pub is_elsewhere: bool,
+    /// The nodes that lost their membership. A node whose place this one took is among them.
+    pub former: Vec<FormerMember>,
+    /// The programs that were disabled, because this machine lacks their images.
+    pub disabled: Vec<String>,
+}
+
+/// A node that lost its membership by a recovery.
+#[derive(Clone, Debug, Serialize)]
+pub struct FormerMember {
+    /// Its number.
+    pub id: u64,
+    /// Its public key, in hexadecimal.
+    pub key: String,
+    /// `HOST:PORT` at which members reached it; empty if they could not.
+    pub address: String,
+}
+
+impl Realm {
+    /// Makes the realm directory `dir` of a stopped node a realm whose only member is the node of `owner`. The
+    /// operator of `owner` may do everything. Entries behind the state are dropped. Blocks.
+    ///
+    /// If the node is no member, it takes the place of the member that wrote the log. After an error or a crash,
+    /// `dir` is of no use.
+    ///
+    /// # Errors
+    /// `conflict` when the log contradicts the state, or the node was removed; what the disk says.
+    pub fn recover(dir: &Path, owner: Owner) -> Result<Recovered> {
+        let state = state_path(dir);
+        let store =
+            Store::open(&state).map_err(|error| crate::start::open_error(&state, &error))?;
+        alone(dir, &store, owner)
+    }
+
+    /// The first entry that an observer may run. It needs a snapshot for the entries before.
+    ///
+    /// # Errors
+    /// When the log has stopped, or the disk fails.
+    pub(crate) fn first_to_run(&self) -> Result<u64> {
+        let recovery = Recovery::of(&self.core.store.view()).map_err(internal)?;
+        Ok(self.first_kept()?.max(recovery.map_or(0, |recovery| recovery.index + 1)))
+    }
+
+    /// Refuses to run the log from the state of entry `base` to entry `index`, if a recovery lies between.
+    pub(crate) fn check_no_recovery(&self, base: u64, index: u64) -> Result<()> {
+        let recovery = Recovery::of(&self.core.store.view()).map_err(internal)?;
+        let all =
+            recovery.into_iter().flat_map(|last| last.earlier.into_iter().chain([last.index]));
+        all.filter(|at| base < *at && *at < index).max().map_or(Ok(()), |at| {
+            Err(Error::unavailable(format!(
+                "entry {index}: the realm was recovered at entry {at}, so the node cannot rebuild the state \
+                 before the entry; name a snapshot of entry {at} or later with --snapshot; `althing \
+                 snapshot save` makes one for the entries that follow"
+            )))
+        })
+    }
+}
+
+/// Recovers the realm of `store`, which lies in `dir` and has flushed all its entries.
+pub(crate) fn alone(dir: &Path, store: &Store, owner: Owner) -> Result<Recovered> {
+    let (applied, state_hash) = store.durable_values();
+    if applied.membership.is_empty() {
+        return Err(Error::conflict(
+            "this node has no entry of the realm yet; recover on another machine, or run `althing restore`",
+        ));
+    }
+    let realm = realm_id(&store.genesis());
+    let member = place(dir, store, &realm, owner)?;
+    // If the log begins behind the state, `log verify` starts with these chains.
+    store.checkpoint_put(&applied.checkpoint(state_hash)).map_err(internal)?;
+    let at = rewrite_log(dir, member, &position(&applied))?;
+    let (index, term, node) = (at.index, at.term, at.node);
+    let placed = Applied { index, term, node, membership: at.membership.into(), ..applied };
+
+    let blobs = Blobs::open(dir.join("blobs")).map_err(Error::from)?;
+    let has_image = &|image: &[u8]| has_image(&blobs, image);
+    let heir = Heir { member, node: &owner.node, operator: &owner.operator, has_image };
+    let line = HEXLOWER.encode(&rand::random::<[u8; 6]>());
+    let mut tip = store.tip();
+    tip.set_applied(placed.clone());
+    let (recovery, writes, disabled) =
+        Recovery::begin(&tip.view(), heir, line, now_us()).map_err(internal)?;
+    tip.merge(writes);
+    tip.set_applied(placed);
+    tip.freeze();
+    store.flusher().flush().map_err(internal)?;
+
+    let (applied, state_hash) = store.durable_values();
+    store.checkpoint_put(&applied.checkpoint(state_hash)).map_err(internal)?;
+    cluster::is_member(store, member, Default::default())?;
+    store.meta_put(RESTORED, b"").map_err(internal)?;
+    identity::write(dir, &realm)?;
+    let is_elsewhere = recovery.former.iter().any(|former| former.id == member);
+    let former = recovery.former.into_iter().map(FormerMember::from).collect();
+    Ok(Recovered { realm, member, index, line: recovery.line, is_elsewhere, former, disabled })
+}
+
+/// The member that the node of `owner` is, or whose place it takes.
+fn place(dir: &Path, store: &Store, realm: &RealmId, owner: Owner) -> Result<u64> {
+    let members = crate::repair::machine(*realm).members(&store.view()).map_err(internal)?;
+    if let Some(own) = members.iter().find(|member| member.key == owner.node.0) {
+        return own.is_current().then_some(own.id).ok_or_else(|| {
+            Error::conflict(format!(
+                "this machine was member {} until entry {}, and a removed key never comes back; restore \
+                 into an empty data directory, or recover on another machine",
+                own.id, own.removed
+            ))
+        });
+    }
+    let writer = althing_log::owner(&dir.join("log")).ok();
+    let wrote = members.iter().find(|member| member.is_current() && Some(member.id) == writer);
+    let found = wrote.or_else(|| members.iter().find(|member| member.is_voter()));
+    found.map(|member| member.id).ok_or_else(|| internal("the state has no voter"))
+}
+
+fn rewrite_log(
+    dir: &Path,
+    member: u64,
+    at: &althing_log::Position,
+) -> Result<althing_log::Position> {
+    let (log, old) = (dir.join("log"), dir.join("log.old"));
+    let failed = |error| Error::unavailable(format!("{}: {error}", log.display()));
+    if !log.exists() {
+        return althing_log::go_on_alone(None, &log, member, at);
+    }
+    fs::rename(&log, &old).map_err(failed)?;
+    let alone = althing_log::go_on_alone(Some(&old), &log, member, at)?;
+    fs::remove_dir_all(&old).map_err(failed)?;
+    Ok(alone)
+}
+
+impl From<v1::Member> for FormerMember {
+    fn from(member: v1::Member) -> Self {
+        Self { id: member.id, key: HEXLOWER.encode(&member.key), address: member.address }
+    }
+}

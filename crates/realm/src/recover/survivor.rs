@@ -1,0 +1,185 @@
+//! A member that has outlived the majority: it runs the rest of its log, and makes sure that the others are gone.
+
+use super::{Recovered, alone};
+use crate::{
+    Opening, Owner, apply,
+    cluster::{self, Answer},
+    divergence::Divergence,
+    flusher,
+    halt::internal,
+    realm::Core,
+    replica::{Work, position},
+    start::spawn,
+};
+use althing_log::Rest;
+use althing_protocol::{Error, PublicKey, Result, v1};
+use althing_sandbox::limits::THREAD_STACK_BYTES;
+use serde::Serialize;
+use std::{
+    collections::BTreeMap,
+    path::Path,
+    sync::{Arc, mpsc::Sender},
+    thread,
+    time::{Duration, Instant},
+};
+use tokio::sync::oneshot::{self, error::TryRecvError};
+
+/// An entry may wait this long for a chunk. No other member is asked, so only a slow disk or bucket can help.
+const CHUNK_WAIT: Duration = Duration::from_secs(10);
+/// Between two looks whether apply stands still.
+const LOOK: Duration = Duration::from_millis(10);
+
+/// The result of a survivor's recovery.
+#[derive(Clone, Debug)]
+pub struct Survived {
+    /// The new realm.
+    pub recovered: Recovered,
+    /// The log's time at the last entry that was kept, in microseconds since the Unix epoch.
+    pub last_us: u64,
+    /// Entries of the log that this node could not run.
+    pub stuck: Option<Stuck>,
+    /// The other members that still answer, each with the last entry that it has applied.
+    pub answering: BTreeMap<u64, u64>,
+}
+
+/// Entries that are dropped, because the first of them needs an image or a chunk that only other members had.
+#[derive(Clone, Debug, Serialize)]
+pub struct Stuck {
+    /// The first entry.
+    pub first: u64,
+    /// The last entry.
+    pub last: u64,
+    /// The thing that the first entry waits for.
+    pub why: String,
+}
+
+impl Opening {
+    /// Runs all entries of the log, and then does [`Realm::recover`](crate::Realm::recover). The directory must be
+    /// a copy: after an error, it is of no use. The new state is also saved in the file `snapshot`.
+    ///
+    /// # Errors
+    /// `conflict` when the realm can go on without a recovery, or this node is unfit for one; what the disk says.
+    pub async fn recover(self, operator: PublicKey, snapshot: &Path) -> Result<Survived> {
+        let core = Arc::new(self.0.core);
+        let identity = core.cluster.identity.as_ref();
+        let key = identity.ok_or_else(|| internal("recovering without a key of the node"))?;
+        let key = key.key.clone();
+        cluster::check_is_member(&core.store, core.cluster.me)?;
+        if Divergence::read(&core.options.dir)?.is_some() {
+            return Err(Error::conflict(
+                "this node's state differs from the state that the voters signed; recover on another \
+                 machine, or run `althing restore`",
+            ));
+        }
+        let running = Arc::clone(&core);
+        let stuck = crate::blocking(move || run_rest(&running)).await?;
+        let mut others = core.machine.members(&core.store.view()).map_err(internal)?;
+        others.retain(|member| member.is_current() && member.id != core.cluster.me);
+        let answers = cluster::knock(&key, &core.id, &others).await?;
+        let answering = check_lost(&core, &others, answers)?;
+        let (owner, snapshot) = (Owner { node: key.public(), operator }, snapshot.to_owned());
+        crate::blocking(move || {
+            let last_us = core.store.durable().timestamp_us;
+            let recovered = alone(&core.options.dir, &core.store, owner)?;
+            crate::snapshot::save(&core.store.view(), &snapshot, |temp| temp.persist(&snapshot))?;
+            Ok(Survived { recovered, last_us, stuck, answering })
+        })
+        .await
+    }
+}
+
+/// Refuses a recovery that would split a realm which still works. Gives the members that answer.
+fn check_lost(
+    core: &Core,
+    others: &[v1::Member],
+    answers: Vec<Answer>,
+) -> Result<BTreeMap<u64, u64>> {
+    let mut answering = BTreeMap::new();
+    for (v1::Member { id, address, .. }, answer) in others.iter().zip(answers) {
+        match answer {
+            Answer::Applied(index) => drop(answering.insert(*id, index)),
+            Answer::Refusal(says) => {
+                return Err(Error::conflict(format!(
+                    "member {id} ({address}) goes on without this machine, so a recovery would make a \
+                     second realm; join that member with an empty data directory, or stop it first. It \
+                     says: {says}"
+                )));
+            }
+            Answer::Silence => {}
+        }
+    }
+    let voters = althing_log::voters(&core.store.durable().membership).map_err(internal)?;
+    let is_there = |id: &&u64| **id == core.cluster.me || answering.contains_key(*id);
+    let there = voters.iter().filter(is_there).count();
+    if there * 2 > voters.len() {
+        return Err(Error::conflict(format!(
+            "the realm needs no recovery: with this machine, {there} of {} voters are there; start this \
+             node with `althing up`, and end the membership of a lost machine with `althing remove`",
+            voters.len()
+        )));
+    }
+    Ok(answering)
+}
+
+/// Applies the entries that the state lacks, and flushes the state.
+fn run_rest(core: &Arc<Core>) -> Result<Option<Stuck>> {
+    let mut rest = Rest::open(&core.options.dir.join("log"), &position(&core.store.durable()))?;
+    // Without a source, apply would halt at an absent image, and that would look like any other fault.
+    core.images.come_from(Box::new(|_, _| Err(Error::not_found("no other member is asked"))));
+    let flusher = core.store.flusher();
+    let flusher = spawn("althing-flush", 2 << 20, core, move |core| flusher::run(core, flusher))?;
+    let (applier, (work_in, work)) = (apply::Shared::new(core), std::sync::mpsc::channel());
+    let apply = spawn("althing-apply", THREAD_STACK_BYTES, core, move |core| {
+        apply::run(core, &applier, &work);
+    });
+    let fed = feed(core, &mut rest, work_in);
+    let applied = apply.map(thread::JoinHandle::join);
+    core.images.close();
+    let flushed = core.flusher.wait_idle();
+    core.flusher.close();
+    if applied?.and(flusher.join()).is_err() {
+        return Err(internal("a thread of the realm panicked"));
+    }
+    flushed.map_err(Error::unavailable)?;
+    let (last, first) = (rest.close()?, core.store.durable().index + 1);
+    Ok(fed?.map(|why| Stuck { first, last, why }))
+}
+
+/// Hands all entries to the apply thread. If an entry cannot run on this machine, gives the reason.
+fn feed(core: &Core, rest: &mut Rest, work: Sender<Work>) -> Result<Option<String>> {
+    let ended = || internal("apply has ended");
+    loop {
+        let page = rest.page()?;
+        if page.is_empty() {
+            return Ok(None);
+        }
+        let (done, mut answer) = oneshot::channel();
+        work.send(Work::Entries(page, done)).map_err(|_| ended())?;
+        let (mut went_on, mut stuck) = (Instant::now(), None);
+        loop {
+            match answer.try_recv() {
+                Ok(Ok(_)) => break,
+                Ok(Err(halt)) => return stuck.map(Some).ok_or_else(|| Error::unavailable(halt.0)),
+                Err(TryRecvError::Closed) => return Err(ended()),
+                Err(TryRecvError::Empty) => thread::sleep(LOOK),
+            }
+            stuck = stuck.or_else(|| stands_still(core, &mut went_on));
+            if stuck.is_some() {
+                core.images.close();
+                core.contents.waits.close();
+            }
+        }
+    }
+}
+
+/// The reason why apply will never go on, if there is one. `went_on` is the last time that it had no wait.
+fn stands_still(core: &Core, went_on: &mut Instant) -> Option<String> {
+    if let Some(image) = core.images.nowhere() {
+        return Some(format!("it waits for image {image}"));
+    }
+    let waits = core.contents.waits.waits_for();
+    if waits.is_none() {
+        *went_on = Instant::now();
+    }
+    waits.filter(|_| went_on.elapsed() >= CHUNK_WAIT)
+}

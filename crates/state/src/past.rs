@@ -1,0 +1,44 @@
+//! The results of past entries, for a store that a snapshot made.
+
+use crate::{
+    Fingerprint, StateError, Store,
+    error::guarded,
+    tables::{NOTES, RESULTS, seal, write},
+};
+
+/// What a store keeps of one entry.
+#[derive(Clone, Debug)]
+pub struct Past {
+    /// Index of the entry.
+    pub index: u64,
+    /// Both chains after it.
+    pub chains: Fingerprint,
+    /// Its encoded result.
+    pub result: Vec<u8>,
+    /// The note beside the result.
+    pub note: Option<Vec<u8>>,
+}
+
+impl Store {
+    /// Keeps results durably. Views show them once the store is opened again.
+    ///
+    /// # Errors
+    /// When the disk fails.
+    pub fn past_put(&self, entries: &[Past]) -> Result<(), StateError> {
+        guarded(|| {
+            write(&self.shared.db, |txn| {
+                let (mut results, mut notes) = (txn.open_table(RESULTS)?, txn.open_table(NOTES)?);
+                let mut row = Vec::new();
+                for Past { index, chains, result, note } in entries {
+                    let value =
+                        [&chains.entry_chain.0[..], &chains.result_chain.0, result].concat();
+                    results.insert(index, seal(&mut row, &index.to_le_bytes(), &value))?;
+                    if let Some(note) = note {
+                        notes.insert(index, seal(&mut row, &index.to_le_bytes(), note))?;
+                    }
+                }
+                Ok(())
+            })
+        })
+    }
+}

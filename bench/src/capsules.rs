@@ -1,7 +1,7 @@
 //! (n) Capsules: each stage of a put and a get, the whole of both, transforms, small capsules, and two other tools.
 
 mod beside;
-mod data;
+pub(crate) mod data;
 mod loads;
 pub(crate) mod placement;
 mod stages;
@@ -20,10 +20,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-const MIB: u64 = 1 << 20;
+pub(crate) const MIB: u64 = 1 << 20;
 /// The part of its slowest stage that a whole put or get is to reach.
 const WHOLE_MIN: f64 = 0.8;
-const MEMORY_BYTES_MAX: u64 = 128 * MIB;
+pub(crate) const MEMORY_BYTES_MAX: u64 = 128 * MIB;
 
 pub(crate) fn run(bench: &mut Bench) -> Result<()> {
     let node = start(bench, "capsules", &[])?;
@@ -76,17 +76,17 @@ fn memory(bench: &mut Bench) -> Result<()> {
     stop(node)
 }
 
-fn start(bench: &Bench, name: &str, settings: &[String]) -> Result<Node> {
+pub(crate) fn start(bench: &Bench, name: &str, settings: &[String]) -> Result<Node> {
     bench.runtime.block_on(Node::start(&bench.althing, &bench.place(name), settings))
 }
 
-fn stop(node: Node) -> Result<()> {
+pub(crate) fn stop(node: Node) -> Result<()> {
     node.process.stop()?;
     fs::remove_dir_all(&node.launch.data).context("removing a directory")
 }
 
 /// Bytes per second of `althing capsule put`.
-fn put(node: &Node, data: &Data, path: &str) -> Result<f64> {
+pub(crate) fn put(node: &Node, data: &Data, path: &str) -> Result<f64> {
     data.speed_of(|| node.althing(&["capsule", "put", &data.file.to_string_lossy(), path]))
 }
 
@@ -114,6 +114,6 @@ fn get(bench: &Bench, node: &Node, path: &str, expected: u64) -> Result<Got> {
 }
 
 /// `1,234 MB/s`.
-fn speed(bytes_per_second: f64) -> String {
+pub(crate) fn speed(bytes_per_second: f64) -> String {
     format!("{} MB/s", thousands((bytes_per_second / 1e6) as u64))
 }

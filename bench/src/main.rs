@@ -20,11 +20,13 @@
 //!   tokens     p  puts by token over HTTP and gRPC, beside etcd
 //!   jobs       q  empty jobs through three nodes and real workers, beside rq on Redis
 //!   placement  r  copies and shards on six nodes, beside SeaweedFS; a repair; zfs, wc, a decision
+//!   backup     s  a backup, an increment and a restore, beside cp and restic
 //! ```
 //!
 //! `receipts DIR` is apart from these: it measures accuracy, and has a table of its own.
 
 mod actors;
+mod backup;
 mod capsules;
 mod cluster;
 mod contracts;
@@ -65,7 +67,7 @@ const CLIENTS_FEW: [usize; 3] = [1, 4, 16];
 const GLIMPSE: f64 = 0.05;
 
 /// Letters and names of the sections.
-const SECTIONS: [(char, &str); 18] = [
+const SECTIONS: [(char, &str); 19] = [
     ('a', "raw"),
     ('b', "puts"),
     ('c', "calls"),
@@ -84,6 +86,7 @@ const SECTIONS: [(char, &str); 18] = [
     ('p', "tokens"),
     ('q', "jobs"),
     ('r', "placement"),
+    ('s', "backup"),
 ];
 
 /// Measures Althing and prints one table.
@@ -94,7 +97,7 @@ struct Args {
     accuracy: Option<Accuracy>,
     /// The sections to run, by name or as letters like `abh`: raw, puts, calls, inside, ingest,
     /// restart, memory, etcd, contracts, cluster, actors, drivers, watch, capsules, extensions,
-    /// tokens, jobs, placement [default: all]
+    /// tokens, jobs, placement, backup [default: all]
     #[arg(hide_default_value = true)]
     sections: Vec<String>,
     /// Everything at a tenth of its size: to look at, not to compare
@@ -103,6 +106,9 @@ struct Args {
     /// Everything at this part of its size
     #[arg(long, default_value_t = 1.0, conflicts_with = "quick", hide = true)]
     scale: f64,
+    /// The size of the realm in the section backup, in MiB; the disk needs four times as much [default: 10240]
+    #[arg(long, value_name = "MIB", value_parser = clap::value_parser!(u64).range(1..=1 << 30))]
+    backup_mib: Option<u64>,
     /// The built guests
     #[arg(long, default_value = "target/guests")]
     guests: PathBuf,
@@ -137,6 +143,7 @@ pub(crate) struct Bench {
     pub(crate) nats: PathBuf,
     pub(crate) redis: PathBuf,
     pub(crate) python: PathBuf,
+    pub(crate) backup_mebibytes: Option<u64>,
     /// On the disk that everything is measured on; gone at the end.
     pub(crate) dir: TempDir,
     scale: f64,
@@ -216,6 +223,7 @@ fn run(args: &Args) -> Result<()> {
         nats: args.nats.clone(),
         redis: args.redis.clone(),
         python: args.python.clone(),
+        backup_mebibytes: args.backup_mib,
         dir,
         scale,
         clients: if scale < GLIMPSE { CLIENTS_FEW } else { CLIENTS },
@@ -226,7 +234,7 @@ fn run(args: &Args) -> Result<()> {
     };
     // What others are compared with comes first; the table is in the order of the letters.
     type Section = fn(&mut Bench) -> Result<()>;
-    let order: [(&str, Section); 17] = [
+    let order: [(&str, Section); 18] = [
         ("a", raw::run),
         ("h", etcd::run),
         ("b", writes::puts),
@@ -245,6 +253,7 @@ fn run(args: &Args) -> Result<()> {
         ("o", extensions::run),
         ("q", jobs::run),
         ("r", capsules::placement::run),
+        ("s", backup::run),
     ];
     for (letters, section) in order {
         if letters.chars().any(|letter| sections.contains(letter)) {

@@ -205,7 +205,7 @@ pub(crate) async fn status(client: &Client, read: Freshness) -> Result<Value> {
 }
 
 /// The program on the directory `data`, apart from whatever this user has.
-fn command(althing: &Path, data: &Path) -> Command {
+pub(crate) fn command(althing: &Path, data: &Path) -> Command {
     let mut command = Command::new(althing);
     for (name, _) in std::env::vars_os() {
         if name.to_string_lossy().starts_with("ALTHING_") {

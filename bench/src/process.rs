@@ -68,6 +68,19 @@ impl Process {
         Ok(())
     }
 
+    /// Waits until it has ended well. Gives the peak of its memory, as of the last look before the end.
+    pub(crate) fn peak_bytes(mut self) -> Result<u64> {
+        let mut peak = 0;
+        while self.child.try_wait()?.is_none() {
+            peak = self.memory_bytes("VmHWM:").unwrap_or(peak);
+            std::thread::sleep(Duration::from_millis(5));
+        }
+        if !self.child.wait()?.success() {
+            self.check()?;
+        }
+        Ok(peak)
+    }
+
     /// Kills it on the spot.
     pub(crate) fn kill(mut self) -> Result<()> {
         self.child.kill()?;

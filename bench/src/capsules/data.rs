@@ -8,7 +8,7 @@ use std::{io::Write, time::Instant};
 use tempfile::{NamedTempFile, TempPath};
 
 #[derive(Clone, Copy)]
-pub(super) enum Kind {
+pub(crate) enum Kind {
     Random,
     /// Lines like those of a log of sensors.
     Text,
@@ -39,14 +39,14 @@ impl Kind {
 }
 
 /// A file that goes when this value does.
-pub(super) struct Data {
-    pub(super) file: TempPath,
-    pub(super) bytes: u64,
+pub(crate) struct Data {
+    pub(crate) file: TempPath,
+    pub(crate) bytes: u64,
     pub(super) kind: Kind,
 }
 
 impl Data {
-    pub(super) fn write(bench: &Bench, kind: Kind, mebibytes: u64) -> Result<Self> {
+    pub(crate) fn write(bench: &Bench, kind: Kind, mebibytes: u64) -> Result<Self> {
         let mut file = NamedTempFile::new_in(bench.dir.path()).context("making a file to put")?;
         let mut chance = StdRng::seed_from_u64(mebibytes);
         for _ in 0..mebibytes {
@@ -58,7 +58,7 @@ impl Data {
     }
 
     /// The bytes of this file per second of `work`.
-    pub(super) fn speed_of(&self, work: impl FnOnce() -> Result<()>) -> Result<f64> {
+    pub(crate) fn speed_of(&self, work: impl FnOnce() -> Result<()>) -> Result<f64> {
         let begun = Instant::now();
         work().map(|()| self.bytes as f64 / begun.elapsed().as_secs_f64())
     }

@@ -19,6 +19,7 @@
 
 mod access;
 pub mod attached;
+pub mod backup;
 mod capsules;
 mod care;
 mod catalog;
@@ -57,12 +58,14 @@ pub use care::{
     Affected, Checked, Collected, Drained, Health, MemberHealth, Presence, Report, State, Warning,
     incomplete,
 };
+pub use care::{Inventory, inventory};
 pub use change::{Change, Concluded, Unsigned};
 pub use contents::{GET_KEYS, Outside, Supplier};
 pub use decide::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
 pub use derive::Measure;
 pub use get::{Capsule, Found, WHOLE};
 pub use kept::{Upload, body_of, collect};
+pub use keys::{unwrap_key, wrap_key};
 pub use layout::{Layout, Stripe};
 pub use list::{Listing, Selection};
 pub use put::{Attributes, Received};

@@ -23,7 +23,10 @@ type Standings = BTreeMap<u64, Result<Standing>>;
 
 impl Capsules {
     /// Asks all members.
-    pub(crate) async fn health(self: &Arc<Self>, read: Freshness) -> Result<Health> {
+    ///
+    /// # Errors
+    /// When the realm has stopped, or this node is no member.
+    pub async fn health(self: &Arc<Self>, read: Freshness) -> Result<Health> {
         self.survey_members(read, |_, _, health| health).await
     }
 

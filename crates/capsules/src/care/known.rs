@@ -108,7 +108,7 @@ pub(crate) fn each_held(
 }
 
 /// Hands the path and the value of everything that may be a record to `take`: keys, then holds. Blocks.
-pub(super) fn each_value(
+pub(crate) fn each_value(
     view: &View,
     mut take: impl FnMut(&[u8], &[u8]) -> Result<()>,
 ) -> Result<()> {

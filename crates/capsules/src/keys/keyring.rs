@@ -36,8 +36,12 @@ impl Keyring {
             return Ok(Some(Arc::clone(keys)));
         }
         let wrapped: Wrapped = json::decode(KEYS, &stored.value)?;
-        let keys =
-            wrapped.open(&self.realm.id(), &self.node).ok_or_else(|| self.lacking(&wrapped))?;
+        let Some(keys) = wrapped.open(&self.realm.id(), &self.node) else {
+            // After a restore on a new machine, only the spare copy is for this node.
+            let spared = self.spared().and_then(|keys| wrapped.among(keys.held.into_iter()));
+            let spared = spared.filter(|keys| wrapped.ids.last() == Some(&keys.newest().id()));
+            return spared.map(|keys| Some(Arc::new(keys))).ok_or_else(|| self.lacking(&wrapped));
+        };
         if let Err(error) = write_whole(&self.spare, &stored.value) {
             tracing::warn!(%error, "the spare copy of the wrapped realm keys was not written");
         }

@@ -3,12 +3,14 @@
 //! No realm key encrypts anything itself. Each message has its own salt, and a key that is derived with the salt.
 //! So no key is used twice, and the nonce can be constant.
 
+pub(crate) mod carried;
 mod keyring;
 mod known;
 mod wrapped;
 
 pub(crate) use keyring::Keyring;
 pub(crate) use known::Known;
+pub use wrapped::{unwrap_key, wrap_key};
 
 use althing_protocol::{Error, Hash, Result};
 use data_encoding::HEXLOWER;

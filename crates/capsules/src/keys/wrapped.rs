@@ -42,15 +42,9 @@ impl Wrapped {
             if self.is_for(node) {
                 continue;
             }
-            // With a point of small order, everybody could compute the shared secret.
-            let point =
-                CompressedEdwardsY(node.0).decompress().filter(|point| !point.is_small_order());
-            let Some(point) = point else { continue };
-            let once = Zeroizing::new(rand::random::<[u8; 32]>());
-            let public = MontgomeryPoint::mul_base_clamped(*once);
-            let wrapper = wrapper(point.to_montgomery().mul_clamped(*once), &public, node);
-            let sealed = wrapper.seal(&realm.0, keys.newest().expose())?;
-            self.nodes.insert(node.to_string(), BASE64.encode(&[&public.0[..], &sealed].concat()));
+            if let Some(wrap) = wrap_key(node, &realm.0, keys.newest().expose())? {
+                self.nodes.insert(node.to_string(), wrap);
+            }
         }
         Ok(self.nodes.len() > before)
     }
@@ -66,13 +60,8 @@ impl Wrapped {
 
     /// The keys, if they are wrapped for `node`.
     pub(super) fn open(&self, realm: &RealmId, node: &SecretKey) -> Option<Keys> {
-        let wrap = BASE64.decode(self.nodes.get(&node.public().to_string())?.as_bytes()).ok()?;
-        let (public, sealed) = wrap.split_first_chunk()?;
-        let public = MontgomeryPoint(*public);
-        // RFC 8032: the scalar of an ed25519 key is the first half of this hash, clamped.
-        let scalar = Zeroizing::new(*Sha512::digest(&node.seed()[..]).first_chunk::<32>()?);
-        let wrapper = wrapper(public.mul_clamped(*scalar), &public, &node.public());
-        let newest = Secret::new(*wrapper.unseal(&realm.0, sealed).ok()??.first_chunk()?);
+        let wrap = self.nodes.get(&node.public().to_string())?;
+        let newest = Secret::new(*unwrap_key(node, &realm.0, wrap)?);
         let sealed = BASE64.decode(self.keys.as_bytes()).ok()?;
         let all = Keys::of(newest).unseal(&realm.0, &sealed).ok()??;
         self.among(all.as_chunks().0.iter().copied().map(Secret::new))
@@ -90,6 +79,36 @@ impl Wrapped {
         }
         (!keys.held.is_empty()).then_some(keys)
     }
+}
+
+/// Encrypts `key` so that only the secret half of `recipient` opens it, and only for `context`. Gives base64.
+/// None if `recipient` is no usable key.
+///
+/// # Errors
+/// `internal` if the cipher fails.
+pub fn wrap_key(recipient: &PublicKey, context: &[u8], key: &[u8; 32]) -> Result<Option<String>> {
+    // With a point of small order, everybody could compute the shared secret.
+    let point = CompressedEdwardsY(recipient.0).decompress().filter(|it| !it.is_small_order());
+    let Some(point) = point else { return Ok(None) };
+    let once = Zeroizing::new(rand::random::<[u8; 32]>());
+    let public = MontgomeryPoint::mul_base_clamped(*once);
+    let wrapper = wrapper(point.to_montgomery().mul_clamped(*once), &public, recipient);
+    Ok(Some(BASE64.encode(&[&public.0[..], &wrapper.seal(context, key)?].concat())))
+}
+
+/// The key that [`wrap_key`] got, if `wrap` is for `recipient` and `context`.
+pub fn unwrap_key(
+    recipient: &SecretKey,
+    context: &[u8],
+    wrap: &str,
+) -> Option<Zeroizing<[u8; 32]>> {
+    let wrap = BASE64.decode(wrap.as_bytes()).ok()?;
+    let (public, sealed) = wrap.split_first_chunk()?;
+    let public = MontgomeryPoint(*public);
+    // RFC 8032: the scalar of an ed25519 key is the first half of this hash, clamped.
+    let scalar = Zeroizing::new(*Sha512::digest(&recipient.seed()[..]).first_chunk::<32>()?);
+    let wrapper = wrapper(public.mul_clamped(*scalar), &public, &recipient.public());
+    Some(Zeroizing::new(*wrapper.unseal(context, sealed).ok()??.first_chunk()?))
 }
 
 /// The key that both sides of an X25519 exchange derive.

@@ -6,7 +6,7 @@ use althing_protocol::{Error, Hash, RealmId, Result};
 use bytes::Bytes;
 use futures::{TryStreamExt, future};
 use object_store::{
-    ObjectStore, ObjectStoreExt, RetryConfig,
+    ClientOptions, ObjectStore, ObjectStoreExt, RetryConfig,
     aws::{AmazonS3, AmazonS3Builder},
     path::Path,
 };
@@ -25,25 +25,25 @@ pub struct BucketOptions {
     pub secret_key: String,
 }
 
-pub(crate) struct Bucket {
-    client: AmazonS3,
-    url: String,
-    folder: String,
-}
-
-impl Bucket {
-    /// Each member has its own folder, so no node deletes the copy of another node.
-    pub(super) fn open(options: &BucketOptions, realm: &RealmId, member: u64) -> Result<Self> {
-        let url = options.url.trim_end_matches('/');
-        let refused =
-            |why: &dyn std::fmt::Display| Error::invalid(format!("bucket.url {url:?}: {why}"));
-        let parts: Vec<_> = url.split('/').collect();
+impl BucketOptions {
+    /// A client of the bucket, and the folder that the address names. Sends nothing yet.
+    ///
+    /// # Errors
+    /// The reason and the remedy, which names the keys of the configuration's `section`.
+    pub fn connect(
+        &self,
+        section: &str,
+        http: ClientOptions,
+    ) -> Result<(AmazonS3, String), String> {
+        let parts: Vec<_> = self.url.trim_end_matches('/').split('/').collect();
         let [scheme @ ("http:" | "https:"), "", host, bucket, folder @ ..] = &parts[..] else {
-            return Err(refused(&"names no bucket; write it like https://s3.example.org/BUCKET"));
+            return Err("names no bucket; write it like https://s3.example.org/BUCKET".into());
         };
         // Without credentials, the library would ask the network for some.
-        if options.access_key.is_empty() || options.secret_key.is_empty() {
-            return Err(refused(&"needs credentials; set bucket.access_key and bucket.secret_key"));
+        if self.access_key.is_empty() || self.secret_key.is_empty() {
+            return Err(format!(
+                "needs credentials; set {section}.access_key and {section}.secret_key"
+            ));
         }
         // This fails only if a provider is installed already.
         #[expect(deprecated, reason = "the other provider needs cmake")]
@@ -54,19 +54,32 @@ impl Bucket {
             ..RetryConfig::default()
         };
         let builder = AmazonS3Builder::new()
+            .with_client_options(http)
             .with_endpoint(format!("{scheme}//{host}"))
             .with_allow_http(*scheme == "http:")
             .with_bucket_name(*bucket)
-            .with_region(&options.region)
-            .with_access_key_id(&options.access_key)
-            .with_secret_access_key(&options.secret_key)
+            .with_region(&self.region)
+            .with_access_key_id(&self.access_key)
+            .with_secret_access_key(&self.secret_key)
             .with_retry(retry);
-        let folder = format!("{}/{realm}/{member}", folder.join("/"));
-        Ok(Self {
-            client: builder.build().map_err(|error| refused(&error))?,
-            url: url.to_owned(),
-            folder,
-        })
+        Ok((builder.build().map_err(|error| error.to_string())?, folder.join("/")))
+    }
+}
+
+pub(crate) struct Bucket {
+    client: AmazonS3,
+    url: String,
+    folder: String,
+}
+
+impl Bucket {
+    /// Each member has its own folder, so no node deletes the copy of another node.
+    pub(super) fn open(options: &BucketOptions, realm: &RealmId, member: u64) -> Result<Self> {
+        let url = options.url.trim_end_matches('/');
+        let connected = options.connect("bucket", ClientOptions::new());
+        let (client, folder) =
+            connected.map_err(|why| Error::invalid(format!("bucket.url {url:?}: {why}")))?;
+        Ok(Self { client, url: url.to_owned(), folder: format!("{folder}/{realm}/{member}") })
     }
 
     /// Some servers take a `+` in a key for a space, so a `-` stands for it.

@@ -143,7 +143,7 @@ impl Disk {
     }
 
     /// The forms in which this disk has each of `names`.
-    pub(super) fn forms(&self, names: &[Hash]) -> Result<Vec<Vec<Form>>> {
+    pub(crate) fn forms(&self, names: &[Hash]) -> Result<Vec<Vec<Form>>> {
         let all = self.all_forms().map_err(|error| self.failed(&error))?;
         let forms = |name| all.iter().copied().filter(move |&form| self.has(Part { name, form }));
         Ok(names.iter().map(|name| forms(*name).collect()).collect())

@@ -1,0 +1,98 @@
+//! The catalog of a backup: each stream's name, followed by its pieces. It lies in packs, in blocks of whole records.
+
+use super::{
+    damaged,
+    manifest::Manifest,
+    pack::{Key, Piece, Run},
+    shelf::{Group, Shelf},
+};
+use althing_protocol::{Error, Hash, Kind, PublicKey, Result};
+use ring::aead::LessSafeKey;
+use std::ops::Range;
+use zeroize::Zeroizing;
+
+pub(super) const NAME_BYTES_MAX: usize = 4 << 10;
+const STREAM: u8 = 1;
+const PIECE: u8 = 2;
+
+pub(super) enum Record {
+    /// `version` is the hash of the name and the caller's version.
+    Stream {
+        name: String,
+        version: Option<Hash>,
+    },
+    Piece(Piece),
+}
+
+impl Record {
+    pub(super) fn to_bytes(&self) -> Vec<u8> {
+        match self {
+            Self::Stream { name, version } => {
+                let length = (name.len() as u16).to_le_bytes();
+                [&[STREAM][..], &version.unwrap_or_default().0, &length, name.as_bytes()].concat()
+            }
+            Self::Piece(piece) => [&[PIECE][..], &piece.to_bytes()].concat(),
+        }
+    }
+
+    /// The first record of `bytes`, and the rest.
+    fn split(bytes: &[u8]) -> Option<(Self, &[u8])> {
+        match bytes.split_first()? {
+            (&STREAM, rest) => {
+                let (version, rest) = rest.split_first_chunk()?;
+                let (length, rest) = rest.split_first_chunk()?;
+                let (name, rest) = rest.split_at_checked(u16::from_le_bytes(*length).into())?;
+                let version = Some(Hash(*version)).filter(|hash| *hash != Hash::default());
+                Some((Self::Stream { name: str::from_utf8(name).ok()?.into(), version }, rest))
+            }
+            (&PIECE, rest) => {
+                let (piece, rest) = rest.split_at_checked(Piece::BYTES)?;
+                Some((Self::Piece(Piece::from_bytes(piece)?), rest))
+            }
+            _ => None,
+        }
+    }
+}
+
+/// The key of a run's catalog. A later writer derives it again, and so reads the catalog without the recovery key.
+/// For another recipient it derives another key, and so shares nothing.
+pub(super) fn key(secret: &[u8; 32], recipient: Option<&PublicKey>, run: Run) -> Key {
+    let recipient = recipient.copied().unwrap_or_default();
+    let material = Zeroizing::new([&secret[..], &recipient.0, &run.0.to_le_bytes()].concat());
+    Key::new(blake3::derive_key("althing backup catalog v1", &material))
+}
+
+/// The packs of one backup, for reading.
+#[derive(Clone, Copy)]
+pub(super) struct Source<'a> {
+    pub(super) shelf: &'a dyn Shelf,
+    pub(super) manifest: &'a Manifest,
+}
+
+impl Source<'_> {
+    pub(super) fn block(self, cipher: &LessSafeKey, block: &Piece) -> Result<Vec<Record>> {
+        let stored = self.fetch(block, block.range())?;
+        let plain = block.open(cipher, stored).ok_or_else(|| self.fault(block, "is altered"))?;
+        let (mut records, mut rest) = (Vec::new(), &plain[..]);
+        while !rest.is_empty() {
+            let record;
+            (record, rest) = Record::split(rest).ok_or_else(|| self.fault(block, "is altered"))?;
+            records.push(record);
+        }
+        Ok(records)
+    }
+
+    /// All bytes in `range` of the pack of `piece`.
+    pub(super) fn fetch(self, piece: &Piece, range: Range<u64>) -> Result<Vec<u8>> {
+        match self.shelf.get(Group::Packs, &piece.pack.to_string(), range.clone()) {
+            Ok(bytes) if bytes.len() as u64 == range.end - range.start => Ok(bytes),
+            Ok(_) => Err(self.fault(piece, "is cut")),
+            Err(error) if error.kind == Kind::NotFound => Err(self.fault(piece, "is missing")),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(super) fn fault(self, piece: &Piece, fault: &str) -> Error {
+        damaged(self.shelf, &self.manifest.backup.id, &[format!("packs/{} {fault}", piece.pack)])
+    }
+}

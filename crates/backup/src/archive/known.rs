@@ -1,0 +1,125 @@
+//! The pieces and streams that the archive has already.
+
+use super::{
+    Plan,
+    catalog::{self, Record, Source},
+    manifest::{Manifest, Pack},
+    pack::{self, PackId, Piece, Run},
+    shelf::{Shelf, failed},
+    table::Table,
+};
+use althing_protocol::{Error, Hash, Kind, Result};
+use std::{
+    collections::BTreeMap,
+    fs::File,
+    ops::Range,
+    os::unix::fs::FileExt,
+    path::{Path, PathBuf},
+};
+
+pub(super) struct Known {
+    scratch: PathBuf,
+    pieces: Table,
+    /// For each version of a stream, a range of `lists`.
+    versions: Table,
+    /// The pieces of the streams with a version, in their order.
+    lists: File,
+    listed: u64,
+    /// The packs that the known pieces lie in, and the wrapped keys of their runs.
+    pub(super) packs: BTreeMap<PackId, Pack>,
+    pub(super) keys: BTreeMap<Run, String>,
+}
+
+impl Known {
+    pub(super) fn new(scratch: &Path) -> Result<Self> {
+        Ok(Self {
+            scratch: scratch.into(),
+            pieces: Table::new(scratch).map_err(failed(scratch))?,
+            versions: Table::new(scratch).map_err(failed(scratch))?,
+            lists: tempfile::tempfile_in(scratch).map_err(failed(scratch))?,
+            listed: 0,
+            packs: BTreeMap::new(),
+            keys: BTreeMap::new(),
+        })
+    }
+
+    /// Learns the pieces of an earlier backup. If its catalog does not open, the new backup is only larger.
+    pub(super) fn learn(&mut self, shelf: &dyn Shelf, plan: &Plan, base: &Manifest) -> Result<()> {
+        let stored = pack::sizes(shelf)?;
+        // A pack that is mostly garbage is not shared again. Its pieces move on, and retention frees it.
+        let is_worth = |id: &PackId| {
+            let pack = base.packs.get(id).filter(|_| base.keys.contains_key(&id.run));
+            pack.is_some_and(|it| stored.get(id) == Some(&it.bytes) && it.used >= it.bytes / 2)
+        };
+        let cipher = pack::cipher(&catalog::key(&plan.secret, plan.recipient.as_ref(), base.run))?;
+        // The version of the stream whose pieces follow, and the start of its list.
+        let mut stream = None;
+        for block in &base.catalog {
+            let records = match (Source { shelf, manifest: base }).block(&cipher, block) {
+                Err(error) if error.kind == Kind::Invalid => return Ok(()),
+                records => records?,
+            };
+            for record in records {
+                match record {
+                    Record::Stream { version, .. } => {
+                        self.close(stream)?;
+                        stream = version.map(|version| (version, self.listed));
+                    }
+                    Record::Piece(piece) if is_worth(&piece.pack) => {
+                        self.adopt(base, piece)?;
+                        if stream.is_some() {
+                            self.list(piece)?;
+                        }
+                    }
+                    Record::Piece(_) => stream = None,
+                }
+            }
+        }
+        self.close(stream)
+    }
+
+    fn adopt(&mut self, base: &Manifest, piece: Piece) -> Result<()> {
+        let PackId { run, .. } = piece.pack;
+        self.packs.entry(piece.pack).or_insert_with(|| base.packs[&piece.pack].clone());
+        self.keys.entry(run).or_insert_with(|| base.keys[&run].clone());
+        self.insert(piece)
+    }
+
+    fn list(&mut self, piece: Piece) -> Result<()> {
+        let position = self.listed * Piece::BYTES as u64;
+        self.listed += 1;
+        self.lists.write_all_at(&piece.to_bytes(), position).map_err(failed(&self.scratch))
+    }
+
+    fn close(&mut self, stream: Option<(Hash, u64)>) -> Result<()> {
+        let Some((version, start)) = stream else { return Ok(()) };
+        let slot = [&version.0[..], &start.to_le_bytes(), &self.listed.to_le_bytes()].concat();
+        self.versions.insert(&slot).map_err(failed(&self.scratch))
+    }
+
+    pub(super) fn insert(&mut self, piece: Piece) -> Result<()> {
+        self.pieces.insert(&piece.to_bytes()).map_err(failed(&self.scratch))
+    }
+
+    pub(super) fn piece(&self, hash: &Hash) -> Result<Option<Piece>> {
+        let slot = self.pieces.get(hash).map_err(failed(&self.scratch))?;
+        Ok(slot.and_then(|slot| Piece::from_bytes(&slot)))
+    }
+
+    /// The numbers of a stream's pieces, for [`Self::listed`].
+    pub(super) fn stream(&self, version: &Hash) -> Result<Option<Range<u64>>> {
+        let slot = self.versions.get(version).map_err(failed(&self.scratch))?;
+        Ok(slot.map(|slot| {
+            let numbers = slot[version.0.len()..].as_chunks().0;
+            u64::from_le_bytes(numbers[0])..u64::from_le_bytes(numbers[1])
+        }))
+    }
+
+    pub(super) fn listed(&self, number: u64) -> Result<Piece> {
+        let mut bytes = [0; Piece::BYTES];
+        let read = self.lists.read_exact_at(&mut bytes, number * Piece::BYTES as u64);
+        read.map_err(failed(&self.scratch))?;
+        Piece::from_bytes(&bytes)
+            .ok_or_else(|| Error::internal("backup: a temporary file is damaged"))
+    }
+}

@@ -1,0 +1,187 @@
+//! The one object that makes a backup exist: its header, its wrapped keys and the list of its packs.
+
+use super::{
+    pack::{Key, PackId, Piece, Run},
+    shelf::{Group, Object, Shelf},
+};
+use althing_capsules::{unwrap_key, wrap_key};
+use althing_protocol::{Error, Hash, PublicKey, Result, SecretKey};
+use data_encoding::BASE64;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::BTreeMap,
+    time::{Duration, UNIX_EPOCH},
+};
+
+/// This is enough for about 15 TB in one backup.
+pub(super) const MANIFEST_BYTES_MAX: u64 = 256 << 20;
+/// The hash of the rest follows on the same line.
+const FIRST_WORDS: &str = "althing backup 1 ";
+/// The end of the year 9999.
+const SECONDS_MAX: u64 = 253_402_300_799;
+
+/// The facts of a backup that its writer gives. They are not encrypted.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "BackupHeader")]
+pub struct Header {
+    /// The realm's id.
+    pub realm: String,
+    /// The start of the backup, in microseconds since the Unix epoch.
+    pub time_us: u64,
+    /// The last entry in the backup's state.
+    pub index: u64,
+    /// Whether the backup holds the bytes of capsules.
+    pub capsules: bool,
+    /// Whether the schedule took the backup. Retention deletes no other backups.
+    pub scheduled: bool,
+}
+
+/// A backup that is whole.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Backup {
+    /// Its number in the archive, its time in UTC, and four random digits.
+    pub id: String,
+    /// Its realm, its time and its kind.
+    pub header: Header,
+    /// The public half of the recovery key that opens it. Null if the backup is not encrypted.
+    pub recipient: Option<String>,
+    /// The number of its streams.
+    pub streams: u64,
+    /// The size of its streams.
+    pub bytes: u64,
+    /// The bytes that this backup added to the archive.
+    pub added_bytes: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Manifest {
+    pub(super) backup: Backup,
+    /// The run that wrote this backup.
+    pub(super) run: Run,
+    /// The blocks of the catalog, and their wrapped key.
+    pub(super) catalog: Vec<Piece>,
+    pub(super) catalog_key: String,
+    /// The wrapped key of each run whose packs this backup needs.
+    pub(super) keys: BTreeMap<Run, String>,
+    pub(super) packs: BTreeMap<PackId, Pack>,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Pack {
+    pub(super) bytes: u64,
+    /// The bytes of the pack that this backup needs.
+    pub(super) used: u64,
+    pub(super) hash: String,
+}
+
+impl Manifest {
+    pub(super) fn load(shelf: &dyn Shelf, object: &Object) -> Result<Self> {
+        let Object { name, bytes } = object;
+        let refused =
+            |why: &str| Error::invalid(format!("backup {name} in {}: {why}", shelf.place()));
+        let damaged = || {
+            refused(&format!(
+                "its manifest backups/{name} is cut or altered; use another backup, and move that file away"
+            ))
+        };
+        if *bytes > MANIFEST_BYTES_MAX {
+            return Err(damaged());
+        }
+        let bytes = shelf.get(Group::Backups, name, 0..*bytes)?;
+        let (first, json) =
+            str::from_utf8(&bytes).ok().and_then(|it| it.split_once('\n')).ok_or_else(damaged)?;
+        let (words, hash) = first.split_at_checked(FIRST_WORDS.len()).ok_or_else(damaged)?;
+        if hash != Hash::of(json.as_bytes()).to_string() {
+            return Err(damaged());
+        }
+        if words != FIRST_WORDS {
+            return Err(refused(
+                "has a newer format, or its start is altered; use a newer althing",
+            ));
+        }
+        let manifest = serde_json::from_str::<Self>(json).ok();
+        let is_sound =
+            |it: &Self| it.backup.id == *name && it.packs.values().all(Pack::is_possible);
+        manifest.filter(is_sound).ok_or_else(damaged)
+    }
+
+    pub(super) fn store(&self, shelf: &dyn Shelf) -> Result<()> {
+        let json = serde_json::to_string(self)
+            .map_err(|error| Error::internal(format!("manifest: {error}")))?;
+        let text = format!("{FIRST_WORDS}{}\n{json}", Hash::of(json.as_bytes()));
+        if text.len() as u64 > MANIFEST_BYTES_MAX {
+            return Err(Error::exhausted("backup: has too many packs; take it with --no-capsules"));
+        }
+        shelf.put(Group::Backups, &self.backup.id, text.into_bytes())
+    }
+
+    /// The catalog's key is wrapped for these bytes. So the key does not open under another header or catalog.
+    pub(super) fn context(&self) -> Vec<u8> {
+        serde_json::to_vec(&(&self.backup, &self.catalog)).unwrap_or_default()
+    }
+}
+
+impl Pack {
+    fn is_possible(&self) -> bool {
+        self.bytes <= super::pack::PACK_BYTES_MAX as u64
+    }
+}
+
+/// Without a recipient, the key lies in the clear. So both kinds of backup have one format.
+pub(super) fn wrap(recipient: Option<&PublicKey>, context: &[u8], key: &Key) -> Result<String> {
+    let Some(recipient) = recipient else { return Ok(BASE64.encode(&**key)) };
+    wrap_key(recipient, context, key)?.ok_or_else(|| {
+        Error::invalid(format!(
+            "recovery key {recipient}: is no valid key; run `althing key recovery`"
+        ))
+    })
+}
+
+pub(super) fn unwrap(recipient: Option<&SecretKey>, context: &[u8], wrap: &str) -> Option<Key> {
+    match recipient {
+        Some(recipient) => unwrap_key(recipient, context, wrap),
+        None => BASE64.decode(wrap.as_bytes()).ok()?.try_into().ok().map(Key::new),
+    }
+}
+
+/// The number orders the backups, so a wrong clock cannot make an old backup the newest one.
+pub(super) fn new_id(number: u64, time_us: u64, run: Run) -> String {
+    let time = UNIX_EPOCH + Duration::from_secs((time_us / 1_000_000).min(SECONDS_MAX));
+    let time = humantime::format_rfc3339_seconds(time).to_string().replace(['-', ':'], "");
+    format!("{number:06}-{time}-{:04x}", run.0 >> 48)
+}
+
+/// None if `id` is no id of a backup.
+pub(super) fn number_of(id: &str) -> Option<u64> {
+    match id.split('-').collect::<Vec<_>>()[..] {
+        [number, time, random] if time.len() == 16 && random.len() == 4 => number.parse().ok(),
+        _ => None,
+    }
+}
+
+/// The manifests, the oldest first.
+pub(super) fn list(shelf: &dyn Shelf) -> Result<Vec<Object>> {
+    let mut objects = shelf.list(Group::Backups)?;
+    objects.retain(|object| number_of(&object.name).is_some());
+    objects.sort_by_cached_key(|object| (number_of(&object.name), object.name.clone()));
+    Ok(objects)
+}
+
+pub(super) fn find(shelf: &dyn Shelf, id: Option<&str>) -> Result<Manifest> {
+    let (objects, place) = (list(shelf)?, shelf.place());
+    let is_meant = |name: &str| {
+        id.is_none_or(|id| name.eq_ignore_ascii_case(id) || number_of(name) == id.parse().ok())
+    };
+    if let Some(object) = objects.iter().rfind(|object| is_meant(&object.name)) {
+        return Manifest::load(shelf, object);
+    }
+    Err(Error::not_found(match (id, objects.first(), objects.last()) {
+        (Some(id), Some(oldest), Some(newest)) => format!(
+            "backup {id}: is not in {place}, perhaps because retention has deleted it; the oldest backup \
+             there is {}, and the newest is {}",
+            oldest.name, newest.name
+        ),
+        _ => format!("{place}: holds no backup; name the place that `althing backup` wrote to"),
+    }))
+}

@@ -1,0 +1,262 @@
+//! Packs: objects that hold encrypted pieces, one behind the other.
+
+use super::{
+    manifest::Pack,
+    shelf::{Group, Shelf},
+};
+use althing_protocol::{Error, Hash, Result};
+use data_encoding::BASE64;
+use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::{BTreeMap, VecDeque},
+    fmt, mem,
+    ops::Range,
+    sync::Arc,
+    thread::{self, JoinHandle},
+};
+use zeroize::Zeroizing;
+
+pub(super) const PACK_BYTES_MAX: usize = 8 << 20;
+pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
+/// Packs that are encrypted and written while the next one fills.
+const PACKS_UNDER_WAY_MAX: usize = 3;
+const TAG_BYTES: usize = 16;
+
+pub(super) type Key = Zeroizing<[u8; 32]>;
+
+/// One try of a backup. It has a random number, and a key of its own.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub(super) struct Run(pub(super) u64);
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub(super) struct PackId {
+    pub(super) run: Run,
+    number: u32,
+}
+
+/// A part of a stream, and its place.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub(super) struct Piece {
+    /// Of the plain bytes.
+    pub(super) hash: Hash,
+    pub(super) pack: PackId,
+    offset: u32,
+    stored_bytes: u32,
+    pub(super) plain_bytes: u32,
+}
+
+/// Gives a type the text that names it in manifests and in folders.
+macro_rules! as_text {
+    ($($name:ident),*) => {$(
+        impl From<$name> for String {
+            fn from(value: $name) -> Self {
+                value.to_string()
+            }
+        }
+
+        impl TryFrom<String> for $name {
+            type Error = String;
+
+            fn try_from(text: String) -> Result<Self, String> {
+                // Only the exact text counts, so a sweep never takes a stranger's file for a pack.
+                Self::parse(&text).filter(|value| value.to_string() == text).ok_or(text)
+            }
+        }
+    )*};
+}
+
+as_text!(Run, PackId, Piece);
+
+impl Run {
+    fn parse(text: &str) -> Option<Self> {
+        u64::from_str_radix(text, 16).ok().map(Self)
+    }
+}
+
+impl fmt::Display for Run {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}", self.0)
+    }
+}
+
+impl PackId {
+    fn parse(text: &str) -> Option<Self> {
+        let (run, number) = text.split_once('-')?;
+        Some(Self { run: Run::parse(run)?, number: number.parse().ok()? })
+    }
+}
+
+impl fmt::Display for PackId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{:06}", self.run, self.number)
+    }
+}
+
+impl fmt::Display for Piece {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&BASE64.encode(&self.to_bytes()))
+    }
+}
+
+impl Piece {
+    pub(super) const BYTES: usize = 56;
+
+    fn parse(text: &str) -> Option<Self> {
+        Self::from_bytes(&BASE64.decode(text.as_bytes()).ok()?)
+    }
+
+    /// The hash comes first.
+    pub(super) fn to_bytes(self) -> Vec<u8> {
+        let numbers = [self.pack.number, self.offset, self.stored_bytes, self.plain_bytes];
+        let numbers = numbers.map(u32::to_le_bytes);
+        [&self.hash.0[..], &self.pack.run.0.to_le_bytes(), numbers.as_flattened()].concat()
+    }
+
+    /// None for a piece beyond the limits.
+    pub(super) fn from_bytes(bytes: &[u8]) -> Option<Self> {
+        let (hash, rest) = bytes.split_first_chunk()?;
+        let (run, rest) = rest.split_first_chunk()?;
+        let numbers: [[u8; 4]; 4] = rest.as_chunks().0.try_into().ok()?;
+        let [number, offset, stored_bytes, plain_bytes] = numbers.map(u32::from_le_bytes);
+        let pack = PackId { run: Run(u64::from_le_bytes(*run)), number };
+        let piece = Self { hash: Hash(*hash), pack, offset, stored_bytes, plain_bytes };
+        (piece.range().end <= PACK_BYTES_MAX as u64 && plain_bytes as usize <= PIECE_BYTES_MAX)
+            .then_some(piece)
+    }
+
+    pub(super) fn range(&self) -> Range<u64> {
+        u64::from(self.offset)..u64::from(self.offset) + u64::from(self.stored_bytes)
+    }
+
+    /// A key serves one run, and a run fills each place once. So the place is a safe nonce.
+    fn nonce(&self) -> Nonce {
+        let words = [self.pack.number, self.offset, 0].map(u32::to_le_bytes);
+        Nonce::assume_unique_for_key(std::array::from_fn(|at| words[at / 4][at % 4]))
+    }
+
+    /// The plain bytes, if `stored` is this piece.
+    pub(super) fn open(&self, cipher: &LessSafeKey, mut stored: Vec<u8>) -> Option<Vec<u8>> {
+        let length = cipher.open_in_place(self.nonce(), Aad::empty(), &mut stored).ok()?.len();
+        stored.truncate(length);
+        let plain = match length < self.plain_bytes as usize {
+            true => zstd::bulk::decompress(&stored, self.plain_bytes as usize).ok()?,
+            false => stored,
+        };
+        (Hash::of(&plain) == self.hash).then_some(plain)
+    }
+}
+
+pub(super) fn cipher(key: &Key) -> Result<Arc<LessSafeKey>> {
+    let key = UnboundKey::new(&CHACHA20_POLY1305, &**key).map_err(refused)?;
+    Ok(Arc::new(LessSafeKey::new(key)))
+}
+
+fn refused(_: ring::error::Unspecified) -> Error {
+    Error::internal("backup: the cipher refused its input")
+}
+
+/// The size of each pack on the shelf.
+pub(super) fn sizes(shelf: &dyn Shelf) -> Result<BTreeMap<PackId, u64>> {
+    let objects = shelf.list(Group::Packs)?.into_iter();
+    Ok(objects.filter_map(|it| Some((it.name.try_into().ok()?, it.bytes))).collect())
+}
+
+/// Fills the packs of one run. Other threads encrypt, hash and write the full packs.
+pub(super) struct Packer {
+    shelf: Arc<dyn Shelf>,
+    id: PackId,
+    bytes: Vec<u8>,
+    pieces: Vec<(Piece, Arc<LessSafeKey>)>,
+    under_way: VecDeque<JoinHandle<Result<(PackId, Pack)>>>,
+    written: BTreeMap<PackId, Pack>,
+}
+
+impl Packer {
+    pub(super) fn new(shelf: Arc<dyn Shelf>, run: Run) -> Self {
+        let (id, under_way, written) =
+            (PackId { run, number: 0 }, VecDeque::new(), BTreeMap::new());
+        Self { shelf, id, bytes: Vec::new(), pieces: Vec::new(), under_way, written }
+    }
+
+    /// `body` is the plain bytes, or their compressed form if that is shorter.
+    pub(super) fn add(
+        &mut self,
+        cipher: &Arc<LessSafeKey>,
+        hash: Hash,
+        plain_bytes: usize,
+        body: &[u8],
+    ) -> Result<Piece> {
+        assert!(body.len() <= plain_bytes && plain_bytes <= PIECE_BYTES_MAX);
+        let stored_bytes = body.len() + TAG_BYTES;
+        if self.bytes.len() + stored_bytes > PACK_BYTES_MAX {
+            self.send()?;
+        }
+        let piece = Piece {
+            hash,
+            pack: self.id,
+            offset: self.bytes.len() as u32,
+            stored_bytes: stored_bytes as u32,
+            plain_bytes: plain_bytes as u32,
+        };
+        self.bytes.reserve_exact(PACK_BYTES_MAX - self.bytes.len());
+        self.bytes.extend_from_slice(body);
+        self.bytes.extend_from_slice(&[0; TAG_BYTES]);
+        self.pieces.push((piece, Arc::clone(cipher)));
+        Ok(piece)
+    }
+
+    fn send(&mut self) -> Result<()> {
+        self.wait_until(PACKS_UNDER_WAY_MAX - 1)?;
+        let (shelf, id) = (Arc::clone(&self.shelf), self.id);
+        let (mut bytes, pieces) = (mem::take(&mut self.bytes), mem::take(&mut self.pieces));
+        self.id.number += 1;
+        let writing = thread::Builder::new().name("backup-pack".into()).spawn(move || {
+            for (piece, cipher) in pieces {
+                let stored = &mut bytes[piece.offset as usize..][..piece.stored_bytes as usize];
+                let (text, tag) = stored.split_at_mut(stored.len() - TAG_BYTES);
+                let made = cipher.seal_in_place_separate_tag(piece.nonce(), Aad::empty(), text);
+                tag.copy_from_slice(made.map_err(refused)?.as_ref());
+            }
+            let pack =
+                Pack { bytes: bytes.len() as u64, used: 0, hash: Hash::of(&bytes).to_string() };
+            shelf.put(Group::Packs, &id.to_string(), bytes).map(|()| (id, pack))
+        });
+        self.under_way.push_back(writing.map_err(no_thread)?);
+        Ok(())
+    }
+
+    fn wait_until(&mut self, under_way_max: usize) -> Result<()> {
+        while self.under_way.len() > under_way_max
+            && let Some(oldest) = self.under_way.pop_front()
+        {
+            let ended =
+                oldest.join().map_err(|_| Error::internal("backup: a writer of packs failed"));
+            let (id, pack) = ended??;
+            self.written.insert(id, pack);
+        }
+        Ok(())
+    }
+
+    /// Writes the last pack, and gives all packs.
+    pub(super) fn finish(&mut self) -> Result<BTreeMap<PackId, Pack>> {
+        if !self.pieces.is_empty() {
+            self.send()?;
+        }
+        self.wait_until(0).map(|()| mem::take(&mut self.written))
+    }
+
+    /// Removes each pack that this run has begun to write.
+    pub(super) fn discard(&mut self) -> Result<()> {
+        self.under_way.drain(..).for_each(|writing| drop(writing.join()));
+        let mut ids = (0..self.id.number).map(|number| PackId { number, ..self.id });
+        ids.try_for_each(|id| self.shelf.remove(Group::Packs, &id.to_string()))
+    }
+}
+
+pub(super) fn no_thread(error: std::io::Error) -> Error {
+    Error::exhausted(format!("backup: no thread starts: {error}; try again later"))
+}

@@ -1,0 +1,141 @@
+//! Objects as files in a folder.
+
+use super::{Group, Object, Reserve, Shelf, failed, flush_folder, read_range};
+use crate::archive::{Place, Plan};
+use althing_protocol::Result;
+use std::{
+    fs::{self, DirBuilder, File, TryLockError},
+    io::{self, ErrorKind, Write},
+    ops::Range,
+    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
+    path::{Path, PathBuf},
+    sync::OnceLock,
+};
+
+pub(super) struct Folder {
+    place: Place,
+    path: PathBuf,
+    reserve: Reserve,
+    /// The mark of this writer, and its lock. The kernel ends the lock with the process.
+    mark: OnceLock<(PathBuf, File)>,
+}
+
+impl Folder {
+    pub(super) fn open(path: &Path) -> Result<Self> {
+        fs::read_dir(path).map_err(failed(path))?;
+        let (place, reserve) = (Place::Folder(path.into()), Reserve::default());
+        Ok(Self { place, path: path.into(), reserve, mark: OnceLock::new() })
+    }
+
+    /// Makes no parents. A missing parent often means that a disk is not mounted.
+    pub(super) fn create(path: &Path, plan: &Plan) -> Result<Self> {
+        let groups = [Group::Backups, Group::Packs, Group::Running].map(|it| path.join(it.name()));
+        for folder in [path.to_owned()].iter().chain(&groups) {
+            match DirBuilder::new().mode(0o700).create(folder) {
+                Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(()),
+                made => made.and_then(|()| flush_folder(folder.parent().unwrap_or(folder))),
+            }
+            .map_err(failed(folder))?;
+        }
+        Ok(Self { reserve: Reserve::on(path, plan), ..Self::open(path)? })
+    }
+
+    fn file(&self, group: Group, name: &str) -> PathBuf {
+        self.path.join(group.name()).join(name)
+    }
+
+    fn write(&self, mut file: &File, bytes: &[u8]) -> io::Result<()> {
+        self.reserve.allow(file, bytes.len())?;
+        file.write_all(bytes)?;
+        file.sync_data()
+    }
+
+    /// The mark becomes the manifest. So a crash leaves no other temporary file, and one step ends the backup.
+    fn publish(&self, path: &Path, bytes: &[u8]) -> io::Result<()> {
+        let (mark, file) = self.mark.get().ok_or(ErrorKind::NotFound)?;
+        flush_folder(&self.path.join(Group::Packs.name()))?;
+        self.write(file, bytes)?;
+        fs::rename(mark, path)?;
+        flush_folder(&self.path.join(Group::Backups.name()))
+    }
+}
+
+fn create(path: &Path) -> io::Result<File> {
+    File::options().write(true).create_new(true).mode(0o600).open(path)
+}
+
+/// None if the file is gone.
+fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+impl Shelf for Folder {
+    fn place(&self) -> &Place {
+        &self.place
+    }
+
+    fn list(&self, group: Group) -> Result<Vec<Object>> {
+        let folder = self.path.join(group.name());
+        let mut objects = Vec::new();
+        for entry in found(fs::read_dir(&folder)).map_err(failed(&folder))?.into_iter().flatten() {
+            let entry = entry.map_err(failed(&folder))?;
+            let metadata = found(fs::metadata(entry.path())).map_err(failed(&folder))?;
+            if let (Ok(name), Some(file)) = (entry.file_name().into_string(), metadata)
+                && file.is_file()
+            {
+                objects.push(Object { name, bytes: file.len() });
+            }
+        }
+        Ok(objects)
+    }
+
+    fn get(&self, group: Group, name: &str, range: Range<u64>) -> Result<Vec<u8>> {
+        let path = self.file(group, name);
+        File::open(&path).and_then(|file| read_range(&file, range)).map_err(failed(&path))
+    }
+
+    fn put(&self, group: Group, name: &str, bytes: Vec<u8>) -> Result<()> {
+        let path = self.file(group, name);
+        let written = match group {
+            Group::Backups => self.publish(&path, &bytes),
+            _ => create(&path).and_then(|file| self.write(&file, &bytes)),
+        };
+        written.map_err(failed(&self.path))
+    }
+
+    fn remove(&self, group: Group, name: &str) -> Result<()> {
+        let path = self.file(group, name);
+        let was_there = found(fs::remove_file(&path)).map_err(failed(&path))?.is_some();
+        // After a power cut, a manifest must not come back without its packs.
+        if was_there && group == Group::Backups {
+            flush_folder(&self.path.join(group.name())).map_err(failed(&path))?;
+        }
+        Ok(())
+    }
+
+    fn mark(&self, run: &str) -> Result<()> {
+        let path = self.file(Group::Running, run);
+        while self.mark.get().is_none() {
+            let file = create(&path).map_err(failed(&self.path))?;
+            file.lock().map_err(failed(&path))?;
+            // Before the lock, a sweep may have taken the mark for a dead one.
+            if path.exists() {
+                self.mark.get_or_init(|| (path.clone(), file));
+            }
+        }
+        Ok(())
+    }
+
+    fn is_running(&self, run: &str) -> Result<bool> {
+        let path = self.file(Group::Running, run);
+        let Some(file) = found(File::open(&path)).map_err(failed(&path))? else { return Ok(false) };
+        match file.try_lock_shared() {
+            Ok(()) => Ok(false),
+            Err(TryLockError::WouldBlock) => Ok(true),
+            Err(TryLockError::Error(error)) => Err(failed(&path)(error)),
+        }
+    }
+}

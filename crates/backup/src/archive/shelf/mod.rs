@@ -1,0 +1,141 @@
+//! Named objects in a file, a folder or a bucket.
+
+mod bucket;
+mod file;
+mod folder;
+
+use super::{Place, Plan};
+use althing_protocol::{Error, Result};
+use std::{
+    fs::{self, File},
+    io,
+    ops::Range,
+    os::unix::fs::{FileExt, MetadataExt},
+    path::Path,
+    sync::Arc,
+};
+
+/// The three folders of an archive.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Group {
+    Backups,
+    Packs,
+    /// A mark for each backup that has begun and has not ended.
+    Running,
+}
+
+impl Group {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Backups => "backups",
+            Self::Packs => "packs",
+            Self::Running => "running",
+        }
+    }
+}
+
+pub(super) struct Object {
+    pub(super) name: String,
+    pub(super) bytes: u64,
+}
+
+pub(super) trait Shelf: Send + Sync {
+    fn place(&self) -> &Place;
+
+    /// The objects in any order. Files of other people may be among them.
+    fn list(&self, group: Group) -> Result<Vec<Object>>;
+
+    /// Gives fewer bytes if the object ends within `range`.
+    fn get(&self, group: Group, name: &str, range: Range<u64>) -> Result<Vec<u8>>;
+
+    /// An object of [`Group::Backups`] appears whole, and only after all earlier objects are durable.
+    fn put(&self, group: Group, name: &str, bytes: Vec<u8>) -> Result<()>;
+
+    /// Succeeds also if the object is gone already.
+    fn remove(&self, group: Group, name: &str) -> Result<()>;
+
+    /// Sets or renews the mark of a running backup.
+    fn mark(&self, run: &str) -> Result<()>;
+
+    /// Whether the writer of a mark may still be at work.
+    fn is_running(&self, run: &str) -> Result<bool>;
+}
+
+pub(super) fn for_reading(place: &Place) -> Result<Arc<dyn Shelf>> {
+    Ok(match place {
+        Place::File(path) => Arc::new(file::OneFile::open(path)?),
+        Place::Folder(path) => Arc::new(folder::Folder::open(path)?),
+        Place::Bucket { path, s3 } => Arc::new(bucket::Bucket::open(path, s3)?),
+    })
+}
+
+pub(super) fn for_writing(place: &Place, plan: &Plan) -> Result<Arc<dyn Shelf>> {
+    Ok(match place {
+        Place::File(path) => Arc::new(file::OneFile::create(path, plan)?),
+        Place::Folder(path) => Arc::new(folder::Folder::create(path, plan)?),
+        Place::Bucket { .. } => for_reading(place)?,
+    })
+}
+
+/// The free bytes that a backup leaves, so that it does not stop the node on the same disk.
+#[derive(Clone, Copy, Default)]
+struct Reserve(u64);
+
+impl Reserve {
+    fn on(folder: &Path, plan: &Plan) -> Self {
+        let disk = |path: &Path| fs::metadata(path).map(|it| it.dev()).ok();
+        Self(if disk(folder) == disk(&plan.scratch) { plan.reserve_bytes } else { 0 })
+    }
+
+    fn allow(self, file: &File, bytes: usize) -> io::Result<()> {
+        if self.0 == 0 {
+            return Ok(());
+        }
+        let disk = rustix::fs::fstatvfs(file)?;
+        match disk.f_bavail.saturating_mul(disk.f_frsize) < self.0.saturating_add(bytes as u64) {
+            true => Err(io::Error::new(
+                io::ErrorKind::StorageFull,
+                format!("the node needs the last {} MiB of this disk", self.0 >> 20),
+            )),
+            false => Ok(()),
+        }
+    }
+}
+
+fn read_range(file: &File, range: Range<u64>) -> io::Result<Vec<u8>> {
+    let end = range.end.min(file.metadata()?.len());
+    let mut bytes =
+        vec![0; usize::try_from(end.saturating_sub(range.start)).map_err(io::Error::other)?];
+    file.read_exact_at(&mut bytes, range.start).map(|()| bytes)
+}
+
+/// Some network file systems cannot flush a folder.
+fn flush_folder(path: &Path) -> io::Result<()> {
+    match File::open(path)?.sync_all() {
+        Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(()),
+        done => done,
+    }
+}
+
+pub(super) fn failed(path: &Path) -> impl Fn(io::Error) -> Error + '_ {
+    use io::ErrorKind::{
+        FileTooLarge, NotADirectory, NotFound, PermissionDenied, QuotaExceeded, ReadOnlyFilesystem,
+        StorageFull,
+    };
+    move |error| {
+        let said = |remedy: &str| format!("backup: {}: {error}; {remedy}", path.display());
+        match error.kind() {
+            StorageFull | QuotaExceeded => Error::exhausted(said(
+                "the disk is full, so free some space or choose another place",
+            )),
+            FileTooLarge => Error::exhausted(said("back up to a folder, whose files are small")),
+            NotFound | NotADirectory => {
+                Error::not_found(said("check the path, and whether its disk is mounted"))
+            }
+            PermissionDenied | ReadOnlyFilesystem => {
+                Error::denied(said("give the node's user access, or choose another place"))
+            }
+            _ => Error::unavailable(said("check the disk")),
+        }
+    }
+}

@@ -1,0 +1,354 @@
+#![allow(clippy::unwrap_used)]
+use super::*;
+use rand::{Rng, SeedableRng, rngs::StdRng};
+use std::{fs, io, net::TcpListener, path::PathBuf};
+use tempfile::TempDir;
+
+const MIB: usize = 1 << 20;
+const HOUR_US: u64 = 3_600_000_000;
+const NEWEST_ONLY: Retention = Retention { last: 1, daily: 0, weekly: 0 };
+
+struct Store {
+    dir: TempDir,
+    archive: Archive,
+}
+
+fn recovery() -> SecretKey {
+    SecretKey::from_seed(&[7; 32])
+}
+
+fn noise(seed: u64, bytes: usize) -> Vec<u8> {
+    let mut noise = vec![0; bytes];
+    StdRng::seed_from_u64(seed).fill_bytes(&mut noise);
+    noise
+}
+
+fn refusal<T>(result: Result<T>) -> String {
+    result.err().unwrap().to_string()
+}
+
+impl Store {
+    /// A name that ends with a slash is a folder.
+    fn at(name: &str) -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        let place = Place::parse(&format!("{}/{name}", dir.path().display()), &S3::default());
+        Self { dir, archive: Archive::open(&place.unwrap()).unwrap() }
+    }
+
+    fn plan(&self) -> Plan {
+        let header = Header { realm: "home".into(), scheduled: true, ..Header::default() };
+        let (recipient, scratch) = (Some(recovery().public()), self.dir.path().into());
+        Plan { header, recipient, secret: [1; 32], scratch, reserve_bytes: 0 }
+    }
+
+    fn begin(&self, plan: Plan, streams: &[&[u8]]) -> Writer {
+        let mut writer = self.archive.write(plan).unwrap();
+        for bytes in streams {
+            writer.add("a telling name", None, Content::Plain, *bytes).unwrap();
+        }
+        writer
+    }
+
+    fn take(&self, streams: &[&[u8]]) -> Backup {
+        self.begin(self.plan(), streams).finish().unwrap()
+    }
+
+    fn open(&self, id: Option<&str>, key: Option<&SecretKey>) -> Result<Vec<Vec<u8>>> {
+        let mut reader = self.archive.read(&self.archive.find(id)?, key)?;
+        let mut streams = Vec::new();
+        while reader.next_stream()?.is_some() {
+            streams.push(reader.bytes(64 * MIB)?);
+        }
+        Ok(streams)
+    }
+
+    fn gives(&self, backup: &Backup, streams: &[&[u8]]) {
+        self.archive.check(backup).unwrap();
+        assert!(self.open(Some(&backup.id), Some(&recovery())).unwrap() == streams);
+    }
+
+    fn check(&self) -> Result<u64> {
+        self.archive.check(&self.archive.find(None)?)
+    }
+
+    fn files(&self, folder: &str) -> Vec<PathBuf> {
+        let entries = fs::read_dir(self.dir.path().join(folder)).unwrap();
+        entries.map(|entry| entry.unwrap().path()).collect()
+    }
+
+    fn pack_bytes(&self) -> usize {
+        self.files("b/packs").iter().map(|path| path.metadata().unwrap().len() as usize).sum()
+    }
+}
+
+#[test]
+fn streams_come_back_from_a_file_and_from_a_folder() {
+    let (large, text) = (noise(1, 9 * MIB + 1), "on and on ".repeat(200_000));
+    for store in [Store::at("b"), Store::at("b/")] {
+        let streams = [&large[..], b"", text.as_bytes(), &large[..MIB], b"x"];
+        let backup = store.take(&streams);
+        assert!(backup.added_bytes < 10 * MIB as u64, "{backup:?}");
+        store.gives(&backup, &streams);
+        assert_eq!(store.files("").len(), 1);
+    }
+}
+
+#[test]
+fn only_the_recovery_key_opens_a_backup_and_a_new_key_shares_nothing() {
+    let (store, secret, other) = (Store::at("b/"), noise(1, 999), SecretKey::from_seed(&[8; 32]));
+    let first = store.take(&[&secret]);
+    for path in [store.files("b/packs"), store.files("b/backups")].concat() {
+        let stored = fs::read(path).unwrap();
+        assert!(!stored.windows(7).any(|it| it == b"telling" || it == &secret[..7]));
+    }
+    assert!(refusal(store.open(None, None)).contains("give the words"));
+    assert!(refusal(store.open(None, Some(&other))).contains("but these words"));
+    for key in [Some(&other), None] {
+        let plan = Plan { recipient: key.map(SecretKey::public), ..store.plan() };
+        assert!(store.begin(plan, &[&secret]).finish().unwrap().added_bytes > 999);
+        assert_eq!(store.open(None, key).unwrap(), [&secret[..]]);
+    }
+    store.gives(&first, &[&secret]);
+}
+
+#[test]
+fn an_increment_stores_only_the_change_and_outlives_its_base() {
+    let (store, old) = (Store::at("b/"), noise(1, 4 * MIB));
+    let first = store.take(&[&old]);
+    let new = [&old[..MIB], b"an insertion", &old[MIB..]].concat();
+    let second = store.take(&[&new]);
+    assert!(second.added_bytes < MIB as u64 / 2, "{second:?}");
+    assert_eq!(store.archive.retain(&NEWEST_ONLY).unwrap(), [&first.id[..]]);
+    store.gives(&second, &[&new]);
+    assert!(refusal(store.archive.find(Some("1"))).contains("retention has deleted it"));
+    assert_eq!(store.archive.find(Some("2")).unwrap(), second);
+
+    // Once a pack is mostly garbage, its last pieces move, and the pack goes.
+    store.take(&[&old[..MIB]]);
+    let fourth = store.take(&[&old[..MIB]]);
+    store.archive.retain(&NEWEST_ONLY).unwrap();
+    store.gives(&fourth, &[&old[..MIB]]);
+    assert!(store.pack_bytes() < 2 * MIB);
+}
+
+#[test]
+fn a_known_version_is_not_read_again_even_behind_a_backup_without_capsules() {
+    // The names fill several blocks of the catalog, and the tables grow.
+    const STREAMS: u64 = 1_200;
+    let store = Store::at("b/");
+    let reused = |version: &[u8]| {
+        let mut plan = store.plan();
+        plan.header.capsules = true;
+        let (mut writer, mut reused) = (store.begin(plan, &[]), 0);
+        for number in 0..STREAMS {
+            let name = format!("{number:2000}");
+            match writer.reuse(&name, version).unwrap() {
+                true => reused += 1,
+                false => {
+                    drop(writer.add(&name, Some(version), Content::Sealed, &noise(number, 99)[..]))
+                }
+            }
+        }
+        writer.finish().map(|_| reused).unwrap()
+    };
+    assert_eq!(reused(b""), 0);
+    store.take(&[b"state"]);
+    assert_eq!(reused(b""), STREAMS);
+    let all: Vec<_> = (0..STREAMS).map(|number| noise(number, 99)).collect();
+    assert!(store.open(None, Some(&recovery())).unwrap() == all);
+    assert_eq!(reused(b"another"), 0);
+}
+
+#[test]
+fn a_file_is_refused_wherever_it_is_cut_or_altered() {
+    let store = Store::at("b");
+    store.take(&[b"some bytes"]);
+    let path = store.dir.path().join("b");
+    let whole = fs::read(&path).unwrap();
+    // The shortest field has 8 bytes.
+    for at in (0..whole.len()).step_by(7) {
+        let mut altered = whole.clone();
+        altered[at] ^= 1;
+        for bytes in [&altered[..], &whole[..at]] {
+            fs::write(&path, bytes).unwrap();
+            assert_eq!(store.check().unwrap_err().kind, Kind::Invalid, "byte {at}");
+            assert!(store.open(None, Some(&recovery())).is_err(), "byte {at}");
+        }
+    }
+    assert!(refusal(store.archive.write(store.plan())).contains("the file exists"));
+}
+
+#[test]
+fn a_damaged_pack_is_named_and_the_next_backup_replaces_it() {
+    let (store, bytes) = (Store::at("b/"), noise(1, 9_999));
+    store.take(&[&bytes]);
+    let pack = store.files("b/packs").remove(0);
+    let mut altered = fs::read(&pack).unwrap();
+    altered[5] ^= 1;
+    let is_named = |fault: &str| {
+        let named = format!("packs/{} {fault}", pack.file_name().unwrap().display());
+        assert!(refusal(store.check()).contains(&named));
+        assert!(refusal(store.open(None, Some(&recovery()))).contains(&named));
+    };
+    store.take(&[&bytes]);
+    fs::write(&pack, &altered).unwrap();
+    is_named("is altered");
+    fs::write(&pack, &altered[..99]).unwrap();
+    is_named("is cut");
+    fs::remove_file(&pack).unwrap();
+    is_named("is missing");
+    store.gives(&store.take(&[&bytes]), &[&bytes]);
+}
+
+#[test]
+fn a_damaged_manifest_stops_retention_but_no_backup() {
+    let store = Store::at("b/");
+    store.take(&[b"one"]);
+    fs::write(&store.files("b/backups")[0], "althing backup 1 ").unwrap();
+    assert!(refusal(store.check()).contains("cut or altered"));
+    store.gives(&store.take(&[b"two"]), &[b"two"]);
+    assert!(refusal(store.archive.retain(&NEWEST_ONLY)).contains("move that file away"));
+    assert_eq!(store.files("b/packs").len(), 2);
+}
+
+#[test]
+fn a_header_that_was_rewritten_with_its_hash_does_not_open() {
+    let store = Store::at("b/");
+    store.take(&[b"one"]);
+    let path = store.files("b/backups").remove(0);
+    let json = fs::read_to_string(&path).unwrap().lines().nth(1).unwrap().replace("home", "away");
+    fs::write(path, format!("althing backup 1 {}\n{json}", Hash::of(json.as_bytes()))).unwrap();
+    assert!(refusal(store.open(None, Some(&recovery()))).contains("is altered"));
+}
+
+#[test]
+fn an_archive_belongs_to_one_realm() {
+    let store = Store::at("b/");
+    let (backup, mut plan) = (store.take(&[b"ours"]), store.plan());
+    plan.header.realm = "away".into();
+    assert!(refusal(store.archive.write(plan)).contains("another realm, home"));
+    assert!(store.files("b/running").is_empty());
+    store.gives(&backup, &[b"ours"]);
+}
+
+#[test]
+fn retention_beside_a_running_backup_leaves_the_packs_that_it_shares() {
+    let (store, bytes) = (Store::at("b/"), noise(1, 9_999));
+    store.take(&[&bytes]);
+    let running = store.begin(store.plan(), &[&bytes]);
+    store.take(&[b"other"]);
+    assert_eq!(store.archive.retain(&NEWEST_ONLY).unwrap().len(), 1);
+    store.gives(&running.finish().unwrap(), &[&bytes]);
+
+    store.take(&[&bytes]);
+    let robbed = store.begin(store.plan(), &[&bytes]);
+    store.files("b/packs").iter().for_each(|pack| fs::remove_file(pack).unwrap());
+    assert!(refusal(robbed.finish()).contains("during the backup"));
+}
+
+#[test]
+fn an_interrupted_backup_leaves_nothing_or_goes_with_the_next_one() {
+    let store = Store::at("b/");
+    let mut writer = store.begin(store.plan(), &[]);
+    writer.add("large", None, Content::Sealed, &noise(1, 9 * MIB)[..]).unwrap();
+    let unreadable = fs::File::open(store.dir.path()).unwrap();
+    assert!(
+        refusal(writer.add("state", None, Content::Plain, unreadable)).contains("cannot be read")
+    );
+    assert!(refusal(writer.finish()).contains("an earlier part has failed"));
+    assert!(["b/packs", "b/backups", "b/running"].iter().all(|it| store.files(it).is_empty()));
+
+    // A killed process leaves a mark without a lock, and packs. Other files belong to other people.
+    for name in ["running/00000000000000aa", "packs/00000000000000aa-000000", "packs/notes.txt"] {
+        fs::write(store.dir.path().join("b").join(name), "remains").unwrap();
+    }
+    store.gives(&store.take(&[b"next"]), &[b"next"]);
+    assert_eq!((store.files("b/running").len(), store.files("b/packs").len()), (0, 2));
+
+    let store = Store::at("b");
+    fs::write(store.dir.path().join(".b.althing-partial"), noise(1, 9_999)).unwrap();
+    let writer = store.begin(store.plan(), &[b"next"]);
+    assert!(refusal(store.archive.write(store.plan())).contains("another backup writes"));
+    store.gives(&writer.finish().unwrap(), &[b"next"]);
+    assert_eq!(store.files("").len(), 1);
+}
+
+#[test]
+fn a_backup_leaves_the_reserve_of_the_node() {
+    for (store, folder) in [(Store::at("b"), ""), (Store::at("b/"), "b/packs")] {
+        let writer = store.archive.write(Plan { reserve_bytes: u64::MAX, ..store.plan() });
+        let error = writer.and_then(Writer::finish).unwrap_err();
+        assert!(error.kind == Kind::Exhausted && error.message.contains("disk is full"), "{error}");
+        assert!(store.files(folder).is_empty());
+    }
+}
+
+#[test]
+fn names_and_parts_have_limits() {
+    let store = Store::at("b");
+    let mut writer = store.begin(store.plan(), &[b"four"]);
+    let mut add = |bytes| writer.add(&"n".repeat(bytes), None, Content::Plain, io::empty());
+    assert!(add(catalog::NAME_BYTES_MAX).is_ok() && add(catalog::NAME_BYTES_MAX + 1).is_err());
+    let mut reader = store.archive.read(&writer.finish().unwrap(), Some(&recovery())).unwrap();
+    reader.next_stream().unwrap();
+    assert!(refusal(reader.bytes(3)).contains("more than 3 bytes"));
+
+    let store = Store::at("b/");
+    store.take(&[]);
+    let manifest = fs::File::options().write(true).open(&store.files("b/backups")[0]).unwrap();
+    manifest.set_len(manifest::MANIFEST_BYTES_MAX + 1).unwrap();
+    assert!(refusal(store.check()).contains("cut or altered"));
+}
+
+#[test]
+fn a_bucket_needs_a_server_credentials_and_encryption_and_may_be_away() {
+    let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let (access_key, secret_key) = ("a".into(), "hidden".into());
+    let s3 = S3 { endpoint: format!("http://{port}"), access_key, secret_key, ..S3::default() };
+    let refused = |text, s3: &S3| refusal(Place::parse(text, s3));
+    assert!(refused("s3://b", &S3::default()).contains("backup.endpoint"));
+    assert!(
+        refused("s3://b", &S3 { secret_key: String::new(), ..s3.clone() }).contains("credentials")
+    );
+    assert!(
+        refused("s3://", &s3).contains("is missing") && refused("ftp://b", &s3).contains("ftp://")
+    );
+    let archive = Archive::open(&Place::parse("S3://b/home/", &s3).unwrap()).unwrap();
+    let store = Store::at("b");
+    let plain = archive.write(Plan { recipient: None, ..store.plan() });
+    assert!(refusal(plain).contains("althing key recovery"));
+    let away = refusal(archive.write(store.plan()));
+    assert!(
+        away.starts_with("unavailable: bucket s3://b/home: ") && !away.contains("hidden"),
+        "{away}"
+    );
+}
+
+#[test]
+fn retention_counts_backups_and_spares_those_by_hand() {
+    let kept = |hours: &[u64], retention: Retention| {
+        let backup = |hour: &u64| {
+            let header =
+                Header { time_us: hour * HOUR_US, scheduled: *hour != 5, ..Header::default() };
+            Backup { id: hour.to_string(), header, ..Backup::default() }
+        };
+        let expired = retention.expired(&hours.iter().map(backup).collect::<Vec<_>>());
+        hours
+            .iter()
+            .copied()
+            .filter(|hour| !expired.contains(&hour.to_string()))
+            .collect::<Vec<_>>()
+    };
+    let hourly: Vec<u64> = (0..20 * 24).collect();
+    // Hours 96, 264 and 432 begin Mondays.
+    assert_eq!(
+        kept(&hourly, Retention { last: 2, daily: 2, weekly: 3 }),
+        [5, 263, 431, 455, 478, 479]
+    );
+    assert_eq!(kept(&hourly, Retention { last: 0, daily: 0, weekly: 0 }), [5, 479]);
+    // A clock that was a year ahead costs one place.
+    assert_eq!(
+        kept(&[0, 24, 48, 8_760, 72], Retention { last: 1, daily: 4, weekly: 0 }),
+        [24, 48, 8_760, 72]
+    );
+}

@@ -1,0 +1,366 @@
+//! Writes one backup.
+
+use super::{
+    Backup, Header,
+    catalog::{self, NAME_BYTES_MAX, Record},
+    known::Known,
+    manifest::{self, Manifest, Pack},
+    pack::{self, Key, PIECE_BYTES_MAX, PackId, Packer, Piece, Run},
+    shelf::{Group, Shelf},
+    sweep,
+};
+use althing_protocol::{Error, Hash, Kind, PublicKey, Result};
+use fastcdc::v2020::FastCDC;
+use ring::aead::LessSafeKey;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io::{self, Read},
+    mem,
+    path::PathBuf,
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use zstd::bulk::Compressor;
+
+const PIECE_BYTES_MIN: usize = 32 << 10;
+const PIECE_BYTES_USUAL: usize = 128 << 10;
+/// Several pieces, so that few bytes move to the front after each round of cuts.
+const BUFFER_BYTES: usize = 4 * PIECE_BYTES_MAX;
+const COMPRESSION_LEVEL: i32 = 1;
+const MARK_RENEWAL: Duration = Duration::from_secs(60);
+/// The search for the last backup with capsules reads no more manifests.
+const BASES_SEARCHED_MAX: usize = 100;
+
+/// The settings of one backup.
+pub struct Plan {
+    /// The facts that stay readable.
+    pub header: Header,
+    /// The public half of the recovery key. Without it, the backup is not encrypted.
+    pub recipient: Option<PublicKey>,
+    /// Opens the catalog for later backups. A backup with another secret shares no data with this one.
+    pub secret: [u8; 32],
+    /// A folder for temporary files. They have no names, so a crash leaves none.
+    pub scratch: PathBuf,
+    /// The free bytes that the backup leaves, if it lies on the disk of `scratch`.
+    pub reserve_bytes: u64,
+}
+
+/// The kind of a stream's bytes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Content {
+    /// The bytes are cut by their content and compressed.
+    Plain,
+    /// The bytes are compressed or encrypted already, so both steps would gain nothing.
+    Sealed,
+}
+
+/// A backup under way. If it is dropped before [`Self::finish`], it removes its packs.
+pub struct Writer {
+    shelf: Arc<dyn Shelf>,
+    plan: Plan,
+    run: Run,
+    backup: Backup,
+    known: Known,
+    packer: Packer,
+    data_key: Key,
+    data_cipher: Arc<LessSafeKey>,
+    compressor: Compressor<'static>,
+    buffer: Vec<u8>,
+    /// The catalog's open block, and its stored blocks.
+    block: Vec<u8>,
+    catalog: Vec<Piece>,
+    /// The bytes that this backup needs of each pack.
+    used: BTreeMap<PackId, u64>,
+    marked: Instant,
+    stage: Stage,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Open,
+    /// A stream has begun and has not ended. If the stage stays, the stream has failed.
+    InStream,
+    /// The manifest may have arrived, even if its write has failed.
+    Publishing,
+    Done,
+}
+
+impl Writer {
+    pub(super) fn begin(shelf: Arc<dyn Shelf>, plan: Plan) -> Result<Self> {
+        // The remains of an interrupted backup may be the reason why the disk is full.
+        if !shelf.list(Group::Running)?.is_empty()
+            && let Err(error) = sweep::sweep(&*shelf)
+        {
+            tracing::warn!(%error, "the packs of an interrupted backup stay");
+        }
+        let (run, data_key) = (Run(rand::random()), Key::new(rand::random()));
+        let recipient = plan.recipient.map(|key| key.to_string());
+        let mut writer = Self {
+            backup: Backup { header: plan.header.clone(), recipient, ..Backup::default() },
+            known: Known::new(&plan.scratch)?,
+            packer: Packer::new(Arc::clone(&shelf), run),
+            data_cipher: pack::cipher(&data_key)?,
+            compressor: Compressor::new(COMPRESSION_LEVEL).map_err(not_compressed)?,
+            buffer: Vec::new(),
+            block: Vec::new(),
+            catalog: Vec::new(),
+            used: BTreeMap::new(),
+            marked: Instant::now(),
+            stage: Stage::Open,
+            shelf,
+            plan,
+            run,
+            data_key,
+        };
+        // The mark comes first: from now on, no sweep deletes a pack of the backups that this one builds on.
+        writer.shelf.mark(&run.to_string())?;
+        writer.learn().map(|()| writer)
+    }
+
+    /// Builds on the newest backup. If that one has no capsules, builds on the last one with capsules too.
+    fn learn(&mut self) -> Result<()> {
+        let (shelf, header) = (&*self.shelf, &self.plan.header);
+        let objects = manifest::list(shelf)?;
+        let last = objects.last().and_then(|newest| manifest::number_of(&newest.name));
+        self.backup.id =
+            manifest::new_id(last.unwrap_or(0).saturating_add(1), header.time_us, self.run);
+        let mut is_newest = true;
+        for object in objects.iter().rev().take(BASES_SEARCHED_MAX) {
+            let base = match Manifest::load(shelf, object) {
+                Err(error) if matches!(error.kind, Kind::Invalid | Kind::NotFound) => continue,
+                base => base?,
+            };
+            let Header { realm, capsules, .. } = &base.backup.header;
+            if *realm != header.realm {
+                return Err(Error::conflict(format!(
+                    "{}: holds the backups of another realm, {realm}; choose another place",
+                    shelf.place()
+                )));
+            }
+            if mem::take(&mut is_newest) || *capsules {
+                self.known.learn(shelf, &self.plan, &base)?;
+            }
+            if *capsules || !header.capsules {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes a stream from an earlier backup, if that backup had this `version` of it. Says whether it did.
+    /// One name and one version must always mean the same bytes.
+    ///
+    /// # Errors
+    /// When the place or the temporary files fail.
+    pub fn reuse(&mut self, name: &str, version: &[u8]) -> Result<bool> {
+        let version = version_hash(name, version);
+        let Some(numbers) = self.known.stream(&version)? else { return Ok(false) };
+        self.open_stream(name, Some(version))?;
+        for number in numbers {
+            self.note(self.known.listed(number)?)?;
+        }
+        self.stage = Stage::Open;
+        Ok(true)
+    }
+
+    /// Adds a stream, and gives its size. With a `version`, the next backup can [reuse](Self::reuse) the stream.
+    ///
+    /// # Errors
+    /// When `source` or the place fails. The backup cannot be finished then.
+    pub fn add(
+        &mut self,
+        name: &str,
+        version: Option<&[u8]>,
+        content: Content,
+        mut source: impl Read,
+    ) -> Result<u64> {
+        self.open_stream(name, version.map(|version| version_hash(name, version)))?;
+        let (before, mut buffer, mut is_last) =
+            (self.backup.bytes, mem::take(&mut self.buffer), false);
+        buffer.reserve_exact(BUFFER_BYTES);
+        while !is_last {
+            let room = BUFFER_BYTES - buffer.len();
+            let read = source.by_ref().take(room as u64).read_to_end(&mut buffer);
+            is_last = read.map_err(|error| not_read(name, error))? < room;
+            let mut rest = &buffer[..];
+            // A cut is final only if the longest piece would have fitted.
+            while rest.len() >= PIECE_BYTES_MAX || (is_last && !rest.is_empty()) {
+                let piece;
+                (piece, rest) = rest.split_at(first_cut(rest, content));
+                self.add_piece(piece, content)?;
+            }
+            let done = buffer.len() - rest.len();
+            buffer.drain(..done);
+        }
+        (self.buffer, self.stage) = (buffer, Stage::Open);
+        Ok(self.backup.bytes - before)
+    }
+
+    fn open_stream(&mut self, name: &str, version: Option<Hash>) -> Result<()> {
+        self.check_is_open()?;
+        if name.len() > NAME_BYTES_MAX {
+            return Err(Error::invalid(format!(
+                "backup: a name has more than {NAME_BYTES_MAX} bytes"
+            )));
+        }
+        self.stage = Stage::InStream;
+        self.backup.streams += 1;
+        self.record(&Record::Stream { name: name.into(), version })
+    }
+
+    fn check_is_open(&self) -> Result<()> {
+        match self.stage {
+            Stage::Open => Ok(()),
+            _ => Err(Error::conflict("backup: an earlier part has failed; take the backup again")),
+        }
+    }
+
+    fn add_piece(&mut self, plain: &[u8], content: Content) -> Result<()> {
+        let hash = Hash::of(plain);
+        if let Some(piece) = self.known.piece(&hash)? {
+            return self.note(piece);
+        }
+        let piece = self.store(&Arc::clone(&self.data_cipher), hash, plain, content)?;
+        self.known.insert(piece)?;
+        self.note(piece)
+    }
+
+    fn store(
+        &mut self,
+        cipher: &Arc<LessSafeKey>,
+        hash: Hash,
+        plain: &[u8],
+        content: Content,
+    ) -> Result<Piece> {
+        let compressed = match content {
+            Content::Plain => Some(self.compressor.compress(plain).map_err(not_compressed)?),
+            Content::Sealed => None,
+        };
+        let body = compressed.as_deref().filter(|body| body.len() < plain.len()).unwrap_or(plain);
+        self.packer.add(cipher, hash, plain.len(), body)
+    }
+
+    /// Makes `piece` the next piece of the open stream.
+    fn note(&mut self, piece: Piece) -> Result<()> {
+        let range = piece.range();
+        *self.used.entry(piece.pack).or_default() += range.end - range.start;
+        self.backup.bytes += u64::from(piece.plain_bytes);
+        self.record(&Record::Piece(piece))
+    }
+
+    fn record(&mut self, record: &Record) -> Result<()> {
+        if self.marked.elapsed() > MARK_RENEWAL {
+            self.marked = Instant::now();
+            self.shelf.mark(&self.run.to_string())?;
+        }
+        let bytes = record.to_bytes();
+        if self.block.len() + bytes.len() > PIECE_BYTES_MAX {
+            self.store_block()?;
+        }
+        self.block.extend(bytes);
+        Ok(())
+    }
+
+    fn store_block(&mut self) -> Result<()> {
+        let (block, cipher) = (mem::take(&mut self.block), pack::cipher(&self.catalog_key())?);
+        let piece = self.store(&cipher, Hash::of(&block), &block, Content::Plain)?;
+        self.catalog.push(piece);
+        Ok(())
+    }
+
+    fn catalog_key(&self) -> Key {
+        catalog::key(&self.plan.secret, self.plan.recipient.as_ref(), self.run)
+    }
+
+    /// Writes the manifest. Only now does the backup exist.
+    ///
+    /// # Errors
+    /// When the place fails, or has lost a pack meanwhile.
+    pub fn finish(mut self) -> Result<Backup> {
+        self.check_is_open()?;
+        self.store_block()?;
+        let manifest = self.manifest()?;
+        let stored = pack::sizes(&*self.shelf)?;
+        if let Some((id, _)) =
+            manifest.packs.iter().find(|(id, it)| stored.get(id) != Some(&it.bytes))
+        {
+            return Err(Error::conflict(format!(
+                "backup to {}: packs/{id} was deleted or changed during the backup; take the backup again",
+                self.shelf.place()
+            )));
+        }
+        self.stage = Stage::Publishing;
+        manifest.store(&*self.shelf)?;
+        self.stage = Stage::Done;
+        Ok(manifest.backup)
+    }
+
+    fn manifest(&mut self) -> Result<Manifest> {
+        let mut packs = self.packer.finish()?;
+        self.backup.added_bytes = packs.values().map(|pack| pack.bytes).sum();
+        packs.extend(
+            mem::take(&mut self.known.packs)
+                .into_iter()
+                .filter(|(id, _)| self.used.contains_key(id)),
+        );
+        for (id, Pack { used, .. }) in &mut packs {
+            *used = self.used.get(id).copied().unwrap_or(0);
+        }
+        let runs: BTreeSet<Run> = packs.keys().map(|id| id.run).collect();
+        let (mut keys, recipient) = (mem::take(&mut self.known.keys), self.plan.recipient.as_ref());
+        keys.retain(|run, _| runs.contains(run));
+        keys.insert(
+            self.run,
+            manifest::wrap(recipient, &self.run.0.to_le_bytes(), &self.data_key)?,
+        );
+        let (backup, catalog) = (self.backup.clone(), mem::take(&mut self.catalog));
+        let mut manifest =
+            Manifest { backup, run: self.run, catalog, catalog_key: String::new(), keys, packs };
+        manifest.catalog_key = manifest::wrap(recipient, &manifest.context(), &self.catalog_key())?;
+        Ok(manifest)
+    }
+
+    /// If a step fails, the mark stays, and a later sweep does the rest.
+    fn clean_up(&mut self) -> Result<()> {
+        if self.stage == Stage::Publishing {
+            self.shelf.remove(Group::Backups, &self.backup.id)?;
+        }
+        if self.stage != Stage::Done {
+            self.packer.discard()?;
+        }
+        self.shelf.remove(Group::Running, &self.run.to_string())
+    }
+}
+
+impl Drop for Writer {
+    fn drop(&mut self) {
+        if let Err(error) = self.clean_up() {
+            tracing::warn!(%error, "a later backup will remove the remains of this one");
+        }
+    }
+}
+
+fn first_cut(bytes: &[u8], content: Content) -> usize {
+    let longest = bytes.len().min(PIECE_BYTES_MAX);
+    match content {
+        Content::Sealed => longest,
+        Content::Plain => FastCDC::new(bytes, PIECE_BYTES_MIN, PIECE_BYTES_USUAL, PIECE_BYTES_MAX)
+            .next()
+            .map_or(longest, |cut| cut.length),
+    }
+}
+
+fn version_hash(name: &str, version: &[u8]) -> Hash {
+    Hash::of(&[&Hash::of(name.as_bytes()).0, version].concat())
+}
+
+/// A source may carry an error of ours, which keeps its kind.
+fn not_read(name: &str, error: io::Error) -> Error {
+    error.downcast().unwrap_or_else(|error: io::Error| {
+        Error::unavailable(format!("backup: {name} cannot be read: {error}; run `althing doctor`"))
+    })
+}
+
+fn not_compressed(error: io::Error) -> Error {
+    Error::internal(format!("backup: compression: {error}"))
+}

@@ -1,0 +1,23 @@
+//! Backups of a realm.
+//!
+//! ```text
+//!   take       a running node writes its contents as streams      unpack     a stopped node gets them back
+//!   streams    the names and the order of the streams             files      the machine's settings and secrets
+//!   archive/   where streams lie: a file, a folder, a bucket      schedule/  backups by the clock, retention
+//!   recovery   the key that opens backups                         operation  `action:backup.take.v1`
+//! ```
+//!
+//! Does not know: HTTP, tokens, the settings of a node.
+
+pub mod archive;
+pub mod files;
+mod operation;
+pub mod recovery;
+pub mod schedule;
+mod streams;
+mod take;
+mod unpack;
+
+pub use operation::{TAKE, operation};
+pub use take::{Backups, Request, Taken};
+pub use unpack::{Source, Unpacked};

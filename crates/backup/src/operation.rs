@@ -1,0 +1,77 @@
+//! The operation that takes a backup now.
+
+use crate::{
+    Backups, Request, Taken,
+    archive::{Place, S3},
+};
+use althing_operations::{Context, GrantNeeded, Need, Operation};
+use althing_protocol::{Error, Result, SYS};
+use schemars::JsonSchema;
+use serde::Deserialize;
+use std::{path::Path, sync::Arc};
+
+/// The name of the operation.
+pub const TAKE: &str = "action:backup.take.v1";
+/// A backup needs the same grant as a snapshot.
+const METHOD: &str = "snapshot";
+
+/// A backup to take.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct TakeInput {
+    /// The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
+    /// of the node's settings. Only the caller `local` may name a place.
+    to: Option<String>,
+    /// The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`.
+    s3: Option<S3>,
+    /// Leave out the chunks of capsules.
+    #[serde(default)]
+    no_capsules: bool,
+    /// Add the secret keys of the node and of its callers. Only for the caller `local`.
+    #[serde(default)]
+    secrets: bool,
+}
+
+/// `operator` is the name of the caller on the node's own machine. `to` and `s3` come from the node's settings.
+pub fn operation(backups: &Arc<Backups>, operator: &'static str, to: String, s3: S3) -> Operation {
+    let backups = Arc::clone(backups);
+    Operation::local_action(
+        TAKE,
+        "Writes a backup of the realm to a file or folder of this node's machine, or to a bucket.",
+        GrantNeeded::new(SYS, METHOD),
+        |_: &TakeInput| Ok(Need::new(SYS, METHOD)),
+        move |context: Context, input: TakeInput| {
+            let request = input.request(context.caller.name == operator, &to, &s3);
+            take(Arc::clone(&backups), request)
+        },
+    )
+}
+
+async fn take(backups: Arc<Backups>, request: Result<Request>) -> Result<Taken> {
+    backups.take(request?).await
+}
+
+impl TakeInput {
+    /// The node writes and connects with its own rights. The operator has these rights anyway, and no other caller
+    /// may borrow them.
+    fn request(self, is_operator: bool, usual: &str, s3: &S3) -> Result<Request> {
+        if !is_operator && (self.to.is_some() || self.s3.is_some() || self.secrets) {
+            return Err(Error::denied(
+                "backup: only the caller local may name a place or ask for secrets; run the command on the node's \
+                 machine, or set backup.to there and run `althing backup` without a place",
+            ));
+        }
+        let is_relative = |to: &&str| !to.contains("://") && Path::new(to).is_relative();
+        if let Some(to) = self.to.as_deref().filter(is_relative) {
+            return Err(Error::invalid(format!("to {to:?}: is relative; give the whole path")));
+        }
+        let to = self.to.as_deref().unwrap_or(usual);
+        if to.is_empty() {
+            return Err(Error::invalid(
+                "backup: has no place; name a file, a folder or a bucket, or set backup.to",
+            ));
+        }
+        let place = Place::parse(to, self.s3.as_ref().unwrap_or(s3))?;
+        Ok(Request { place, capsules: !self.no_capsules, secrets: self.secrets, scheduled: false })
+    }
+}

@@ -1,0 +1,96 @@
+//! The recovery key: a second founder's key, whose secret half is on paper. Backups are encrypted to it.
+//!
+//! A grant of `sys/recovery` marks the key. No such method exists, so the grant allows nothing. A grant makes
+//! a good mark: only a key that may grant can set it, a genesis can hold it, and every released node takes it.
+
+use althing_capsules::path::RESERVED;
+use althing_protocol::{PublicKey, Result, SYS, v1};
+use althing_realm::{Realm, View};
+use std::collections::BTreeSet;
+
+/// The method of the grant that marks the recovery key.
+const MARK: &str = "recovery";
+
+/// The recovery key of the realm in `view`, if the realm has one. Reads the disk.
+///
+/// # Errors
+/// When this node's disk fails.
+pub fn of(realm: &Realm, view: &View) -> Result<Option<PublicKey>> {
+    Ok(among(&realm.grant_list(view)?))
+}
+
+/// The recovery key that these grants name: of the marked keys that may do everything, the newest one.
+pub fn among(grants: &[(u64, v1::Grant)]) -> Option<PublicKey> {
+    let founders = grants.iter().filter(|(_, grant)| *grant == lasting(&grant.subject, "*", "*"));
+    let founders: BTreeSet<&str> = founders.map(|(_, grant)| grant.subject.as_str()).collect();
+    let marks = grants.iter().filter(|(_, grant)| is_mark(grant));
+    marks
+        .filter(|(_, grant)| founders.contains(grant.subject.as_str()))
+        .filter_map(|(id, grant)| Some((id, grant.subject.strip_prefix("key:")?.parse().ok()?)))
+        .max()
+        .map(|(_, key)| key)
+}
+
+/// Whether `grant` marks its subject as a recovery key.
+pub fn is_mark(grant: &v1::Grant) -> bool {
+    *grant == lasting(&grant.subject, SYS, MARK)
+}
+
+/// The grants that make `key` the recovery key of a realm that has the grants `present`. The mark comes last.
+pub fn grants(key: &PublicKey, present: &[(u64, v1::Grant)]) -> Vec<v1::Grant> {
+    // An older realm may not reserve the path yet. A first exclusive grant would shut all other keys out.
+    let reserves = |grant: &v1::Grant| grant.exclusive && grant.prefix == RESERVED.as_bytes();
+    with_reservation(key, present.iter().any(|(_, grant)| reserves(grant)))
+}
+
+/// The grants that make `key` the recovery key of a new realm.
+pub fn founding_grants(key: &PublicKey) -> Vec<v1::Grant> {
+    with_reservation(key, true)
+}
+
+fn with_reservation(key: &PublicKey, exclusive: bool) -> Vec<v1::Grant> {
+    let subject = format!("key:{key}");
+    let of_owner = althing_capsules::grants(&[*key]).into_iter();
+    let of_owner = of_owner.filter(|grant| grant.subject == subject);
+    let mut grants = vec![lasting(&subject, "*", "*")];
+    grants.extend(of_owner.map(|grant| v1::Grant { exclusive, ..grant }));
+    grants.push(lasting(&subject, SYS, MARK));
+    grants
+}
+
+/// A grant without path and end.
+fn lasting(subject: &str, program: &str, method: &str) -> v1::Grant {
+    let (subject, program, method) = (subject.into(), program.into(), method.into());
+    v1::Grant { subject, program, method, ..v1::Grant::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use althing_protocol::SecretKey;
+
+    fn key(n: u8) -> PublicKey {
+        SecretKey::from_seed(&[n; 32]).public()
+    }
+
+    fn numbered(grants: Vec<v1::Grant>) -> Vec<(u64, v1::Grant)> {
+        (1..).zip(grants).collect()
+    }
+
+    #[test]
+    fn the_newest_marked_founder_is_the_recovery_key() {
+        let mut all = numbered([founding_grants(&key(2)), founding_grants(&key(1))].concat());
+        assert_eq!(among(&all), Some(key(1)));
+        all[3].1.expires_us = 5;
+        assert_eq!(among(&all), Some(key(2)), "a founder's grant has no end");
+        all.remove(2);
+        assert_eq!(among(&all), None, "neither the mark nor the grant counts alone");
+    }
+
+    #[test]
+    fn the_key_reserves_nothing_that_was_open() {
+        let reserves = |present| grants(&key(1), present).iter().any(|grant| grant.exclusive);
+        let new_realm = numbered(althing_capsules::grants(&[key(2)]));
+        assert!(reserves(&new_realm) && !reserves(&[]));
+    }
+}

@@ -1,0 +1,214 @@
+//! The life of a member towards the schedule: it waits until a backup is due, takes the lease, backs up, and prunes.
+
+use super::{Options, SCHEDULE, Schedule, Scheduled, Status, status::commit};
+use crate::{Request, archive::Archive};
+use althing_capsules::Change;
+use althing_neighbours::{
+    lease::{self, Lease},
+    stored,
+};
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{Freshness, blocking, now_us};
+use futures::FutureExt;
+use std::{sync::Arc, time::Duration};
+use tokio::time::sleep;
+
+const LEASE: &str = "althing/backup";
+/// A lease lasts one interval, but within these bounds.
+const LEASE_TIME_MIN: Duration = Duration::from_secs(5);
+const LEASE_TIME_MAX: Duration = Duration::from_secs(120);
+/// Between two looks while a backup is due, and another node has the lease or the realm has no leader.
+const LOOK: Duration = Duration::from_secs(1);
+/// A longer wait would miss that the machine has slept, or that its clock was set.
+const WAIT_MAX: Duration = Duration::from_secs(60);
+/// The pause after a failure doubles, from the first of these times to the second. It never exceeds the interval.
+const PAUSE_MIN: Duration = Duration::from_secs(30);
+const PAUSE_MAX: Duration = Duration::from_hours(1);
+
+pub(super) async fn run(schedule: Arc<Schedule>, options: Option<Options>) {
+    let stopping = &schedule.stopping;
+    let Some(options) = options else {
+        stopping.run_until_cancelled(withdraw(&schedule)).await;
+        return;
+    };
+    let (member, mut pause) = (Member { schedule: &schedule, options }, PAUSE_MIN);
+    while let Some(lease) = stopping.run_until_cancelled(member.wait_for_turn()).await {
+        let lost = async {
+            match &lease {
+                Some(lease) => lease.keep().await,
+                None => std::future::pending().await,
+            }
+        };
+        let done = tokio::select! {
+            biased;
+            () = stopping.cancelled() => Ok(()),
+            error = lost => Err(error),
+            done = member.take_turn().boxed() => done,
+        };
+        if let Some(lease) = lease {
+            lease.release().await;
+        }
+        let Err(error) = done else {
+            pause = PAUSE_MIN;
+            continue;
+        };
+        tracing::warn!(%error, "the scheduled backup has failed");
+        stopping.run_until_cancelled(sleep(pause.min(member.options.interval))).await;
+        pause = PAUSE_MAX.min(pause * 2);
+    }
+}
+
+/// If this node ran the schedule last and has none now, the schedule has ended. Another member may begin it again.
+async fn withdraw(schedule: &Schedule) {
+    let site = &schedule.site;
+    let delete = || async {
+        let status =
+            site.capsules.look(Freshness::Linearizable, |_, view| Status::of(view)).await?;
+        match status.schedule.is_some_and(|state| state.member == site.realm.me()) {
+            true => commit(site, Change::default().delete(SCHEDULE)).await,
+            false => Ok(()),
+        }
+    };
+    while delete().await.is_err_and(|error| error.kind == Kind::Unavailable) {
+        sleep(LOOK).await;
+    }
+}
+
+struct Member<'a> {
+    schedule: &'a Schedule,
+    options: Options,
+}
+
+impl Member<'_> {
+    /// Returns when a backup is due and this node may take it. In a realm without leases, only the leader may.
+    async fn wait_for_turn(&self) -> Option<Lease> {
+        let (site, interval) = (&self.schedule.site, self.options.interval);
+        loop {
+            let wait = match self.state(Freshness::Local).await.map(|it| self.time_left(&it)) {
+                Ok(Duration::ZERO) if self.has_leases().await => {
+                    let ttl = interval.clamp(LEASE_TIME_MIN, LEASE_TIME_MAX);
+                    match Lease::take(site, LEASE, "takes a backup", ttl).await {
+                        Ok(lease) => return Some(lease),
+                        Err(_) => LOOK,
+                    }
+                }
+                Ok(Duration::ZERO) if site.realm.leads() => return None,
+                Ok(Duration::ZERO) | Err(_) => LOOK,
+                Ok(left) => left.min(WAIT_MAX),
+            };
+            sleep(wait).await;
+        }
+    }
+
+    async fn has_leases(&self) -> bool {
+        let site = &self.schedule.site;
+        let is_switched = site.capsules.look(Freshness::Local, |_, view| {
+            Ok(view.semantics().is_ok_and(|number| number > althing_protocol::SEMANTICS_FIRST))
+        });
+        is_switched.await == Ok(true) && lease::missing_grant(site, LEASE).is_none()
+    }
+
+    /// The state of the schedule. If the realm has none, or this node's settings have changed, the state is that
+    /// of a new schedule, and the realm is told so.
+    async fn state(&self, read: Freshness) -> Result<Scheduled> {
+        let is_valid = |state: &Scheduled| {
+            state.member != self.schedule.site.realm.me() || *state == self.as_own(state.clone())
+        };
+        if let Some(state) = self.schedule.status(read).await?.schedule.filter(is_valid) {
+            return Ok(state);
+        }
+        // The local state may be old, and must not overwrite the news of another member.
+        if let Some(state) =
+            self.schedule.status(Freshness::Linearizable).await?.schedule.filter(is_valid)
+        {
+            return Ok(state);
+        }
+        let state = self.as_own(Scheduled { since_us: now_us(), ..Scheduled::default() });
+        self.tell(state.clone()).await;
+        Ok(state)
+    }
+
+    fn as_own(&self, state: Scheduled) -> Scheduled {
+        Scheduled {
+            to: self.options.place.to_string(),
+            interval_seconds: self.options.interval.as_secs(),
+            member: self.schedule.site.realm.me(),
+            ..state
+        }
+    }
+
+    fn time_left(&self, state: &Scheduled) -> Duration {
+        time_left(state.last_us, self.options.interval, now_us())
+    }
+
+    async fn take_turn(&self) -> Result<()> {
+        // Another node may have taken the backup just before it gave up the lease.
+        let state = self.state(Freshness::Linearizable).await?;
+        if !self.time_left(&state).is_zero() {
+            return Ok(());
+        }
+        let mut next = self.as_own(Scheduled { trouble: None, may_pass: false, ..state.clone() });
+        let done = self.back_up(&mut next).await;
+        if let Err(error) = &done {
+            next.trouble = Some(error.message.clone());
+            next.may_pass = error.kind == Kind::Unavailable;
+        }
+        if next != state {
+            self.tell(next).await;
+        }
+        done
+    }
+
+    async fn back_up(&self, state: &mut Scheduled) -> Result<()> {
+        let Options { place, capsules, retention, .. } = self.options.clone();
+        let request = Request { place: place.clone(), capsules, secrets: false, scheduled: true };
+        let taken = self.schedule.backups.take(request).await?;
+        taken.warnings.iter().for_each(|warning| tracing::warn!("scheduled backup: {warning}"));
+        state.last_us = Some(taken.backup.header.time_us);
+        let pruned = blocking(move || Archive::open(&place)?.retain(&retention)).await;
+        let deleted = pruned.map_err(|error| {
+            Error::new(error.kind, format!("old backups cannot be deleted: {}", error.message))
+        })?;
+        tracing::info!(
+            id = taken.backup.id,
+            deleted = deleted.len(),
+            "the schedule has taken a backup"
+        );
+        Ok(())
+    }
+
+    async fn tell(&self, state: Scheduled) {
+        let site = &self.schedule.site;
+        let write =
+            async { commit(site, Change::default().put(SCHEDULE, stored::encode(&state)?)).await };
+        let written = write.await;
+        if let Err(error) = &written {
+            tracing::warn!(%error, "only this node knows the state of the backup schedule");
+        }
+        *self.schedule.unwritten() = written.is_err().then_some(state);
+    }
+}
+
+/// The time until the next backup. If the last one lies far in the future, a clock was wrong, and a backup is due.
+fn time_left(last_us: Option<u64>, interval: Duration, now_us: u64) -> Duration {
+    let Some(last_us) = last_us else { return Duration::ZERO };
+    let left =
+        (Duration::from_micros(last_us) + interval).saturating_sub(Duration::from_micros(now_us));
+    if left > interval + interval.max(WAIT_MAX) { Duration::ZERO } else { left }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_clock_that_was_a_year_ahead_does_not_stop_the_schedule() {
+        const HOUR_US: u64 = 3_600_000_000;
+        let hours_left = |last: u64, now: u64| {
+            time_left(Some(last * HOUR_US), Duration::from_hours(24), now * HOUR_US).as_secs()
+                / 3_600
+        };
+        assert_eq!([hours_left(100, 101), hours_left(100, 124), hours_left(100, 999)], [23, 0, 0]);
+        assert_eq!([hours_left(101, 100), hours_left(100 + 8_760, 100)], [25, 0]);
+    }
+}

@@ -1,0 +1,131 @@
+//! The last good backup and the state of the schedule. Both are keys of `sys`, so all nodes say the same.
+
+use crate::archive::{Backup, Place};
+use althing_capsules::Change;
+use althing_neighbours::{Site, stored};
+use althing_protocol::{Error, Result};
+use althing_realm::{View, kv};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+
+const LAST: &str = "/.althing/nodes/backup/last";
+/// The key of the schedule's state.
+pub const SCHEDULE: &str = "/.althing/nodes/backup/schedule";
+
+/// The clocks of two members may differ by this much.
+const CLOCKS_APART_US_MAX: u64 = 60_000_000;
+
+/// The backups of the realm.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "BackupStatus")]
+pub struct Status {
+    /// The last good backup, by hand or by the schedule.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last: Option<LastBackup>,
+    /// The schedule, if a member has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<Scheduled>,
+}
+
+/// A backup that was written whole.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct LastBackup {
+    /// Its id at its place.
+    pub id: String,
+    /// Its file, folder or bucket.
+    pub to: String,
+    /// The number of the member that took it.
+    pub member: u64,
+    /// Its start, in microseconds since the Unix epoch.
+    pub time_us: u64,
+    /// The last entry in its state.
+    pub index: u64,
+    /// The size of its contents.
+    pub bytes: u64,
+    /// Whether it holds the bytes of capsules.
+    pub capsules: bool,
+    /// Whether only the recovery key opens it.
+    pub is_encrypted: bool,
+    /// Whether the schedule took it.
+    pub is_scheduled: bool,
+}
+
+/// The state of the schedule.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "BackupSchedule")]
+pub struct Scheduled {
+    /// The folder or the bucket.
+    pub to: String,
+    /// The time from one backup to the next.
+    pub interval_seconds: u64,
+    /// The number of the member that ran the schedule last.
+    pub member: u64,
+    /// The beginning of the schedule, in microseconds since the Unix epoch.
+    pub since_us: u64,
+    /// The start of its last good backup, in microseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_us: Option<u64>,
+    /// If the last try has failed: the fault, a semicolon, and the remedy.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trouble: Option<String>,
+    /// Whether the fault may end without a person, as when a bucket is away.
+    pub may_pass: bool,
+}
+
+impl Status {
+    /// The status in `view`. Blocks.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn of(view: &View) -> Result<Self> {
+        Ok(Self { last: read(view, LAST)?, schedule: read(view, SCHEDULE)? })
+    }
+}
+
+/// A value that somebody has spoilt counts as none. The next backup replaces it.
+fn read<T: DeserializeOwned>(view: &View, key: &str) -> Result<Option<T>> {
+    Ok(kv::get(view, key)?.and_then(|stored| serde_json::from_slice(&stored.value).ok()))
+}
+
+impl Scheduled {
+    /// Whether the last good backup is older than two intervals. A backup from the far future is not fresh either.
+    pub fn is_overdue(&self, now_us: u64) -> bool {
+        let two_intervals_us = self.interval_seconds.saturating_mul(2_000_000);
+        let last_us = self.last_us.unwrap_or(self.since_us);
+        now_us.saturating_sub(last_us) > two_intervals_us
+            || last_us.saturating_sub(now_us) > two_intervals_us.max(CLOCKS_APART_US_MAX)
+    }
+}
+
+/// Tells the realm of a good backup.
+///
+/// # Errors
+/// `denied`, with the command, if the realm lacks the nodes' grant.
+pub async fn record(site: &Site, place: &Place, backup: &Backup) -> Result<()> {
+    let last = LastBackup {
+        id: backup.id.clone(),
+        to: place.to_string(),
+        member: site.realm.me(),
+        time_us: backup.header.time_us,
+        index: backup.header.index,
+        bytes: backup.bytes,
+        capsules: backup.header.capsules,
+        is_encrypted: backup.recipient.is_some(),
+        is_scheduled: backup.header.scheduled,
+    };
+    commit(site, Change::default().put(LAST, stored::encode(&last)?)).await
+}
+
+pub(super) async fn commit(site: &Site, change: Change) -> Result<()> {
+    check_grants(site)?;
+    site.capsules.commit_as_node(change).await
+}
+
+pub(super) fn check_grants(site: &Site) -> Result<()> {
+    let commands = althing_capsules::missing_grants(&site.realm, &site.node.public());
+    if commands.is_empty() {
+        return Ok(());
+    }
+    let commands = commands.join(" && ");
+    Err(Error::denied(format!("the nodes may not note backups in the realm; run `{commands}`")))
+}

@@ -1,0 +1,55 @@
+//! The streams of a backup, in the order in which they lie there.
+
+use althing_protocol::{Error, Hash, Result};
+use std::fmt;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Stream {
+    /// A file of the data directory.
+    File(String),
+    /// A snapshot.
+    State,
+    /// The entries, with their results and notes.
+    Log,
+    Image(Hash),
+    /// The realm keys in the clear.
+    Keys,
+    /// The stored bytes of a chunk.
+    Chunk(Hash),
+    /// Sentences about the things that the backup lacks, as a list of JSON. This stream is always the last one.
+    Gaps,
+}
+
+impl Stream {
+    pub(crate) fn parse(name: &str) -> Result<Self> {
+        let known = match name.split_once('/') {
+            None if name == "state" => Some(Self::State),
+            None if name == "log" => Some(Self::Log),
+            None if name == "keys" => Some(Self::Keys),
+            None if name == "gaps" => Some(Self::Gaps),
+            Some(("file", path)) => Some(Self::File(path.to_owned())),
+            Some(("image", hash)) => hash.parse().ok().map(Self::Image),
+            Some(("chunk", hash)) => hash.parse().ok().map(Self::Chunk),
+            _ => None,
+        };
+        known.ok_or_else(|| {
+            Error::invalid(format!(
+                "backup: holds {name:?}, which this program does not know; use a newer program"
+            ))
+        })
+    }
+}
+
+impl fmt::Display for Stream {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::File(path) => write!(f, "file/{path}"),
+            Self::State => f.write_str("state"),
+            Self::Log => f.write_str("log"),
+            Self::Image(hash) => write!(f, "image/{hash}"),
+            Self::Keys => f.write_str("keys"),
+            Self::Chunk(hash) => write!(f, "chunk/{hash}"),
+            Self::Gaps => f.write_str("gaps"),
+        }
+    }
+}

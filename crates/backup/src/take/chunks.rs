@@ -1,0 +1,108 @@
+//! The chunks of capsules on their way into a backup: whole, wherever their copies or shards lie.
+
+use super::Work;
+use crate::{
+    archive::{Content, Writer},
+    streams::Stream,
+};
+use althing_capsules::{Capsules, backup::Needed};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::Freshness;
+use std::{
+    collections::{BTreeSet, HashSet, VecDeque},
+    sync::Arc,
+};
+use tokio::task::JoinHandle;
+
+/// Chunks that are fetched while the archive takes another one.
+const AHEAD: usize = 4;
+/// Lost capsules that a warning names.
+const PATHS_NAMED_MAX: usize = 10;
+
+/// Gives the bytes of a chunk, unless no member has the chunk.
+type Fetch = JoinHandle<Result<Option<Vec<u8>>>>;
+
+struct Copying<'a> {
+    work: &'a Work,
+    writer: &'a mut Writer,
+    capsules: &'a Arc<Capsules>,
+    /// The first half of each name is enough, and takes half the memory.
+    seen: HashSet<[u8; 16]>,
+    fetches: VecDeque<(Hash, Fetch)>,
+    lost: HashSet<Hash>,
+}
+
+/// Adds all chunks that exist. If chunks are lost, gives a sentence about their capsules.
+pub(super) fn add(
+    work: &Work,
+    writer: &mut Writer,
+    capsules: &Arc<Capsules>,
+    needed: &Needed,
+) -> Result<Option<String>> {
+    let (seen, fetches, lost) = Default::default();
+    let mut copying = Copying { work, writer, capsules, seen, fetches, lost };
+    for root in needed.roots() {
+        match work.wait(capsules.chunks_of(*root))? {
+            Some(names) => names.into_iter().try_for_each(|name| copying.begin(name))?,
+            None => drop(copying.lost.insert(root.name)),
+        }
+    }
+    copying.end_all_but(0)?;
+    if copying.lost.is_empty() {
+        return Ok(None);
+    }
+    work.wait(name_lost(capsules, needed, &copying.lost)).map(Some)
+}
+
+impl Copying<'_> {
+    fn begin(&mut self, name: Hash) -> Result<()> {
+        let is_new = self.seen.insert(std::array::from_fn(|at| name.0[at]));
+        if !is_new || self.writer.reuse(&Stream::Chunk(name).to_string(), &[])? {
+            return Ok(());
+        }
+        let capsules = Arc::clone(self.capsules);
+        let fetch = self.work.runtime.spawn(async move { capsules.stored_chunk(name).await });
+        self.fetches.push_back((name, fetch));
+        self.end_all_but(AHEAD)
+    }
+
+    fn end_all_but(&mut self, count: usize) -> Result<()> {
+        while self.fetches.len() > count
+            && let Some((name, fetch)) = self.fetches.pop_front()
+        {
+            let failed = |error| Error::unavailable(format!("chunk {name}: {error}"));
+            let Some(stored) = self.work.wait(async { fetch.await.map_err(failed)? })? else {
+                self.lost.insert(name);
+                continue;
+            };
+            // The name is the hash of the bytes, so there is only one version.
+            let stream = Stream::Chunk(name).to_string();
+            self.writer.add(&stream, Some(&[]), Content::Sealed, &stored[..])?;
+        }
+        Ok(())
+    }
+}
+
+async fn name_lost(
+    capsules: &Arc<Capsules>,
+    needed: &Needed,
+    lost: &HashSet<Hash>,
+) -> Result<String> {
+    let mut roots = BTreeSet::new();
+    for root in needed.roots() {
+        let names = capsules.chunks_of(*root).await?;
+        if names.is_none_or(|names| names.iter().any(|name| lost.contains(name))) {
+            roots.insert(*root);
+        }
+    }
+    let look = capsules.look(Freshness::Local, move |this, view| this.paths_with(view, &roots));
+    let mut paths = look.await?;
+    let more = paths.len().saturating_sub(PATHS_NAMED_MAX);
+    paths.truncate(PATHS_NAMED_MAX);
+    paths.extend((more > 0).then(|| format!("and {more} more")));
+    Ok(format!(
+        "no member has all chunks of these capsules, so they are not whole in the backup: {}; put their files \
+         again, or remove them",
+        paths.join(", ")
+    ))
+}

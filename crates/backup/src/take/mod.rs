@@ -1,0 +1,238 @@
+//! A running node writes one state of its realm, and all that belongs to this state, into an archive.
+
+mod chunks;
+
+use crate::{
+    archive::{Archive, Backup, Content, Header, Place, Plan, Writer},
+    files, recovery, schedule,
+    streams::Stream,
+};
+use althing_neighbours::Site;
+use althing_protocol::{Error, Kind, Result};
+use althing_realm::{Freshness, Moment, View, blocking, now_us};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{
+    io::{self, BufWriter, Read, Write},
+    path::PathBuf,
+    sync::Arc,
+    thread,
+};
+use tokio::{runtime::Handle, sync::Semaphore};
+use tokio_util::sync::CancellationToken;
+
+/// A pipe of Linux holds so many bytes.
+const PIPE_BYTES: usize = 64 << 10;
+
+/// Takes the backups of one node.
+pub struct Backups {
+    pub(crate) site: Arc<Site>,
+    /// The data directory.
+    dir: PathBuf,
+    reserve_bytes: u64,
+    /// One backup runs on a node at a time.
+    turn: Arc<Semaphore>,
+}
+
+/// A backup to take.
+#[derive(Clone)]
+pub struct Request {
+    /// Where it goes.
+    pub place: Place,
+    /// Whether it holds the chunks of capsules.
+    pub capsules: bool,
+    /// Whether it holds the secret keys of the node and of its callers.
+    pub secrets: bool,
+    /// Whether retention may delete it.
+    pub scheduled: bool,
+}
+
+/// A backup that was written.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Taken {
+    /// The file, folder or bucket that has the backup.
+    pub place: String,
+    /// The backup.
+    pub backup: Backup,
+    /// Things that a person should know, such as capsules that are lost.
+    pub warnings: Vec<String>,
+}
+
+impl Backups {
+    /// `dir` is the node's data directory. A backup on the same disk leaves `reserve_bytes` free.
+    pub fn new(site: &Arc<Site>, dir: PathBuf, reserve_bytes: u64) -> Arc<Self> {
+        let turn = Arc::new(Semaphore::new(1));
+        Arc::new(Self { site: Arc::clone(site), dir, reserve_bytes, turn })
+    }
+
+    /// Takes a backup, and notes it as the last good one. If the future is dropped, the work ends and leaves no backup.
+    ///
+    /// # Errors
+    /// When the place refuses the backup, or a silent member has a part of the realm.
+    pub async fn take(self: &Arc<Self>, request: Request) -> Result<Taken> {
+        let realm = &self.site.realm;
+        if realm.observes() {
+            return Err(Error::conflict(
+                "backup: an observer takes none; ask a member of the realm",
+            ));
+        }
+        let turn = Arc::clone(&self.turn).acquire_owned().await;
+        // Without a majority, a backup matters most.
+        let is_fresh = match realm.view(Freshness::Linearizable).await {
+            Err(error) if error.kind == Kind::Unavailable && realm.stopped().is_none() => false,
+            fresh => fresh.map(|_| true)?,
+        };
+        let (this, place, stop) =
+            (Arc::clone(self), request.place.clone(), CancellationToken::new());
+        let _stops_the_work = stop.clone().drop_guard();
+        let work = Work { runtime: Handle::current(), stop, request };
+        let (backup, mut warnings) = blocking(move || {
+            let _until_the_work_ends = turn;
+            this.write(&work)
+        })
+        .await?;
+        if backup.recipient.is_none() {
+            warnings.push(
+                "the backup is not encrypted, so anybody who gets it can read the whole realm; run `althing key \
+                 recovery`, back up to a new place, and delete the old place"
+                    .into(),
+            );
+        }
+        if !is_fresh {
+            warnings.push(format!(
+                "no majority of the voters answers, so the backup may lack entries after entry {}",
+                backup.header.index
+            ));
+        } else if let Err(error) = schedule::record(&self.site, &place, &backup).await {
+            warnings.push(format!("the realm has not noted the backup: {}", error.message));
+        }
+        Ok(Taken { place: place.to_string(), backup, warnings })
+    }
+
+    /// Gives the backup and its gaps. Blocks.
+    fn write(&self, work: &Work) -> Result<(Backup, Vec<String>)> {
+        let Site { realm, capsules, .. } = &*self.site;
+        let archive = Archive::open(&work.request.place)?;
+        let moment = realm.moment(work.runtime.clone());
+        let mut writer = archive.write(self.plan(moment.view(), &work.request)?)?;
+        let mut gaps = self.add_files(&mut writer, work.request.secrets)?;
+        work.add_written(&mut writer, &Stream::State, |out| moment.write_state(out))?;
+        work.add_written(&mut writer, &Stream::Log, |out| moment.write_log(out))?;
+        gaps.extend(self.add_images(&mut writer, &moment)?);
+        match capsules.exposed_keys(moment.view()) {
+            Ok(Some(keys)) => add(&mut writer, &Stream::Keys, &keys)?,
+            Ok(None) => {}
+            Err(error) if error.kind == Kind::Conflict => gaps.push(error.message),
+            Err(error) => return Err(error),
+        }
+        let needed = work.request.capsules.then(|| capsules.needed(moment.view())).transpose()?;
+        // Chunks may take hours. Meanwhile the log must be cut, and the state must reuse its pages.
+        drop(moment);
+        if let Some(needed) = needed {
+            gaps.extend(chunks::add(work, &mut writer, capsules, &needed)?);
+        }
+        let list = serde_json::to_vec(&gaps).map_err(|error| Error::internal(error.to_string()))?;
+        add(&mut writer, &Stream::Gaps, &list)?;
+        Ok((writer.finish()?, gaps))
+    }
+
+    fn plan(&self, view: &View, request: &Request) -> Result<Plan> {
+        let header = Header {
+            realm: self.site.realm.id().to_string(),
+            time_us: now_us(),
+            index: view.applied().index,
+            capsules: request.capsules,
+            scheduled: request.scheduled,
+        };
+        Ok(Plan {
+            header,
+            recipient: recovery::of(&self.site.realm, view)?,
+            // The genesis has a random nonce, all members have it, and the realm's id does not give it away.
+            secret: blake3::derive_key("althing backup catalog v1", view.genesis()),
+            scratch: self.dir.clone(),
+            reserve_bytes: self.reserve_bytes,
+        })
+    }
+
+    fn add_files(&self, writer: &mut Writer, with_secrets: bool) -> Result<Vec<String>> {
+        let (paths, mut gaps) = files::list(&self.dir, with_secrets);
+        for path in paths {
+            match files::read(&self.dir, &path, with_secrets) {
+                Ok(bytes) => add(writer, &Stream::File(path), &bytes)?,
+                Err(gap) => gaps.push(gap),
+            }
+        }
+        Ok(gaps)
+    }
+
+    fn add_images(&self, writer: &mut Writer, moment: &Moment<'_>) -> Result<Vec<String>> {
+        let (here, mut needed) = moment.images()?;
+        for image in here.union(&needed.clone()) {
+            let (name, version) = (Stream::Image(*image).to_string(), &image.0[..]);
+            if !writer.reuse(&name, version)? {
+                let Ok(Some(bytes)) = self.site.realm.blobs().get(image) else { continue };
+                writer.add(&name, Some(version), Content::Plain, &bytes[..])?;
+            }
+            needed.remove(image);
+        }
+        let gap = |image| format!("image {image} is not in the backup; deploy its program again");
+        Ok(needed.into_iter().map(gap).collect())
+    }
+}
+
+fn add(writer: &mut Writer, stream: &Stream, bytes: &[u8]) -> Result<()> {
+    writer.add(&stream.to_string(), None, Content::Plain, bytes).map(drop)
+}
+
+/// One backup on its blocking thread.
+struct Work {
+    runtime: Handle,
+    stop: CancellationToken,
+    request: Request,
+}
+
+impl Work {
+    fn wait<T>(&self, future: impl Future<Output = Result<T>>) -> Result<T> {
+        self.runtime.block_on(self.stop.run_until_cancelled(future)).ok_or_else(stopped)?
+    }
+
+    /// Adds the bytes that `write` makes. The archive pulls and the realm pushes, so a thread stands between them.
+    fn add_written(
+        &self,
+        writer: &mut Writer,
+        stream: &Stream,
+        write: impl FnOnce(&mut dyn Write) -> Result<()> + Send,
+    ) -> Result<()> {
+        let failed = |error| Error::unavailable(format!("backup of the {stream}: {error}"));
+        let (input, output) = io::pipe().map_err(failed)?;
+        thread::scope(|scope| {
+            let writing = thread::Builder::new().spawn_scoped(scope, move || {
+                let mut output = BufWriter::with_capacity(PIPE_BYTES, output);
+                write(&mut output).and_then(|()| output.flush().map_err(failed))
+            });
+            let writing = writing.map_err(failed)?;
+            let input = Stoppable { input, stop: &self.stop };
+            // If the archive fails, the pipe closes, and the thread only reports that.
+            writer.add(&stream.to_string(), None, Content::Plain, input)?;
+            writing.join().map_err(|_| Error::internal("backup: a thread panicked"))?
+        })
+    }
+}
+
+struct Stoppable<'a> {
+    input: io::PipeReader,
+    stop: &'a CancellationToken,
+}
+
+impl Read for Stoppable<'_> {
+    fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
+        if self.stop.is_cancelled() {
+            return Err(io::Error::other(stopped().message));
+        }
+        self.input.read(bytes)
+    }
+}
+
+fn stopped() -> Error {
+    Error::unavailable("backup: was stopped; start it again")
+}

@@ -1,0 +1,172 @@
+//! Gives a backup the realm keys and the stored chunks, and takes them back on a stopped node.
+
+use crate::{
+    Capsules,
+    care::each_value,
+    chunk::{Link, STORED_BYTES_MAX},
+    keys::carried,
+    record::Record,
+    store::{Disk, Hold, Part, write_whole},
+};
+use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
+use althing_realm::View;
+use bytes::Bytes;
+use std::{
+    collections::BTreeSet,
+    mem,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+use zeroize::Zeroizing;
+
+/// A stored chunk, in bytes.
+pub const CHUNK_BYTES_MAX: usize = STORED_BYTES_MAX;
+/// A restore flushes so many bytes at once, or so many chunks.
+const BATCH_BYTES: usize = 16 << 20;
+const BATCH_CHUNKS: usize = 256;
+
+/// The chunks that the records of one state name. No collection deletes them while this value lives.
+pub struct Needed {
+    roots: Vec<Root>,
+    _hold: Arc<Hold>,
+}
+
+/// A chunk that a record names: data, or a list of chunks of data.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Root {
+    /// The hash of the stored bytes.
+    pub name: Hash,
+    is_list: bool,
+}
+
+impl Needed {
+    /// Each root once.
+    pub fn roots(&self) -> &[Root] {
+        &self.roots
+    }
+}
+
+impl Capsules {
+    /// The realm keys in the clear. None in a realm that never had a capsule. Blocks.
+    ///
+    /// # Errors
+    /// `conflict` when no member has the keys, `unavailable` while this node waits for them.
+    pub fn exposed_keys(&self, view: &View) -> Result<Option<Zeroizing<Vec<u8>>>> {
+        Ok(self.keyring.get(view)?.map(|keys| carried::expose(&keys)))
+    }
+
+    /// Holds the chunks of all capsules in the view of a [`Moment`](althing_realm::Moment). A collection waits for
+    /// the moment, so it sees the hold. Blocks.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn needed(&self, view: &View) -> Result<Needed> {
+        let mut links = Vec::new();
+        // As in a collection, seals are not checked: a key that is lost now may come back.
+        each_value(view, |_, value| {
+            links.extend(Record::claimed_links(value).unwrap_or_default());
+            Ok(())
+        })?;
+        let mut roots: Vec<_> = links.iter().map(root).collect();
+        roots.sort_unstable();
+        roots.dedup();
+        Ok(Needed { roots, _hold: self.store.ledger.hold(&links) })
+    }
+
+    /// The names of `root` and of the chunks that it lists. None if no member has the list.
+    ///
+    /// # Errors
+    /// `unavailable` when a silent member may have the list.
+    pub async fn chunks_of(&self, Root { name, is_list }: Root) -> Result<Option<Vec<Hash>>> {
+        let leaves = self.store.leaves(Link { name, print: None, size: 0, is_list }).await?;
+        let names = |leaves: Vec<Link>| leaves.into_iter().map(|leaf| leaf.name);
+        Ok(leaves.map(|leaves| is_list.then_some(name).into_iter().chain(names(leaves)).collect()))
+    }
+
+    /// The stored bytes of a chunk, from copies or shards on any members. None if the chunk is lost.
+    ///
+    /// # Errors
+    /// `unavailable` when a silent member may have the chunk.
+    pub async fn stored_chunk(&self, name: Hash) -> Result<Option<Vec<u8>>> {
+        self.store.get(name).await
+    }
+
+    /// The paths of the capsules in `view` that have one of `roots`. Blocks.
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn paths_with(&self, view: &View, roots: &BTreeSet<Root>) -> Result<Vec<String>> {
+        let mut paths = Vec::new();
+        each_value(view, |path, value| {
+            let links = Record::claimed_links(value).unwrap_or_default();
+            if links.iter().any(|link| roots.contains(&root(link))) {
+                paths.push(String::from_utf8_lossy(path).into());
+            }
+            Ok(())
+        })?;
+        Ok(paths)
+    }
+}
+
+fn root(link: &Link) -> Root {
+    Root { name: link.name, is_list: link.is_list }
+}
+
+/// Fills the folder of capsules of a stopped node. Chunks that are there already stay. All functions block.
+pub struct Refill {
+    dir: PathBuf,
+    disk: Disk,
+    batch: Vec<(Part, Bytes)>,
+    batch_bytes: usize,
+}
+
+impl Refill {
+    /// `dir` is the node's folder for chunks.
+    pub fn new(dir: &Path) -> Self {
+        let disk = Disk::new(dir.to_owned(), 0);
+        Self { dir: dir.to_owned(), disk, batch: Vec::new(), batch_bytes: 0 }
+    }
+
+    /// Leaves the output of [`Capsules::exposed_keys`] for the node with the key `node`. At its start, the node
+    /// wraps the keys for the members.
+    ///
+    /// # Errors
+    /// When the keys are damaged, or the disk fails.
+    pub fn keys(&self, exposed: &[u8], realm: &RealmId, node: &PublicKey) -> Result<()> {
+        let spare = carried::spare(exposed, realm, node)?;
+        write_whole(&self.dir.join("keys.json"), &spare).map_err(|error| self.disk.failed(&error))
+    }
+
+    /// Whether the disk has a whole copy of the chunk.
+    pub fn has(&self, name: Hash) -> bool {
+        let part = Part::copy(name);
+        self.disk.get(part).is_ok_and(|bytes| bytes.is_some_and(|bytes| part.is(&bytes)))
+    }
+
+    /// Adds a copy of a chunk. It is on disk after the next [`flush`](Self::flush).
+    ///
+    /// # Errors
+    /// `invalid` when `stored` are not the bytes of `name`; when the disk fails.
+    pub fn chunk(&mut self, name: Hash, stored: Vec<u8>) -> Result<()> {
+        let part = Part::copy(name);
+        if !part.is(&stored) {
+            return Err(Error::invalid(format!(
+                "chunk {name}: has other bytes in the backup; use another backup"
+            )));
+        }
+        self.batch_bytes += stored.len();
+        self.batch.push((part, stored.into()));
+        let is_full = self.batch_bytes >= BATCH_BYTES || self.batch.len() >= BATCH_CHUNKS;
+        if is_full { self.flush() } else { Ok(()) }
+    }
+
+    /// Makes the added chunks durable.
+    ///
+    /// # Errors
+    /// When the disk fails, or is full.
+    pub fn flush(&mut self) -> Result<()> {
+        self.batch_bytes = 0;
+        let batch = mem::take(&mut self.batch);
+        if batch.is_empty() { Ok(()) } else { self.disk.put(&batch) }
+    }
+}

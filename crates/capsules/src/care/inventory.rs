@@ -1,0 +1,65 @@
+//! The capsules of a stopped node, compared with the files on its disk. No key is needed for this.
+
+use super::known::each_value;
+use crate::{
+    Options,
+    chunk::{self, Link},
+    record::Record,
+    store::{Disk, Part},
+};
+use althing_protocol::Result;
+use althing_realm::View;
+
+/// Paths that an inventory names.
+const NAMED_MAX: usize = 3;
+
+/// The capsules in a state.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Inventory {
+    /// Paths and holds that have a capsule.
+    pub capsules: u64,
+    /// Those with a chunk of which this disk has neither a copy nor a shard.
+    pub incomplete: u64,
+    /// The first of their paths.
+    pub examples: Vec<String>,
+}
+
+/// Looks for the file of each chunk in `view`. Reads only the chunks that list other chunks, and asks no
+/// bucket. Blocks.
+///
+/// # Errors
+/// When the state or the disk cannot be read.
+pub fn inventory(options: &Options, view: &View) -> Result<Inventory> {
+    let (disk, mut found) = (Disk::new(options.dir.clone(), 0), Inventory::default());
+    each_value(view, |path, value| {
+        let Some(links) = Record::claimed_links(value) else { return Ok(()) };
+        found.capsules += 1;
+        if !has_parts(&disk, links)? {
+            found.incomplete += 1;
+            if found.examples.len() < NAMED_MAX {
+                found.examples.push(String::from_utf8_lossy(path).into());
+            }
+        }
+        Ok(())
+    })?;
+    Ok(found)
+}
+
+fn has_parts(disk: &Disk, links: Vec<Link>) -> Result<bool> {
+    let has_all = |leaves: Vec<Link>| -> Result<bool> {
+        let names = Vec::from_iter(leaves.iter().map(|leaf| leaf.name));
+        Ok(disk.forms(&names)?.iter().all(|forms| !forms.is_empty()))
+    };
+    let (lists, leaves): (Vec<_>, Vec<_>) = links.into_iter().partition(|link| link.is_list);
+    for list in lists {
+        let part = Part::copy(list.name);
+        let stored = disk.get(part)?.filter(|stored| part.is(stored));
+        let Some(more) = stored.and_then(|stored| chunk::unpack_list(&stored)) else {
+            return Ok(false);
+        };
+        if !has_all(more)? {
+            return Ok(false);
+        }
+    }
+    has_all(leaves)
+}

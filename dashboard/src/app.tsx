@@ -15,6 +15,7 @@ import { ActorPage } from "./pages/actor.tsx";
 import { AlarmPage } from "./pages/alarm.tsx";
 import { AlarmsPage, NewAlarmPage } from "./pages/alarms.tsx";
 import { CapsulePage } from "./pages/capsule.tsx";
+import { CarePage } from "./pages/care.tsx";
 import { DatasetPage } from "./pages/dataset.tsx";
 import { DatasetsPage } from "./pages/datasets.tsx";
 import { DevicesPage } from "./pages/devices.tsx";
@@ -146,6 +147,8 @@ function Page({ here }: { here: Route }) {
       return <ExtensionPage name={here.name} />;
     case "accounts":
       return <AccountsPage />;
+    case "care":
+      return <CarePage />;
     case "jobs":
       return <JobsPage />;
     case "job":

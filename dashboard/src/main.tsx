@@ -9,6 +9,7 @@ import "./style/sensors.css";
 import "./style/commands.css";
 import "./style/capsules.css";
 import "./style/extensions.css";
+import "./style/care.css";
 import "./style/receipts.css";
 import "./style/jobs.css";
 import "./style/alarms.css";

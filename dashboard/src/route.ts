@@ -9,7 +9,7 @@ export type Route =
     }
   | { page: "folder"; folder: string; after: string | null }
   | { page: "capsule" | "receipt"; path: string }
-  | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" }
+  | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" | "care" }
   | { page: "job"; id: number }
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
   | { page: "series" | "new-alarm"; series: string }
@@ -33,6 +33,7 @@ export const to = {
   receipts: "#/receipts",
   extensions: "#/extensions",
   accounts: "#/accounts",
+  care: "#/care",
   jobs: "#/jobs",
   alarms: "#/alarms",
   alarm: (name: string) => `#/alarms/${encodeURIComponent(name)}`,
@@ -107,7 +108,7 @@ export function parse(hash: string): Route {
   if (page === "jobs") return inJobs(name);
   if (page === "capsules") return inCapsules(rest.join("/"));
   if ((page === "log" || page === "policies" || page === "store") && name === "") return { page };
-  if (page === "accounts" && name === "") return { page };
+  if ((page === "accounts" || page === "care") && name === "") return { page };
   if (page === "log" && /^\d{1,15}$/.test(name)) return { page: "entry", index: Number(name) };
   return { page: "missing" };
 }

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
 import { actors } from "./browser/actors.ts";
+import { care } from "./browser/care.ts";
 import { connection } from "./browser/connection.ts";
 import { everyPage } from "./browser/every-page.ts";
 import { house } from "./browser/house.ts";
@@ -16,7 +17,7 @@ const world = new World();
 before(() => world.begin());
 after(() => world.end());
 
-for (const suite of [everyPage, signIn, programs, actors, log, house, phone, connection]) {
+for (const suite of [everyPage, signIn, programs, actors, log, house, care, phone, connection]) {
   suite(world);
 }
 

@@ -27,6 +27,7 @@ const PARTS: { name: string; href: string; pages: Route["page"][]; isRare?: true
   { name: "Programs", href: to.programs, pages: ["programs", "program", "actor"], isRare: true },
   { name: "Extensions", href: to.extensions, pages: ["extensions", "extension"], isRare: true },
   { name: "Accounts", href: to.accounts, pages: ["accounts"], isRare: true },
+  { name: "Care", href: to.care, pages: ["care"], isRare: true },
   { name: "Log", href: to.log, pages: ["log", "entry"], isRare: true },
 ];
 

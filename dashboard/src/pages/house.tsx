@@ -3,6 +3,7 @@ import { useAnswer } from "../answer.ts";
 import { Away, isDenied } from "../api.ts";
 import { useCell } from "../cell.ts";
 import { StoreLine } from "../components/capsules/store-line.tsx";
+import { BackupLine } from "../components/care/backup.tsx";
 import { ChosenSensors } from "../components/chosen-sensors.tsx";
 import { Command } from "../components/command.tsx";
 import { Problem } from "../components/problem.tsx";
@@ -41,6 +42,7 @@ export function HousePage() {
       <h2>Machines</h2>
       <Machines machines={machines} />
       {now.reads === undefined && <StoreLine />}
+      {now.reads === undefined && <BackupLine />}
       <Lately />
     </>
   );

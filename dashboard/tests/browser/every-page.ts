@@ -11,6 +11,7 @@ const PAGES: [hash: string, words: string][] = [
   ["#/programs/counter", "Use it"],
   ["#/programs/ledger", "bank"],
   ["#/actors/bank", "The actor was made."],
+  ["#/care", "Certificates"],
   ["#/log", "Changes per minute"],
   ["#/log/1", "Entry 1"],
   ["#/nowhere", "There is no such page."],

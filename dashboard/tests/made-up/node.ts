@@ -120,6 +120,8 @@ export class MadeUpNode {
         return { programs: [] };
       case "query:capsule.health.v1":
         return { capsules: 0 };
+      case "query:backup.status.v1":
+        return {};
       case "query:log.list.v1":
         return home.log.list(input);
       case "query:kv.list.v1": {

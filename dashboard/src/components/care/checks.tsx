@@ -1,0 +1,52 @@
+import { useAsked } from "../../answer.ts";
+import { call } from "../../api.ts";
+import type { Diagnosis, Finding } from "../../care.ts";
+import { capital, plain } from "../../words.ts";
+import { Command } from "../command.tsx";
+import { Problem } from "../problem.tsx";
+
+const CHECK = "query:doctor.check.v1";
+/** Each check writes to the disk and asks all members. */
+const ASK_EVERY_MS = 30_000;
+
+export function Checks() {
+  const asking = { everyMs: ASK_EVERY_MS, ages: true };
+  const { value, error } = useAsked(CHECK, () => call<Diagnosis>(CHECK), asking);
+  const checks = (value?.checks ?? []).map((one) => ({
+    ...one,
+    findings: value?.findings.filter(({ check }) => check === one.check) ?? [],
+  }));
+  checks.sort((one, other) => other.findings.length - one.findings.length);
+  return (
+    <section aria-labelledby="checks">
+      <h2 id="checks">Checks of this machine</h2>
+      <Problem error={error} />
+      {value === null && error === null && <p class="soft">The node is checking…</p>}
+      <ul class="list padded">
+        {checks.map((one) => (
+          <Check key={one.check} {...one} />
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function Check({ check, seen, findings }: { check: string; seen: string; findings: Finding[] }) {
+  const isFine = findings.length === 0;
+  return (
+    <li>
+      <div class="apart wraps">
+        <b>{capital(plain(check))}</b>
+        <span class={isFine ? "dot well" : "dot unfit"}>{isFine ? "fine" : "needs you"}</span>
+      </div>
+      <small>{plain(seen)}</small>
+      {findings.map(({ id, finding, remedy, command }) => (
+        <div key={id}>
+          <p class="attention">{plain(finding)}</p>
+          <p>{plain(remedy)}</p>
+          {command !== undefined && <Command>{plain(command)}</Command>}
+        </div>
+      ))}
+    </li>
+  );
+}

@@ -26,16 +26,20 @@ const RUST_PACKAGES: [&str; 3] = ["rustc-web", "cargo-web", "rust-web-src"];
 pub(crate) struct Processor {
     /// As `uname -m` prints it.
     pub(crate) name: &'static str,
+    /// As Debian calls it.
+    pub(crate) architecture: &'static str,
     /// Debian's packages with the linker, the C library and the emulator.
     packages: [&'static str; 3],
 }
 
 pub(crate) const X86_64: Processor = Processor {
     name: "x86_64",
+    architecture: "amd64",
     packages: ["gcc-x86-64-linux-gnu", "libc6-dev-amd64-cross", "qemu-user"],
 };
 pub(crate) const AARCH64: Processor = Processor {
     name: "aarch64",
+    architecture: "arm64",
     packages: ["gcc-aarch64-linux-gnu", "libc6-dev-arm64-cross", "qemu-user"],
 };
 
@@ -57,6 +61,14 @@ impl Processor {
         format!("{}-linux-gnu-gcc", self.name)
     }
 
+    /// The program `name` of binutils, for files of this processor.
+    pub(crate) fn binutil(self, name: &str) -> Command {
+        match self.is_here() {
+            true => Command::new(name),
+            false => Command::new(format!("{}-linux-gnu-{name}", self.name)),
+        }
+    }
+
     /// Runs `binary`. On a machine with another processor, the emulator runs the binary.
     pub(crate) fn command(self, binary: &Path) -> Command {
         if self.is_here() {
@@ -74,12 +86,17 @@ impl Processor {
 
     /// `cargo build` for this processor, into `dir`. Installs the tools that are missing.
     pub(crate) fn cargo_build(self, dir: &Path) -> Result<Command> {
+        self.cargo("build", dir)
+    }
+
+    /// As [`Self::cargo_build`], with another `command` of cargo.
+    pub(crate) fn cargo(self, command: &str, dir: &Path) -> Result<Command> {
         self.provide_tools()?;
         let target = self.target();
         let linker = format!("CARGO_TARGET_{}_LINKER", target.to_uppercase().replace('-', "_"));
         let compiler = format!("CC_{}", target.replace('-', "_"));
         let mut cargo = toolchain(&target)?;
-        cargo.args(["build", "--locked", "--target", &target, "--target-dir"]).arg(dir);
+        cargo.args([command, "--locked", "--target", &target, "--target-dir"]).arg(dir);
         for variable in [linker, compiler] {
             if env::var_os(&variable).is_none() {
                 cargo.env(variable, self.linker());

@@ -1,123 +1,238 @@
-//! `cargo xtask dist`: the binaries for a PC and for a board. Each binary runs a node before it gets
-//! into `target/dist`.
+//! `cargo xtask dist`: binaries, Debian packages, man pages, completions, SBOMs and checksums, in `target/dist`.
+//!
+//! Each processor gets two binaries. The single file is static, so it runs on any Linux. The binary in the Debian
+//! package uses the system's C library, so it gets that library's updates and finds names like `pi.local`.
+
+mod deb;
+mod sbom;
+mod trial;
 
 use crate::{
     Result,
-    checkout::{release_althing, target_dir},
-    command::{output, run, step, unstarted},
+    checkout::{cargo, root, target_dir},
+    command::{output, run, step},
     cross::{AARCH64, Processor, X86_64},
-    node,
+    guests, node,
 };
 use std::{
-    env,
-    fs::{self, File},
-    io,
+    ffi::OsString,
+    fs, io,
     path::{Path, PathBuf},
-    process::{self, Child, Command},
-    thread,
-    time::{Duration, Instant},
+    process::{Command, Stdio},
 };
 
-/// How long a node may take to start under the emulator, on a busy machine.
-const START_MAX: Duration = Duration::from_secs(300);
-const KEY: &str = "/notes/first";
+const USAGE: &str = "usage: cargo xtask dist [x86_64|aarch64] [--profile NAME | --binary FILE]";
+/// Each shell, and the place of its completions below `share/`.
+const COMPLETIONS: [(&str, &str); 3] = [
+    ("bash", "bash-completion/completions/althing"),
+    ("fish", "fish/vendor_completions.d/althing.fish"),
+    ("zsh", "zsh/vendor-completions/_althing"),
+];
 
-/// Builds the binary for the processor `only`, or for all processors.
-pub(crate) fn build(only: Option<&str>) -> Result<()> {
-    let mut processors = vec![X86_64, AARCH64];
-    processors.retain(|processor| only.is_none_or(|name| name == processor.name));
-    if let (Some(name), []) = (only, &processors[..]) {
-        return Err(format!("dist does not know the processor {name:?}; use x86_64 or aarch64"));
-    }
-    // Without Node.js the build succeeds too, and the binary lacks the page.
-    node::provide()?;
-    let dist = target_dir().join("dist");
-    fs::create_dir_all(&dist).map_err(at(&dist))?;
+/// The origin of the binaries.
+#[derive(Debug, PartialEq)]
+enum Source {
+    /// Cargo builds the binaries with this profile, and the guests too.
+    Profile(String),
+    /// A binary for this machine's processor. `cargo xtask guests` has built the guests.
+    Binary(PathBuf),
+}
+
+#[derive(Clone, Copy)]
+enum Linking {
+    Static,
+    Dynamic,
+}
+
+/// Makes all files. `target/dist` appears only when all of them are made and tried.
+pub(crate) fn build(args: &[OsString]) -> Result<()> {
+    let (processors, source) = parse(args)?;
+    let (dist, work) = (target_dir().join("dist"), target_dir().join("dist-work"));
+    let out = work.join("out");
+    remove(&work)?;
+    fs::create_dir_all(&out).map_err(at(&out))?;
+    let tool = step("preparing althing and the guests", || prepare(&source, &work))?;
+    let share = work.join("share");
+    step("writing man pages and completions", || document(&tool, &share, &out))?;
+    let version = version();
     for processor in processors {
         let name = processor.name;
-        let built = step(&format!("building althing for {name}"), || compile(processor))?;
-        step(&format!("running a node on {name}"), || try_out(processor, &built))?;
-        let binary = dist.join(format!("althing-{name}"));
-        fs::copy(&built, &binary).map_err(at(&binary))?;
-        println!("{}", binary.display());
+        let make = |linking, binary: &Path| {
+            let built = match &source {
+                Source::Profile(profile) => compile(processor, profile, linking)?,
+                Source::Binary(file) => file.clone(),
+            };
+            finish(processor, &tool, &built, binary)
+        };
+        let (single, packaged) = (out.join(format!("althing-{name}")), work.join("packaged"));
+        step(&format!("making the binary for {name}"), || make(Linking::Static, &single))?;
+        let sbom = out.join(format!("althing-{name}.cdx.json"));
+        step(&format!("listing the parts for {name}"), || {
+            sbom::write_list(processor, &version, &sbom)
+        })?;
+        step(&format!("making the Debian package for {name}"), || {
+            let binary = match source {
+                Source::Profile(_) => make(Linking::Dynamic, &packaged).map(|()| &packaged)?,
+                Source::Binary(_) => &single,
+            };
+            let contents = deb::Contents { binary, share: &share, sbom: &sbom };
+            deb::build(processor, &version, &contents, &work.join("deb"), &out)
+        })?;
     }
-    Ok(())
+    let files = write_checksums(&out)?;
+    remove(&dist)?;
+    fs::rename(&out, &dist).map_err(at(&dist))?;
+    files.iter().for_each(|file| println!("{}", dist.join(file).display()));
+    remove(&work)
 }
 
-fn compile(processor: Processor) -> Result<PathBuf> {
-    if processor.is_here() {
-        return release_althing();
-    }
-    // The compiler may be another one, and must not replace the files of `target/release`.
-    let dir = target_dir().join("cross");
-    run(processor.cargo_build(&dir)?.args(["--release", "--package", "althing-cli"]))?;
-    Ok(dir.join(processor.target()).join("release/althing"))
-}
-
-/// Founds a realm, runs its node, and writes and reads a key.
-fn try_out(processor: Processor, binary: &Path) -> Result<()> {
-    let home = env::temp_dir().join(format!("althing-dist-{}", process::id()));
-    fs::create_dir(&home).map_err(at(&home))?;
-    let mut trial = Trial { processor, binary, home, node: None };
-    trial.start()?;
-    output(&mut trial.althing(&["kv", "put", KEY, processor.name]))?;
-    let read = output(&mut trial.althing(&["kv", "get", KEY]))?;
-    if read.trim_end() != processor.name {
-        return Err(format!("{KEY}: wrote {:?}, and read {read:?}", processor.name));
-    }
-    Ok(())
-}
-
-/// A realm in a temporary folder. The folder and the node end with this value.
-struct Trial<'a> {
-    processor: Processor,
-    binary: &'a Path,
-    home: PathBuf,
-    node: Option<Child>,
-}
-
-impl Trial<'_> {
-    /// A command that touches neither the user's keys nor the user's node.
-    fn althing(&self, args: &[&str]) -> Command {
-        let mut command = self.processor.command(self.binary);
-        for (name, _) in env::vars_os() {
-            if ["ALTHING_", "XDG_"].iter().any(|own| name.to_string_lossy().starts_with(own)) {
-                command.env_remove(name);
+fn parse(args: &[OsString]) -> Result<(Vec<Processor>, Source)> {
+    let (mut only, mut source) = (None, None);
+    let mut args = args.iter();
+    while let Some(arg) = args.next() {
+        let mut value = || args.next().ok_or_else(|| format!("{arg:?} lacks its value; {USAGE}"));
+        match (arg.to_str(), &source, only) {
+            (Some("x86_64"), _, None) => only = Some(X86_64),
+            (Some("aarch64"), _, None) => only = Some(AARCH64),
+            (Some("--binary"), None, _) => source = Some(Source::Binary(value()?.into())),
+            (Some("--profile"), None, _) => {
+                source = Some(Source::Profile(value()?.to_string_lossy().into_owned()));
             }
+            _ => return Err(format!("dist does not take {arg:?} here; {USAGE}")),
         }
-        command.env("HOME", &self.home).args(args);
-        command
     }
-
-    /// Starts the node, and waits until the node prints its address.
-    fn start(&mut self) -> Result<()> {
-        let printed = self.home.join("printed");
-        let mut up = self.althing(&["up", "--listen", "127.0.0.1:0"]);
-        up.stdout(File::create(&printed).map_err(at(&printed))?);
-        let node = self.node.insert(up.spawn().map_err(|error| unstarted(&up, &error))?);
-        let begun = Instant::now();
-        while !fs::read_to_string(&printed).map_err(at(&printed))?.contains("http://") {
-            if let Some(status) = node.try_wait().map_err(at(self.binary))? {
-                return Err(format!("the node ended while it started: {status}"));
-            }
-            if begun.elapsed() > START_MAX {
-                return Err(format!("the node has not started in {} s", START_MAX.as_secs()));
-            }
-            thread::sleep(Duration::from_millis(100));
-        }
-        Ok(())
+    let source = source.unwrap_or(Source::Profile("release".into()));
+    let mut processors = only.map_or(vec![X86_64, AARCH64], |only| vec![only]);
+    if matches!(source, Source::Binary(_)) {
+        processors.retain(|processor| processor.is_here());
     }
+    if processors.is_empty() {
+        return Err("--binary: takes only a binary for this machine's processor".into());
+    }
+    Ok((processors, source))
 }
 
-impl Drop for Trial<'_> {
-    fn drop(&mut self) {
-        if let Some(node) = &mut self.node {
-            node.kill().and_then(|()| node.wait()).ok();
+/// Gives an `althing` that runs on this machine, and has it build the guests.
+fn prepare(source: &Source, work: &Path) -> Result<PathBuf> {
+    // The next build replaces cargo's file.
+    let tool = work.join("althing");
+    match source {
+        Source::Binary(file) => copy(file, &tool)?,
+        Source::Profile(profile) => {
+            // Without Node.js the build succeeds too, and the binary lacks the page.
+            node::provide()?;
+            let here = if AARCH64.is_here() { AARCH64 } else { X86_64 };
+            copy(&compile(here, profile, Linking::Dynamic)?, &tool)?;
+            guests::build(&tool)?;
         }
-        fs::remove_dir_all(&self.home).ok();
+    }
+    Ok(tool)
+}
+
+fn compile(processor: Processor, profile: &str, linking: Linking) -> Result<PathBuf> {
+    let (mut cargo, built) = if processor.is_here() {
+        let mut cargo = cargo();
+        cargo.args(["rustc", "--locked"]);
+        (cargo, target_dir())
+    } else {
+        // The compiler may be another one, and must not replace the files of `target/release`.
+        let dir = target_dir().join("cross");
+        (processor.cargo("rustc", &dir)?, dir.join(processor.target()))
+    };
+    cargo.args(["--package", "althing-cli", "--bin", "althing", "--profile", profile]);
+    if let Linking::Static = linking {
+        // Only the last crate gets this flag, so both binaries share all other compiled crates.
+        cargo.args(["--", "-C", "target-feature=+crt-static"]);
+    }
+    run(&mut cargo)?;
+    Ok(built.join(if profile == "dev" { "debug" } else { profile }).join("althing"))
+}
+
+/// Makes `binary` of `built`: without symbols, with the guests, and tried.
+fn finish(processor: Processor, tool: &Path, built: &Path, binary: &Path) -> Result<()> {
+    run(processor.binutil("strip").arg("-o").arg(binary).arg(built))?;
+    let mut bundle = Command::new(tool);
+    bundle.args(["packages", "bundle", "--from"]).arg(root().join("target")).arg(binary);
+    run(bundle.stdout(io::stderr()))?;
+    trial::try_out(processor, binary)
+}
+
+/// Fills `share` as a system has it below `/usr/share`, and packs it for the users of the single file.
+fn document(tool: &Path, share: &Path, out: &Path) -> Result<()> {
+    let man = share.join("man/man1");
+    run(Command::new(tool).arg("man").arg(&man).stdout(Stdio::null()))?;
+    run(Command::new("gzip").args(["-9", "--no-name", "--recursive"]).arg(&man))?;
+    for (shell, place) in COMPLETIONS {
+        write(&share.join(place), &output(Command::new(tool).args(["completions", shell]))?)?;
+    }
+    let mut tar = Command::new("tar");
+    tar.args(["--sort=name", "--owner=0", "--group=0", "--numeric-owner", "-czf"]);
+    run(tar.arg(out.join("althing-share.tar.gz")).arg("-C").arg(share).arg("."))
+}
+
+/// The crates' version, with the time of the last commit. So dpkg takes a later commit as an upgrade.
+fn version() -> String {
+    let mut git = Command::new("git");
+    git.args(["log", "-1", "--date=format-local:%Y%m%d%H%M%S", "--format=+git%cd.%h"]);
+    let commit = output(git.env("TZ", "UTC").current_dir(root())).unwrap_or_default();
+    format!("{}{}", env!("CARGO_PKG_VERSION"), commit.trim())
+}
+
+/// Gives the names of all files in `out`.
+fn write_checksums(out: &Path) -> Result<Vec<OsString>> {
+    let files = fs::read_dir(out).and_then(|files| files.map(|it| Ok(it?.file_name())).collect());
+    let mut files: Vec<_> = files.map_err(at(out))?;
+    files.sort();
+    let sums = output(Command::new("sha256sum").args(&files).current_dir(out))?;
+    write(&out.join("SHA256SUMS"), &sums)?;
+    files.push("SHA256SUMS".into());
+    Ok(files)
+}
+
+fn read(path: &Path) -> Result<String> {
+    fs::read_to_string(path).map_err(at(path))
+}
+
+fn write(path: &Path, text: &str) -> Result<()> {
+    make_parent(path)?;
+    fs::write(path, text).map_err(at(path))
+}
+
+fn copy(from: &Path, to: &Path) -> Result<()> {
+    make_parent(to)?;
+    fs::copy(from, to).map(drop).map_err(at(from))
+}
+
+fn make_parent(path: &Path) -> Result<()> {
+    path.parent().map_or(Ok(()), |dir| fs::create_dir_all(dir).map_err(at(dir)))
+}
+
+fn remove(dir: &Path) -> Result<()> {
+    match fs::remove_dir_all(dir) {
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(at(dir)(error)),
+        _ => Ok(()),
     }
 }
 
 fn at(path: &Path) -> impl Fn(io::Error) -> String {
     move |error| format!("{}: {error}", path.display())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{OsString, Source, parse};
+
+    #[test]
+    fn arguments() {
+        let parse = |line: &str| {
+            let args: Vec<OsString> = line.split_whitespace().map(Into::into).collect();
+            parse(&args).map(|(processors, source)| (processors.len(), source))
+        };
+        assert_eq!(parse(""), Ok((2, Source::Profile("release".into()))));
+        assert_eq!(parse("--profile dev aarch64"), Ok((1, Source::Profile("dev".into()))));
+        assert_eq!(parse("--binary b"), Ok((1, Source::Binary("b".into()))));
+        for wrong in ["arm", "--profile", "--binary b --profile dev", "x86_64 aarch64"] {
+            assert!(parse(wrong).is_err_and(|error| error.contains("usage")), "{wrong}");
+        }
+    }
 }

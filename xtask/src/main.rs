@@ -18,6 +18,7 @@ mod model;
 mod node;
 mod plugins;
 mod sim;
+mod soak;
 mod test;
 mod transforms;
 mod up;
@@ -39,12 +40,16 @@ Usage: cargo xtask COMMAND
                   with NAME only the steps whose names contain it
   guests          builds the sample programs, plugins, transforms, extensions and tasks into
                   target/guests, target/plugins, target/transforms and so on, each as NAME.wasm
-  dist [x86_64|aarch64]
-                  builds the optimised althing for both processors, or for one, into target/dist,
-                  and runs a node with each binary; an emulator runs the other processor's binary
+  dist [x86_64|aarch64] [--profile NAME | --binary FILE]
+                  makes binaries, Debian packages, man pages, SBOMs and checksums in target/dist, for
+                  both processors or for one, and runs a node with each binary; --binary packs a
+                  binary that is built already
   screenshot      makes docs/house.png, the picture in README, from a running node
   bench [ARGS]    measures everything and prints one table; `bench --help` lists the sections
   sim [ARGS]      runs the cluster in simulation, with faults drawn from seeds; `sim --help`
+  soak [--minutes N] [--seed N] [--binary FILE] [--released FILE]
+                  runs three nodes under kills, full disks, clock jumps and upgrades, for an hour by
+                  default, and then counts everything that was acknowledged
   test-arm [--all]
                   runs the logs of the corpus for aarch64 under an emulator, and compares each entry
                   with this machine; --all includes the guests that take minutes there
@@ -75,9 +80,10 @@ fn run(task: &str, args: Vec<OsString>) -> Result<ExitCode> {
             nothing_more(task, &args)?;
             test::neighbours::home_assistant()?;
         }
-        "dist" => dist::build(at_most_one(task, &args)?.as_deref())?,
+        "dist" => dist::build(&args)?,
         "bench" => bench::run_bench(&args)?,
         "sim" => sim::run_seeds(&args)?,
+        "soak" => soak::run_soak(&args)?,
         "guests" => {
             nothing_more(task, &args)?;
             for component in guests::build(&checkout::debug_althing()?)? {

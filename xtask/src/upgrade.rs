@@ -19,9 +19,18 @@ const RELEASE: &str = "6f6f575ca02a289ac11febedb3f7ef1ae3d98e50";
 /// The digits of the commit that name its worktree.
 const NAME_DIGITS: usize = 7;
 
+fn worktree() -> PathBuf {
+    root().join("target/released").join(&RELEASE[..NAME_DIGITS])
+}
+
+/// The released binary, if an earlier run has built it.
+pub(crate) fn built_release() -> Option<PathBuf> {
+    Some(worktree().join("target/debug/althing")).filter(|binary| binary.is_file())
+}
+
 /// Builds both binaries, and runs the tests.
 pub(crate) fn test() -> Result<()> {
-    let worktree = root().join("target/released").join(&RELEASE[..NAME_DIGITS]);
+    let worktree = worktree();
     if !worktree.join(".git").exists() {
         check_out(&worktree)?;
     }

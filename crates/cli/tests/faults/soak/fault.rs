@@ -1,0 +1,167 @@
+//! The faults. One ends before the next begins, so a majority is healthy unless the fault hits all nodes.
+
+use super::{Soak, house::NODES};
+use crate::{disks::MIB, jobs::clocks::YEAR, lots::Lots};
+
+const DAY: i64 = 86_400;
+const WEEK: i64 = 7 * DAY;
+/// The errors of one clock, in seconds.
+const CLOCK_ERRORS: [i64; 6] = [90, -90, DAY, -DAY, YEAR, -YEAR];
+/// A node refuses to start 270 days after its last start. Two errors of this size stay below that.
+const START_ERROR_MAX: i64 = 100 * DAY;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fault {
+    Kill,
+    KillAll,
+    Freeze,
+    Absence,
+    FullDisk,
+    WrongClock,
+    StartWithWrongClock,
+    Leap,
+    Restarts,
+    NewExtension,
+}
+
+impl Fault {
+    /// The released binary cuts its log seldom, and runs no extension.
+    pub(super) const BEFORE_THE_UPGRADE: &[Self] =
+        &[Self::Kill, Self::KillAll, Self::Freeze, Self::FullDisk];
+
+    /// CI has time for these.
+    pub(super) const OF_THE_SHORT_RUN: &[Self] = &[Self::KillAll, Self::FullDisk, Self::WrongClock];
+
+    pub(super) const ALL: &[Self] = &[
+        Self::Kill,
+        Self::KillAll,
+        Self::Freeze,
+        Self::Absence,
+        Self::FullDisk,
+        Self::WrongClock,
+        Self::StartWithWrongClock,
+        Self::Leap,
+        Self::Restarts,
+        Self::NewExtension,
+    ];
+
+    pub(super) fn words(self) -> &'static str {
+        match self {
+            Self::Kill => "kill -9 of one node",
+            Self::KillAll => "kill -9 of all nodes",
+            Self::Freeze => "a frozen node",
+            Self::Absence => "a node that needs a snapshot",
+            Self::FullDisk => "a full disk",
+            Self::WrongClock => "a clock that jumps",
+            Self::StartWithWrongClock => "a start with a wrong clock",
+            Self::Leap => "all clocks leap ahead",
+            Self::Restarts => "all nodes restart in turn",
+            Self::NewExtension => "an upgrade of the extension",
+        }
+    }
+}
+
+impl Soak {
+    /// Inflicts the fault, ends it, and waits until all nodes and all clients work again.
+    pub(super) async fn suffer(&mut self, fault: Fault, lots: &mut Lots) {
+        let is_possible = match fault {
+            Fault::FullDisk => !self.house.disks.is_empty(),
+            Fault::WrongClock | Fault::StartWithWrongClock | Fault::Leap => self.house.has_clocks(),
+            _ => true,
+        };
+        if !is_possible {
+            return;
+        }
+        // Every other fault hits the leader.
+        let (anyone, hits_leader) = (lots.below(NODES), lots.once_in(2));
+        let leader = self.house.cluster.leader().await;
+        let place = match fault {
+            // If a starved voter stays silent for seconds, nobody can tell that the leader's clock is wrong.
+            // The short run must pass on any machine.
+            Fault::WrongClock if self.plan.is_short() => (leader + 1) % NODES,
+            _ if hits_leader => leader,
+            _ => anyone,
+        };
+        self.say(&format!("{} (member {}, leader {})", fault.words(), place + 1, leader + 1));
+        self.inflict(fault, place, lots).await;
+        self.figures.add_fault(fault);
+        self.recover().await;
+        self.linger(lots).await;
+    }
+
+    async fn recover(&mut self) {
+        self.house.until_all_take_entries(&mut self.figures).await;
+        self.crew.until_each_gets_on().await;
+        self.house.check_time_of_log().await;
+    }
+
+    async fn inflict(&mut self, fault: Fault, place: usize, lots: &mut Lots) {
+        let machines = &mut self.house.cluster.machines;
+        match fault {
+            Fault::Kill => {
+                machines[place].kill();
+                self.linger(lots).await;
+                self.house.start(place).await;
+            }
+            Fault::KillAll => {
+                machines.iter_mut().for_each(|machine| machine.kill());
+                futures::future::join_all(machines.iter_mut().map(|machine| machine.start())).await;
+            }
+            Fault::Freeze => {
+                machines[place].pause();
+                self.linger(lots).await;
+                self.house.cluster.machines[place].resume();
+            }
+            Fault::Absence => {
+                machines[place].kill();
+                self.linger(lots).await;
+                self.house.cluster.cut_logs().await;
+                self.house.start(place).await;
+            }
+            Fault::FullDisk => self.fill_disk(place, lots).await,
+            Fault::WrongClock => self.falsify_clock(place, false, lots).await,
+            Fault::StartWithWrongClock => self.falsify_clock(place, true, lots).await,
+            Fault::Leap => self.leap(),
+            Fault::Restarts => self.house.restart_in_turn().await,
+            Fault::NewExtension => self.house.install_extension().await,
+        }
+    }
+
+    /// First the disk is too full for capsules, then below its low water mark, then it has no byte left.
+    async fn fill_disk(&mut self, place: usize, lots: &mut Lots) {
+        for free_bytes in [12 * MIB, 4 * MIB, 0] {
+            self.house.disks[place].fill(free_bytes);
+            self.linger(lots).await;
+        }
+        self.house.disks[place].empty();
+    }
+
+    async fn falsify_clock(&mut self, place: usize, restarts: bool, lots: &mut Lots) {
+        let most = if restarts { START_ERROR_MAX } else { YEAR };
+        let drawn = CLOCK_ERRORS[lots.below(CLOCK_ERRORS.len())].clamp(-most, most);
+        let seconds = if self.plan.is_short() { YEAR } else { drawn };
+        self.say(&format!("  by {seconds} s"));
+        if restarts {
+            self.house.cluster.machines[place].kill();
+        }
+        self.house.set_clock(place, seconds);
+        if restarts {
+            self.house.start(place).await;
+        }
+        self.crew.until_each_gets_on().await;
+        self.linger(lots).await;
+        self.house.set_clock(place, 0);
+    }
+
+    /// The clocks get as far into the week as the run has got into its time.
+    fn leap(&mut self) {
+        let share = self.begun.elapsed().as_secs_f64() / self.plan.length.as_secs_f64();
+        self.house.leap_to((share.min(1.0) * WEEK as f64) as i64);
+    }
+
+    /// The last leap makes each node close the hours of its readings.
+    pub(super) async fn end_the_week(&mut self) {
+        self.house.leap_to(WEEK);
+        self.recover().await;
+    }
+}

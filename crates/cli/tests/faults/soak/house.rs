@@ -1,0 +1,251 @@
+//! The three machines of the soak, with their disks, clocks and binaries.
+
+use super::{Plan, figures::Figures};
+use crate::{
+    capsules::placement::place,
+    cluster::{Cluster, SHORT_LOG},
+    disks::{MIB, SmallDisk},
+    jobs::clocks::Clock,
+    machine::{Machine, until},
+};
+use althing_client::{Client, Endpoint, Options};
+use std::{fs, path::PathBuf, time::Duration};
+use tempfile::TempDir;
+
+pub(super) const NODES: usize = 3;
+const TARGET: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target");
+/// A disk has so much room, and more for each minute of the run.
+const DISK_BYTES: u64 = 96 * MIB;
+const DISK_BYTES_A_MINUTE: u64 = 4 * MIB;
+/// Less than the smallest error of a clock.
+const AHEAD_US_MAX: u64 = 60_000_000;
+/// The words of a node that ends because its disk is full.
+const NO_SPACE: &str = "No space left";
+
+/// Settings that the released binary knows too.
+const SETTINGS: &[&str] = &[SHORT_LOG[0], "data.disk_low_water_bytes=8388608"];
+/// Settings from the upgrade on.
+const NEW_SETTINGS: &[&str] = &[
+    "board.kind=simulated",
+    "capsules.reserve_bytes=1048576",
+    "worker.slots=2",
+    "worker.lease_seconds=5",
+    "worker.reserve_bytes=8388608",
+];
+
+pub(super) struct House {
+    /// Empty if this user may not mount. The disks go before the homes in which they are mounted.
+    pub(super) disks: Vec<SmallDisk>,
+    pub(super) cluster: Cluster,
+    /// Empty without a C compiler.
+    clocks: Vec<Clock>,
+    /// How far all clocks have leapt, in seconds.
+    leapt: i64,
+    extension_version: u32,
+    /// Copies of the binaries and of the extension, so that a build beside the run changes nothing.
+    copies: TempDir,
+    logs: Option<PathBuf>,
+}
+
+impl House {
+    /// Three voters at semantics 1.
+    pub(super) async fn found(plan: &Plan) -> Self {
+        let copies = tempfile::tempdir().unwrap();
+        let copy = |from: &PathBuf, name: &str| {
+            let to = copies.path().join(name);
+            fs::copy(from, &to).unwrap_or_else(|error| panic!("{}: {error}", from.display()));
+            to
+        };
+        for name in ["vault.wasm", "vault.toml"] {
+            copy(&format!("{TARGET}/extensions/{name}").into(), name);
+        }
+        let present = copy(&plan.binary, "althing");
+        let first = plan.released.as_ref().map_or(present, |released| copy(released, "released"));
+
+        let mut machines = Vec::from_iter((0..NODES).map(|_| Machine::new(SETTINGS)));
+        let bytes = DISK_BYTES + DISK_BYTES_A_MINUTE * (plan.length.as_secs() / 60);
+        let disks: Option<_> = machines.iter().map(|it| SmallDisk::of(it, bytes)).collect();
+        if disks.is_none() {
+            println!("skipped: a full disk takes a file system that only root can mount");
+        }
+        let clocks: Option<_> = machines.iter_mut().map(Clock::of).collect();
+        machines.iter_mut().for_each(|machine| machine.user.binary = first.clone());
+        if plan.released.is_none() {
+            machines[0].user.says(&["init", "--semantics", "1"]);
+        }
+        Self {
+            disks: disks.unwrap_or_default(),
+            cluster: Cluster::on(machines).await,
+            clocks: clocks.unwrap_or_default(),
+            leapt: 0,
+            extension_version: 0,
+            copies,
+            logs: plan.logs.clone(),
+        }
+    }
+
+    /// The machine whose caller owns the realm.
+    fn founder(&self) -> &Machine {
+        &self.cluster.machines[0]
+    }
+
+    /// Runs a command of the owner until it succeeds. An election may get in its way at any time.
+    async fn insist(&self, args: &[&str]) {
+        until(&args.join(" "), async || {
+            let ran = self.founder().user.run(args);
+            eprint!("{}", if ran.code == 0 { "" } else { &ran.err });
+            ran.code == 0
+        })
+        .await;
+    }
+
+    /// Gives each node the present binary, a board and a worker. Then switches the realm to semantics 2.
+    /// The boards measure at the pace of the clients, which `think` so long.
+    pub(super) async fn upgrade(&mut self, think: Duration) {
+        for (place, machine) in self.cluster.machines.iter_mut().enumerate() {
+            machine.user.binary = self.copies.path().join("althing");
+            machine.user.give_sensor();
+            machine.set(&format!("node.labels={{name=\"board-{}\"}}", place + 1));
+            machine.set(&format!("polling.interval_seconds={}", think.as_secs().max(1)));
+            NEW_SETTINGS.iter().for_each(|setting| machine.set(setting));
+        }
+        self.restart_in_turn().await;
+        self.founder().switch(&[]).await;
+    }
+
+    /// Installs the task, the placement program and the extension.
+    pub(super) async fn furnish(&mut self) {
+        // A realm of the release lacks these two grants.
+        self.insist(&["grant", "local", "sys/put|delete", "--prefix", "/.althing", "--exclusive"])
+            .await;
+        self.insist(&["grant", "role:node", "sys/get|put|delete", "--prefix", "/.althing/nodes"])
+            .await;
+        for member in 1..=NODES {
+            self.insist(&["role", "add", "worker", &format!("worker@board-{member}")]).await;
+        }
+        // The count at the end of the week asks for the readings of its first day.
+        self.insist(&["readings", "keep", "--raw", "14"]).await;
+        let task = format!("{TARGET}/tasks/task-probe.wasm");
+        self.insist(&["job", "install", &task, "--name", "probe"]).await;
+        place(&self.cluster, "/archive", "2+1").await;
+        self.install_extension().await;
+    }
+
+    /// Installs `vault` with the next version number.
+    pub(super) async fn install_extension(&mut self) {
+        self.extension_version += 1;
+        let manifest = self.copies.path().join("vault.toml");
+        let mut table: toml::Table = fs::read_to_string(&manifest).unwrap().parse().unwrap();
+        table.insert("version".into(), format!("1.0.{}", self.extension_version).into());
+        fs::write(&manifest, table.to_string()).unwrap();
+        let package = manifest.with_extension("wasm");
+        let install = ["extension", "install", package.to_str().unwrap(), "--grant", "all"];
+        self.insist(&install).await;
+    }
+
+    pub(super) async fn start(&mut self, place: usize) {
+        self.cluster.machines[place].start().await;
+    }
+
+    /// As the manual's upgrade says: the next node stops only after the last one has caught up.
+    pub(super) async fn restart_in_turn(&mut self) {
+        for place in 0..NODES {
+            self.cluster.machines[place].terminate();
+            self.start(place).await;
+            let leader = self.cluster.leader().await;
+            let index = self.cluster.machines[leader].number("index").await;
+            let machine = &mut self.cluster.machines[place];
+            until("the node catches up", async || machine.number("index").await >= index).await;
+        }
+    }
+
+    pub(super) fn has_clocks(&self) -> bool {
+        !self.clocks.is_empty()
+    }
+
+    /// Sets one clock so many seconds ahead of the others.
+    pub(super) fn set_clock(&self, place: usize, seconds: i64) {
+        self.clocks[place].shift(self.leapt + seconds);
+    }
+
+    /// No wrong clock has got into the log, whose time never goes back.
+    pub(super) async fn check_time_of_log(&mut self) {
+        for machine in &mut self.cluster.machines {
+            // The released binary does not tell.
+            let ahead_us = machine.status().await.and_then(|it| it["clock_ahead_us"].as_u64());
+            assert!(ahead_us < Some(AHEAD_US_MAX), "the log's clock is {ahead_us:?} us ahead");
+        }
+    }
+
+    /// Sets all clocks so many seconds ahead of the real time.
+    pub(super) fn leap_to(&mut self, seconds: i64) {
+        self.leapt = seconds;
+        self.clocks.iter().for_each(|clock| clock.shift(seconds));
+    }
+
+    /// A client of each node. With `signs`, the clients sign with the founder's key.
+    pub(super) async fn clients(&self, signs: bool, options: &Options) -> Vec<Client> {
+        let mut clients = Vec::new();
+        for machine in &self.cluster.machines {
+            let endpoint = Endpoint::discover(&machine.data()).unwrap();
+            let key = signs.then(|| self.cluster.key.clone());
+            clients.push(Client::connect_with(&endpoint, key, options.clone()).await.unwrap());
+        }
+        clients
+    }
+
+    /// Waits until each node has applied an entry that is newer than this call. If a node has ended for lack of
+    /// room, starts it again, as a supervisor would. No node may end for another reason.
+    pub(super) async fn until_all_take_entries(&mut self, figures: &mut Figures) {
+        let mut newest = 0;
+        for status in self.cluster.statuses().await.into_iter().flatten() {
+            newest = newest.max(status["index"].as_u64().unwrap());
+        }
+        for machine in &mut self.cluster.machines {
+            until("each node takes entries again", async || {
+                if let Some(ended) = machine.has_ended() {
+                    assert!(machine.log().contains(NO_SPACE), "a node ended by itself: {ended}");
+                    figures.add_stop_for_room();
+                    machine.start().await;
+                }
+                machine.status().await.is_some_and(|status| {
+                    status["index"].as_u64() > Some(newest)
+                        && status["stopped"].is_null()
+                        && status["is_disk_low"] == false
+                })
+            })
+            .await;
+            figures.look_at(machine);
+        }
+    }
+
+    pub(super) fn until_capsules_are_whole(&self) {
+        self.founder().user.says(&["capsule", "health", "--wait", "--within", "2m"]);
+    }
+
+    /// Each node recomputes its chains and its state, and reads all its chunks. No node has panicked.
+    pub(super) async fn verify(&mut self, figures: &mut Figures) {
+        self.cluster.verify();
+        self.founder().user.says(&["capsule", "verify"]);
+        for machine in &mut self.cluster.machines {
+            let log = fs::read_to_string(machine.log_path()).unwrap();
+            let panic = log.lines().find(|line| line.contains("panicked at"));
+            assert_eq!(panic, None, "in the node of {}", machine.address);
+            figures.look_at(machine);
+            figures.entries = machine.number("index").await;
+        }
+    }
+}
+
+impl Drop for House {
+    fn drop(&mut self) {
+        let Some(folder) = &self.logs else { return };
+        for (place, machine) in self.cluster.machines.iter().enumerate() {
+            let to = folder.join(format!("member-{}.log", place + 1));
+            let kept = fs::create_dir_all(folder).and_then(|()| fs::copy(machine.log_path(), &to));
+            if let Err(error) = kept {
+                eprintln!("{}: {error}", to.display());
+            }
+        }
+    }
+}

@@ -1,0 +1,162 @@
+//! A week in an hour: three nodes with boards, capsules, jobs and an extension suffer one fault after the other.
+//! At the end, each node must have everything that was acknowledged. `docs/internals/soak.md` describes the run.
+//!
+//! `cargo xtask soak` sets the variables of [`Plan`]. Without them, the short run inflicts a few faults once.
+
+mod fault;
+mod figures;
+mod house;
+mod work;
+
+use crate::{
+    load::{Load, Writer, brisk},
+    lots::{self, Lots},
+};
+use althing_client::Options;
+use fault::Fault;
+use figures::Figures;
+use house::House;
+use std::{
+    env,
+    path::PathBuf,
+    time::{Duration, Instant},
+};
+use tokio::time::sleep;
+use work::Crew;
+
+/// The short run always meets its faults in the same order.
+const SHORT_SEED: u64 = 1;
+/// The realm spends one part in so many of the run at semantics 1.
+const PARTS: u32 = 10;
+
+struct Plan {
+    seed: u64,
+    /// After this time, no further fault begins. Zero for the short run.
+    length: Duration,
+    binary: PathBuf,
+    /// The binary that founds the realm, and runs it until the upgrade.
+    released: Option<PathBuf>,
+    /// A folder that gets the logs of the nodes.
+    logs: Option<PathBuf>,
+}
+
+impl Plan {
+    fn from_environment() -> Self {
+        let minutes = lots::number("ALTHING_SOAK_MINUTES").unwrap_or(0);
+        let path = |name| env::var_os(name).map(PathBuf::from);
+        let usual_seed = || if minutes == 0 { SHORT_SEED } else { rand::random::<u32>().into() };
+        Self {
+            seed: lots::seed().unwrap_or_else(usual_seed),
+            length: Duration::from_secs(minutes * 60),
+            binary: path("ALTHING_SOAK_BINARY").unwrap_or(env!("CARGO_BIN_EXE_althing").into()),
+            released: path("ALTHING_RELEASED"),
+            logs: path("ALTHING_SOAK_LOGS"),
+        }
+    }
+
+    fn is_short(&self) -> bool {
+        self.length.is_zero()
+    }
+
+    /// The pause of a client between two requests.
+    fn think(&self) -> Duration {
+        Duration::from_millis(if self.is_short() { 400 } else { 3_000 })
+    }
+
+    /// The longest time that a fault stays, or that the house rests, beyond the time that the clients need.
+    fn linger_ms_max(&self) -> usize {
+        if self.is_short() { 0 } else { 12_000 }
+    }
+}
+
+/// A run under way.
+struct Soak {
+    plan: Plan,
+    begun: Instant,
+    keys: Load,
+    crew: Crew,
+    house: House,
+    figures: Figures,
+}
+
+impl Soak {
+    async fn begin(plan: Plan) -> Self {
+        let begun = Instant::now();
+        let house = House::found(&plan).await;
+        let signing = house.clients(true, &brisk()).await.into_iter().map(Writer::Signing);
+        let with_token = house.clients(false, &brisk()).await.into_iter().map(Writer::Token);
+        let keys = Load::of(signing.chain(with_token).collect(), plan.think() * 3);
+        Self { plan, begun, keys, crew: Crew::default(), house, figures: Figures::default() }
+    }
+
+    fn say(&self, what: &str) {
+        eprintln!("{:7.1} s  {what}", self.begun.elapsed().as_secs_f64());
+    }
+
+    /// Inflicts each fault of `deck` once, in an order by lot, and again until the run has reached `end`. An
+    /// `end` of zero stands for one round.
+    async fn suffer_until(&mut self, end: Duration, deck: &[Fault], lots: &mut Lots) {
+        let mut deck = deck.to_vec();
+        loop {
+            lots.shuffle(&mut deck);
+            for fault in &deck {
+                if !end.is_zero() && self.begun.elapsed() >= end {
+                    return;
+                }
+                self.suffer(*fault, &mut lots.part()).await;
+            }
+            if end.is_zero() {
+                return;
+            }
+        }
+    }
+
+    /// Lets the clients work, under a fault or after it.
+    async fn linger(&mut self, lots: &mut Lots) {
+        sleep(Duration::from_millis(lots.below(self.plan.linger_ms_max() + 1) as u64)).await;
+        self.keys.more(1).await;
+    }
+
+    /// Stops the clients, and compares their books with each node.
+    async fn count(mut self) -> Figures {
+        self.say("the count");
+        let (ledger, books) = tokio::join!(self.keys.stop(), self.crew.stop());
+        let clients = self.house.clients(false, &Options::default()).await;
+        books.until_nothing_is_open(&clients[0]).await;
+        self.house.until_capsules_are_whole();
+        self.house.cluster.agree().await;
+        for client in &clients {
+            ledger.check_at(client).await;
+        }
+        self.figures.add_keys(&ledger);
+        books.count(&clients, &mut self.figures).await;
+        self.house.verify(&mut self.figures).await;
+        self.figures.end(&self.plan, self.begun.elapsed());
+        self.figures
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn everything_that_was_acknowledged_outlives_a_week_of_faults() {
+    let plan = Plan::from_environment();
+    // Each part draws for itself, so that a seed gives the same faults at any speed.
+    let (mut lots, length) = (Lots::of(plan.seed), plan.length);
+    let [mut early, mut late, mut of_clients] = [(); 3].map(|()| lots.part());
+    let mut soak = Soak::begin(plan).await;
+    if !soak.plan.is_short() {
+        soak.suffer_until(length / PARTS, Fault::BEFORE_THE_UPGRADE, &mut early).await;
+    }
+    soak.say("the upgrade");
+    soak.house.upgrade(soak.plan.think()).await;
+    soak.say("boards, capsules, jobs and the extension");
+    soak.house.furnish().await;
+    soak.crew = Crew::start(&soak.house, soak.plan.think(), &mut of_clients).await;
+    soak.crew.until_each_gets_on().await;
+    let deck = if soak.plan.is_short() { Fault::OF_THE_SHORT_RUN } else { Fault::ALL };
+    soak.suffer_until(length, deck, &mut late).await;
+    soak.end_the_week().await;
+
+    let figures = soak.count().await;
+    println!("{figures}");
+    assert!(figures.agrees(), "the nodes differ from the books of the clients");
+}

@@ -1,0 +1,164 @@
+//! Puts, replaces, reads and deletes capsules, as copies and as shards, and collects the garbage.
+
+use super::Work;
+use crate::{capsules::noise, lots::Lots};
+use althing_client::{Client, Upload};
+use althing_operations::Freshness;
+use althing_protocol::{Kind, Result};
+use futures::{future::BoxFuture, stream};
+use serde_json::json;
+use std::collections::BTreeMap;
+
+/// `/archive` has shards, and `/files` has three copies.
+const FOLDERS: [&str; 2] = ["/files", "/archive"];
+const SMALL_BYTES_MAX: usize = 30_000;
+/// A capsule of several chunks, at most once in so many requests.
+const LARGE_BYTES: usize = 2_500_000;
+const LARGE_EVERY: u64 = 40;
+
+/// The bytes of a capsule, in short.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Content {
+    pub(super) seed: u64,
+    pub(super) length: usize,
+}
+
+impl Content {
+    pub(super) fn bytes(self) -> Vec<u8> {
+        noise(self.seed, self.length)
+    }
+
+    pub(super) async fn put(self, node: &Client, path: &str) -> Result<()> {
+        let (upload, bytes) = (Upload::new(path, false), self.bytes());
+        let from = |offset: u64| stream::iter([Ok(bytes[offset as usize..].to_vec().into())]);
+        let size = node.append(&upload, 0, from).await?;
+        let input = json!({"path": path, "upload": upload.name, "size": size});
+        node.call("action:capsule.put.v1", input, Freshness::Linearizable).await.map(drop)
+    }
+}
+
+/// The bytes at `path`; none if the path has no capsule.
+async fn get(node: &Client, path: &str, read: Freshness) -> Result<Option<Vec<u8>>> {
+    let mut download = match node.download(path, false, None, read).await {
+        Err(error) if error.kind == Kind::NotFound => return Ok(None),
+        download => download?,
+    };
+    let mut bytes = Vec::new();
+    while let Some(piece) = download.next().await? {
+        bytes.extend_from_slice(&piece);
+    }
+    Ok(Some(bytes))
+}
+
+/// A line, unless the node itself has one of the `allowed` contents at `path`.
+pub(super) async fn difference(
+    node: &Client,
+    path: &str,
+    allowed: &[Option<Content>],
+) -> Option<String> {
+    // The shards come from other nodes, and a busy node may miss one answer.
+    let mut answer = get(node, path, Freshness::Local).await;
+    if answer.as_ref().is_err_and(|error| error.kind == Kind::Unavailable) {
+        answer = get(node, path, Freshness::Local).await;
+    }
+    match answer {
+        Ok(found) if allowed.iter().any(|content| content.map(Content::bytes) == found) => None,
+        Ok(found) => Some(format!("{path}: {:?} bytes, for {allowed:?}", found.map(|it| it.len()))),
+        Err(error) => Some(format!("{path}: {error}")),
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Capsules {
+    /// The paths whose last change was acknowledged, and that have a capsule.
+    live: Vec<(String, Content)>,
+    /// The paths that get no further request: deleted paths, and paths whose last change got an error. Such a
+    /// change may have happened, so the path may have either content.
+    retired: BTreeMap<String, Vec<Option<Content>>>,
+    requests: u64,
+    acknowledged: usize,
+}
+
+impl Capsules {
+    fn draw(&self, lots: &mut Lots) -> Content {
+        let small = 1 + lots.below(SMALL_BYTES_MAX);
+        let length = if self.requests.is_multiple_of(LARGE_EVERY) { LARGE_BYTES } else { small };
+        // A content that comes again shares its chunk with a capsule that may just be deleted and collected.
+        if lots.once_in(5) {
+            return Content { seed: lots.below(4) as u64, length: SMALL_BYTES_MAX };
+        }
+        Content { seed: self.requests, length }
+    }
+
+    /// Puts `new` at a path that has `old`. None stands for no capsule.
+    async fn change(
+        &mut self,
+        node: &Client,
+        path: String,
+        old: Option<Content>,
+        new: Option<Content>,
+    ) -> Result<()> {
+        let answer = match new {
+            Some(content) => content.put(node, &path).await,
+            None => {
+                let input = json!({"key": path});
+                node.call("action:kv.delete.v1", input, Freshness::Linearizable).await.map(drop)
+            }
+        };
+        match (&answer, new) {
+            (Ok(()), Some(content)) => self.live.push((path, content)),
+            (Ok(()), None) => drop(self.retired.insert(path, vec![None])),
+            (Err(_), _) => drop(self.retired.insert(path, vec![old, new])),
+        }
+        self.acknowledged += usize::from(answer.is_ok());
+        answer
+    }
+
+    async fn request(&mut self, node: &Client, lots: &mut Lots) -> Result<()> {
+        self.requests += 1;
+        let content = self.draw(lots);
+        if lots.once_in(50) {
+            return node.call("action:capsule.gc.v1", json!({}), Freshness::Local).await.map(drop);
+        }
+        if self.live.is_empty() || lots.once_in(2) {
+            let path = format!("{}/{}", FOLDERS[lots.below(FOLDERS.len())], self.requests);
+            return self.change(node, path, None, Some(content)).await;
+        }
+        let chosen = lots.below(self.live.len());
+        if lots.once_in(2) {
+            let (path, content) = &self.live[chosen];
+            let found = get(node, path, Freshness::Linearizable).await?;
+            assert!(found == Some(content.bytes()), "{path}: a read gave other bytes, or none");
+            return Ok(());
+        }
+        let (path, old) = self.live.swap_remove(chosen);
+        self.change(node, path, Some(old), lots.once_in(2).then_some(content)).await
+    }
+}
+
+impl Work for Capsules {
+    fn name(&self) -> &'static str {
+        "capsules"
+    }
+
+    fn step<'a>(&'a mut self, node: &'a Client, lots: &'a mut Lots) -> BoxFuture<'a, Result<()>> {
+        Box::pin(self.request(node, lots))
+    }
+
+    fn acknowledged(&self) -> usize {
+        self.acknowledged
+    }
+
+    fn differences<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, Vec<String>> {
+        Box::pin(async move {
+            let mut lines = Vec::new();
+            for (path, content) in &self.live {
+                lines.extend(difference(node, path, &[Some(*content)]).await);
+            }
+            for (path, allowed) in &self.retired {
+                lines.extend(difference(node, path, allowed).await);
+            }
+            lines
+        })
+    }
+}

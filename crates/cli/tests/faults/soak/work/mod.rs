@@ -1,0 +1,152 @@
+//! The clients of the soak. Each does one kind of work at random nodes, and keeps a book of the answers.
+
+mod capsules;
+mod documents;
+mod jobs;
+mod readings;
+
+use super::{
+    figures::{Figures, Row},
+    house::House,
+};
+use crate::{common::PATIENCE, load::brisk, lots::Lots, machine::until};
+use althing_client::{Client, Options};
+use althing_protocol::Result;
+use futures::future::{BoxFuture, join_all};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64, Ordering},
+    },
+    time::{Duration, Instant},
+};
+use tokio::{task::JoinHandle, time::sleep};
+
+/// Between two looks at the work that the realm still owes.
+const LOOK: Duration = Duration::from_millis(200);
+
+trait Work: Send + Sync {
+    /// The name in the figures.
+    fn name(&self) -> &'static str;
+
+    /// Asks one node for one thing, and notes the answer.
+    fn step<'a>(&'a mut self, node: &'a Client, lots: &'a mut Lots) -> BoxFuture<'a, Result<()>>;
+
+    fn acknowledged(&self) -> usize;
+
+    /// How much of the acknowledged work the realm has not done yet.
+    fn open<'a>(&'a self, _node: &'a Client) -> BoxFuture<'a, usize> {
+        Box::pin(async { 0 })
+    }
+
+    /// Compares the book with one node. Gives a line for each difference.
+    fn differences<'a>(&'a self, node: &'a Client) -> BoxFuture<'a, Vec<String>>;
+}
+
+/// A work that has ended, and the errors that it got.
+type Book = (Box<dyn Work>, Vec<String>);
+
+/// A client at work.
+struct Hand {
+    name: &'static str,
+    /// The steps that have succeeded.
+    steps: Arc<AtomicU64>,
+    task: JoinHandle<Book>,
+}
+
+/// All clients at work.
+#[derive(Default)]
+pub(super) struct Crew {
+    hands: Vec<Hand>,
+    is_over: Arc<AtomicBool>,
+}
+
+impl Crew {
+    pub(super) async fn start(house: &House, think: Duration, lots: &mut Lots) -> Self {
+        // On a busy machine, a put may take long. A client that gave up soon would only add work.
+        let options = Options { answer_timeout: PATIENCE / 3, ..brisk() };
+        let (mut crew, nodes) = (Self::default(), house.clients(false, &options).await);
+        let all: [(Box<dyn Work>, bool); 4] = [
+            (Box::new(capsules::Capsules::default()), false),
+            (Box::new(documents::Documents::default()), false),
+            (Box::new(jobs::Jobs::new(&nodes[0]).await), true),
+            (Box::new(readings::Readings::new(&nodes[0]).await), false),
+        ];
+        for (work, signs) in all {
+            crew.hire(work, house.clients(signs, &options).await, think, lots.part());
+        }
+        crew
+    }
+
+    fn hire(
+        &mut self,
+        mut work: Box<dyn Work>,
+        nodes: Vec<Client>,
+        think: Duration,
+        mut lots: Lots,
+    ) {
+        let (name, steps) = (work.name(), Arc::new(AtomicU64::new(0)));
+        let (done, is_over) = (Arc::clone(&steps), Arc::clone(&self.is_over));
+        let task = tokio::spawn(async move {
+            let mut errors = Vec::new();
+            while !is_over.load(Ordering::SeqCst) {
+                match work.step(&nodes[lots.below(nodes.len())], &mut lots).await {
+                    Ok(()) => drop(done.fetch_add(1, Ordering::SeqCst)),
+                    Err(error) => errors.push(error.to_string()),
+                }
+                sleep(think).await;
+            }
+            (work, errors)
+        });
+        self.hands.push(Hand { name, steps, task });
+    }
+
+    /// Waits until each client has had one more success.
+    pub(super) async fn until_each_gets_on(&self) {
+        let before =
+            Vec::from_iter(self.hands.iter().map(|hand| hand.steps.load(Ordering::SeqCst)));
+        for (Hand { name, steps, task }, before) in self.hands.iter().zip(before) {
+            until(&format!("the client of {name} gets on"), async || {
+                assert!(!task.is_finished(), "the client of {name} has panicked");
+                steps.load(Ordering::SeqCst) > before
+            })
+            .await;
+        }
+    }
+
+    pub(super) async fn stop(self) -> Books {
+        self.is_over.store(true, Ordering::SeqCst);
+        let ended = join_all(self.hands.into_iter().map(|hand| hand.task)).await;
+        Books(ended.into_iter().map(|book| book.unwrap()).collect())
+    }
+}
+
+pub(super) struct Books(Vec<Book>);
+
+impl Books {
+    /// Waits for the workers and the extension. If they stand still, the count names the work that they owe.
+    pub(super) async fn until_nothing_is_open(&self, node: &Client) {
+        for (work, _) in &self.0 {
+            let (mut least, mut since) = (work.open(node).await, Instant::now());
+            while least > 0 && since.elapsed() < PATIENCE {
+                sleep(LOOK).await;
+                let open = work.open(node).await;
+                if open < least {
+                    (least, since) = (open, Instant::now());
+                }
+            }
+        }
+    }
+
+    pub(super) async fn count(self, nodes: &[Client], figures: &mut Figures) {
+        for (work, errors) in self.0 {
+            let mut differences = Vec::new();
+            let found = join_all(nodes.iter().map(|node| work.differences(node))).await;
+            for (lines, member) in found.into_iter().zip(1..) {
+                differences.extend(lines.iter().map(|line| format!("member {member}: {line}")));
+            }
+            let (name, acknowledged) = (work.name(), work.acknowledged());
+            figures.rows.push(Row { name, acknowledged, errors, differences });
+        }
+    }
+}

@@ -85,6 +85,14 @@ class Queries:
         """Shows an alarm with its last notices. Also needs the grant to see its series. Needs the grant sys/status."""
         return self._call("query:alarm.show.v1", input, read)
 
+    def audit_list(self, input: types.QueryAuditListV1Input | None = None, read: Read = "linearizable") -> types.QueryAuditListV1Output:
+        """Lists the instructions of the log, each with its author, its time and the grants that allowed it. Needs the grant sys/log_read."""
+        return self._call("query:audit.list.v1", input, read)
+
+    def backup_status(self, input: types.QueryBackupStatusV1Input | None = None, read: Read = "linearizable") -> types.QueryBackupStatusV1Output:
+        """Shows the last good backup of the realm, and the state of the schedule. Needs the grant sys/status."""
+        return self._call("query:backup.status.v1", input, read)
+
     def blob_stat(self, input: types.QueryBlobStatV1Input, read: Read = "linearizable") -> types.QueryBlobStatV1Output:
         """Shows how much of a blob this node has. Needs the grant sys/blob_stat."""
         return self._call("query:blob.stat.v1", input, read)
@@ -136,6 +144,10 @@ class Queries:
     def device_list(self, input: types.QueryDeviceListV1Input | None = None, read: Read = "linearizable") -> types.QueryDeviceListV1Output:
         """Shows the board of the machine that answers, its devices and its plugins. Needs the grant sys/status."""
         return self._call("query:device.list.v1", input, read)
+
+    def doctor_check(self, input: types.QueryDoctorCheckV1Input | None = None, read: Read = "linearizable") -> types.QueryDoctorCheckV1Output:
+        """Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup. Needs the grant sys/status."""
+        return self._call("query:doctor.check.v1", input, read)
 
     def events_subscribe(self, input: types.QueryEventsSubscribeV1Input | None = None, read: Read = "linearizable") -> types.QueryEventsSubscribeV1Output:
         """Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path in topic."""
@@ -440,6 +452,10 @@ class Actions:
         """Sends a trial to each receiver of an alarm, and tells which receivers took it. Needs the grant sys/alarm at the path in name."""
         return self._call("action:alarm.try.v1", input)
 
+    def backup_take(self, input: types.ActionBackupTakeV1Input | None = None) -> types.ActionBackupTakeV1Output:
+        """Writes a backup of the realm to a file or folder of this node's machine, or to a bucket. Needs the grant sys/snapshot."""
+        return self._call("action:backup.take.v1", input)
+
     def blob_put(self, input: types.ActionBlobPutV1Input) -> types.ActionBlobPutV1Output:
         """Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Needs the grant sys/blob_put."""
         return self._call("action:blob.put.v1", input)
@@ -715,6 +731,10 @@ class Actions:
     def mqtt_set(self, input: types.ActionMqttSetV1Input) -> types.ActionMqttSetV1Output:
         """Names the MQTT broker that gets all readings of the realm. Replaces all earlier settings. Needs the grant sys/put at /.althing/mqtt/broker."""
         return self._call("action:mqtt.set.v1", input)
+
+    def node_accept_clock(self, input: types.ActionNodeAcceptClockV1Input | None = None) -> types.ActionNodeAcceptClockV1Output:
+        """Notes that this machine's clock is right, though the log's clock is ahead of it. Needs the grant node/clock_accept."""
+        return self._call("action:node.accept_clock.v1", input)
 
     def node_leave(self, input: types.ActionNodeLeaveV1Input | None = None) -> types.ActionNodeLeaveV1Output:
         """Ends this node's membership, and its realm here with it. Needs the grant node/leave."""

@@ -449,6 +449,78 @@ class ActionAlarmTryV1Output(TypedDict):
     """The way to each receiver. Empty if the alarm has no receiver."""
 
 
+class ActionBackupTakeV1InputS3(TypedDict):
+    """The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`."""
+
+    access_key: NotRequired[str]
+    """The public half of the credentials."""
+    endpoint: NotRequired[str]
+    """The server, like `https://s3.example.org`."""
+    region: NotRequired[str]
+    """The region of the bucket; empty for `us-east-1`."""
+    secret_key: NotRequired[str]
+    """The secret half."""
+
+
+class ActionBackupTakeV1Input(TypedDict):
+    """A backup to take."""
+
+    no_capsules: NotRequired[bool]
+    """Leave out the chunks of capsules."""
+    s3: NotRequired[ActionBackupTakeV1InputS3 | None]
+    """The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`."""
+    secrets: NotRequired[bool]
+    """Add the secret keys of the node and of its callers. Only for the caller `local`."""
+    to: NotRequired[str | None]
+    """
+    The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
+    of the node's settings. Only the caller `local` may name a place.
+    """
+
+
+class ActionBackupTakeV1OutputBackupHeader(TypedDict):
+    """Its realm, its time and its kind."""
+
+    capsules: bool
+    """Whether the backup holds the bytes of capsules."""
+    index: int
+    """The last entry in the backup's state."""
+    realm: str
+    """The realm's id."""
+    scheduled: bool
+    """Whether the schedule took the backup. Retention deletes no other backups."""
+    time_us: int
+    """The start of the backup, in microseconds since the Unix epoch."""
+
+
+class ActionBackupTakeV1OutputBackup(TypedDict):
+    """The backup."""
+
+    added_bytes: int
+    """The bytes that this backup added to the archive."""
+    bytes: int
+    """The size of its streams."""
+    header: ActionBackupTakeV1OutputBackupHeader
+    """Its realm, its time and its kind."""
+    id: str
+    """Its number in the archive, its time in UTC, and four random digits."""
+    recipient: str | None
+    """The public half of the recovery key that opens it. Null if the backup is not encrypted."""
+    streams: int
+    """The number of its streams."""
+
+
+class ActionBackupTakeV1Output(TypedDict):
+    """A backup that was written."""
+
+    backup: ActionBackupTakeV1OutputBackup
+    """The backup."""
+    place: str
+    """The file, folder or bucket that has the backup."""
+    warnings: list[str]
+    """Things that a person should know, such as capsules that are lost."""
+
+
 class ActionBlobPutV1Input(TypedDict):
     """
     One chunk of a blob. Send the chunks in order. Each chunk carries its own hash and the hash of
@@ -5579,6 +5651,17 @@ class ActionMqttSetV1Output(TypedDict):
     """Present if the input said `sign`. Nothing has changed yet."""
 
 
+class ActionNodeAcceptClockV1Input(TypedDict):
+    pass
+
+
+class ActionNodeAcceptClockV1Output(TypedDict):
+    """A clock that a person has accepted."""
+
+    lead_us: int
+    """How far the log's clock is ahead of this machine's clock, in microseconds."""
+
+
 class ActionNodeLeaveV1Input(TypedDict):
     pass
 
@@ -7998,6 +8081,157 @@ class QueryAlarmShowV1Output(TypedDict):
     """Notices that made room for newer ones before each receiver had them."""
 
 
+class QueryAuditListV1Input(TypedDict):
+    """Which instructions to list. An instruction must pass all filters."""
+
+    backwards: NotRequired[bool | None]
+    """Begins with the newest entries. Without it, the search begins with the oldest."""
+    before: NotRequired[int | None]
+    """Only entries before this one."""
+    before_us: NotRequired[int | None]
+    """Only entries before this time."""
+    grant: NotRequired[int | None]
+    """Only instructions that ran under the grant with this id."""
+    key: NotRequired[str | None]
+    """Only instructions that this public key signed, in hexadecimal."""
+    limit: NotRequired[int | None]
+    """The page ends with the entry that brings it to so many records; 100 if absent, 1,000 at most."""
+    path: NotRequired[str | None]
+    """Only instructions that name this path, or a path below it."""
+    replay: NotRequired[bool | None]
+    """Runs the log again to find the grants of entries without a note. Needs `sys/log_explain`."""
+    since: NotRequired[int | None]
+    """Only this entry and later ones."""
+    since_us: NotRequired[int | None]
+    """Only entries of this time or later, in microseconds since the Unix epoch."""
+    upkeep: NotRequired[bool | None]
+    """Includes what only keeps the realm going: sessions, reports of members, renewals, readings."""
+
+
+class QueryAuditListV1OutputGrant(TypedDict):
+    """A grant under which an instruction ran."""
+
+    exclusive: bool
+    """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
+    expires_us: NotRequired[int | None]
+    """When the grant ends, in microseconds since the Unix epoch."""
+    id: int
+    """The grant's number. `action:grant.revoke.v1` needs it."""
+    method: str
+    """A method, several with `|` between, or `*`."""
+    prefix: NotRequired[str | None]
+    """Path prefix. Present if it is text. Without any prefix the grant holds everywhere."""
+    prefix_base64: NotRequired[str | None]
+    """Path prefix in base64. Present if it is not text."""
+    program: str
+    """A program, or `*`."""
+    revoked: bool
+    """Whether the realm no longer has the grant."""
+    subject: str
+    """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
+
+
+class QueryAuditListV1OutputRecord(TypedDict):
+    """One instruction."""
+
+    failure: NotRequired[str | None]
+    """Why it failed. An instruction that failed changed nothing."""
+    grants: NotRequired[list[int] | None]
+    """
+    Ids of the grants under which it ran. Empty if it needed none, or was refused. Absent if this node has
+    no note of the entry.
+    """
+    index: int
+    """Index of its entry."""
+    key: str
+    """The public key that signed it."""
+    method: str
+    """The method."""
+    paths: NotRequired[list[str]]
+    """The paths for which it needed grants. Bytes that are no UTF-8 show as U+FFFD."""
+    position: int
+    """Its place in the entry, from 0."""
+    program: str
+    """The program."""
+    summary: str
+    """What it did, in a few words: `put /notes/first`."""
+    timestamp_us: int
+    """When the entry was proposed, in microseconds since the Unix epoch."""
+
+
+class QueryAuditListV1Output(TypedDict):
+    """A page of the audit."""
+
+    first_kept: int
+    """First entry that this node keeps. The audit knows nothing of earlier entries."""
+    grants: list[QueryAuditListV1OutputGrant]
+    """
+    The grants that the records name. A revoked grant is missing if the log no longer has the entry that
+    gave it.
+    """
+    last: int
+    """Last entry that is applied."""
+    next: NotRequired[int | None]
+    """Present if entries are left to search. Pass it as `since`; with `backwards`, pass it as `before`."""
+    records: list[QueryAuditListV1OutputRecord]
+    """The instructions that were found, oldest first. A page may have none although `next` is present."""
+
+
+class QueryBackupStatusV1Input(TypedDict):
+    pass
+
+
+class QueryBackupStatusV1OutputLast(TypedDict):
+    """The last good backup, by hand or by the schedule."""
+
+    bytes: int
+    """The size of its contents."""
+    capsules: bool
+    """Whether it holds the bytes of capsules."""
+    id: str
+    """Its id at its place."""
+    index: int
+    """The last entry in its state."""
+    is_encrypted: bool
+    """Whether only the recovery key opens it."""
+    is_scheduled: bool
+    """Whether the schedule took it."""
+    member: int
+    """The number of the member that took it."""
+    time_us: int
+    """Its start, in microseconds since the Unix epoch."""
+    to: str
+    """Its file, folder or bucket."""
+
+
+class QueryBackupStatusV1OutputSchedule(TypedDict):
+    """The schedule, if a member has one."""
+
+    interval_seconds: int
+    """The time from one backup to the next."""
+    last_us: NotRequired[int | None]
+    """The start of its last good backup, in microseconds since the Unix epoch."""
+    may_pass: bool
+    """Whether the fault may end without a person, as when a bucket is away."""
+    member: int
+    """The number of the member that ran the schedule last."""
+    since_us: int
+    """The beginning of the schedule, in microseconds since the Unix epoch."""
+    to: str
+    """The folder or the bucket."""
+    trouble: NotRequired[str | None]
+    """If the last try has failed: the fault, a semicolon, and the remedy."""
+
+
+class QueryBackupStatusV1Output(TypedDict):
+    """The backups of the realm."""
+
+    last: NotRequired[QueryBackupStatusV1OutputLast | None]
+    """The last good backup, by hand or by the schedule."""
+    schedule: NotRequired[QueryBackupStatusV1OutputSchedule | None]
+    """The schedule, if a member has one."""
+
+
 class QueryBlobStatV1Input(TypedDict):
     """Names a blob."""
 
@@ -8930,6 +9164,48 @@ class QueryDeviceListV1Output(TypedDict):
     """Whether the board has a picture to show: GET /v1/board/screen.png."""
 
 
+class QueryDoctorCheckV1Input(TypedDict):
+    pass
+
+
+class QueryDoctorCheckV1OutputCheck(TypedDict):
+    """One check."""
+
+    check: str
+    """
+    `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
+    `backup` or `house`.
+    """
+    seen: str
+    """The facts that the check has seen, in a few sentences."""
+
+
+class QueryDoctorCheckV1OutputFinding(TypedDict):
+    """A problem and its remedy."""
+
+    check: str
+    """The check that found the problem."""
+    command: NotRequired[str | None]
+    """A command that applies the remedy or shows more."""
+    finding: str
+    """The problem and its consequence, in whole sentences."""
+    id: str
+    """Stays the same for as long as the problem lasts. A need of the house keeps its id."""
+    remedy: str
+    """The remedy, in whole sentences."""
+
+
+class QueryDoctorCheckV1Output(TypedDict):
+    """The result of all checks of one node."""
+
+    checks: list[QueryDoctorCheckV1OutputCheck]
+    """Each check, with or without findings."""
+    findings: list[QueryDoctorCheckV1OutputFinding]
+    """The problems, in the order of the checks. Empty for a healthy node."""
+    is_running: bool
+    """Whether the node answered. If not, the command has read the node's data directory."""
+
+
 class QueryEventsSubscribeV1Input(TypedDict):
     """A topic, and a place in the log."""
 
@@ -9411,6 +9687,29 @@ class QueryHouseShowV1Input(TypedDict):
     pass
 
 
+class QueryHouseShowV1OutputLastBackup(TypedDict):
+    """The last good backup, if the realm has had one."""
+
+    bytes: int
+    """The size of its contents."""
+    capsules: bool
+    """Whether it holds the bytes of capsules."""
+    id: str
+    """Its id at its place."""
+    index: int
+    """The last entry in its state."""
+    is_encrypted: bool
+    """Whether only the recovery key opens it."""
+    is_scheduled: bool
+    """Whether the schedule took it."""
+    member: int
+    """The number of the member that took it."""
+    time_us: int
+    """Its start, in microseconds since the Unix epoch."""
+    to: str
+    """Its file, folder or bucket."""
+
+
 class QueryHouseShowV1OutputMachine(TypedDict):
     """A machine of the realm."""
 
@@ -9477,6 +9776,8 @@ class QueryHouseShowV1Output(TypedDict):
     """Those of them that answer."""
     index: int
     """Index of the last entry applied here."""
+    last_backup: NotRequired[QueryHouseShowV1OutputLastBackup | None]
+    """The last good backup, if the realm has had one."""
     machines: list[QueryHouseShowV1OutputMachine]
     """All members, by number."""
     member: int

@@ -77,6 +77,11 @@ export interface Operations {
     input: components["schemas"]["ActionAlarmTryV1Input"];
     output: components["schemas"]["ActionAlarmTryV1Output"];
   };
+  /** Writes a backup of the realm to a file or folder of this node's machine, or to a bucket. Needs the grant sys/snapshot. */
+  "action:backup.take.v1": {
+    input: components["schemas"]["ActionBackupTakeV1Input"];
+    output: components["schemas"]["ActionBackupTakeV1Output"];
+  };
   /** Uploads one chunk of a blob; send the chunks in order, also to resume an upload. Needs the grant sys/blob_put. */
   "action:blob.put.v1": {
     input: components["schemas"]["ActionBlobPutV1Input"];
@@ -422,6 +427,11 @@ export interface Operations {
     input: components["schemas"]["ActionMqttSetV1Input"];
     output: components["schemas"]["ActionMqttSetV1Output"];
   };
+  /** Notes that this machine's clock is right, though the log's clock is ahead of it. Needs the grant node/clock_accept. */
+  "action:node.accept_clock.v1": {
+    input: components["schemas"]["ActionNodeAcceptClockV1Input"];
+    output: components["schemas"]["ActionNodeAcceptClockV1Output"];
+  };
   /** Ends this node's membership, and its realm here with it. Needs the grant node/leave. */
   "action:node.leave.v1": {
     input: components["schemas"]["ActionNodeLeaveV1Input"];
@@ -662,6 +672,16 @@ export interface Operations {
     input: components["schemas"]["QueryAlarmShowV1Input"];
     output: components["schemas"]["QueryAlarmShowV1Output"];
   };
+  /** Lists the instructions of the log, each with its author, its time and the grants that allowed it. Needs the grant sys/log_read. */
+  "query:audit.list.v1": {
+    input: components["schemas"]["QueryAuditListV1Input"];
+    output: components["schemas"]["QueryAuditListV1Output"];
+  };
+  /** Shows the last good backup of the realm, and the state of the schedule. Needs the grant sys/status. */
+  "query:backup.status.v1": {
+    input: components["schemas"]["QueryBackupStatusV1Input"];
+    output: components["schemas"]["QueryBackupStatusV1Output"];
+  };
   /** Shows how much of a blob this node has. Needs the grant sys/blob_stat. */
   "query:blob.stat.v1": {
     input: components["schemas"]["QueryBlobStatV1Input"];
@@ -726,6 +746,11 @@ export interface Operations {
   "query:device.list.v1": {
     input: components["schemas"]["QueryDeviceListV1Input"];
     output: components["schemas"]["QueryDeviceListV1Output"];
+  };
+  /** Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup. Needs the grant sys/status. */
+  "query:doctor.check.v1": {
+    input: components["schemas"]["QueryDoctorCheckV1Input"];
+    output: components["schemas"]["QueryDoctorCheckV1Output"];
   };
   /** Gives the next events of a topic and of the topics below it. It can wait for them. Needs the grant node/events_subscribe at the path in topic. */
   "query:events.subscribe.v1": {
@@ -1650,6 +1675,101 @@ export interface components {
                 /** @description `mqtt` or `webhook:NAME`. */
                 to: string;
             }[];
+        };
+        /**
+         * TakeInput
+         * @description A backup to take.
+         */
+        ActionBackupTakeV1Input: {
+            /**
+             * @description Leave out the chunks of capsules.
+             * @default false
+             */
+            no_capsules?: boolean;
+            /** @description The way to the bucket. Default: the section `[backup]` of the node's settings. Only for the caller `local`. */
+            s3?: {
+                /**
+                 * @description The public half of the credentials.
+                 * @default
+                 */
+                access_key?: string;
+                /**
+                 * @description The server, like `https://s3.example.org`.
+                 * @default
+                 */
+                endpoint?: string;
+                /**
+                 * @description The region of the bucket; empty for `us-east-1`.
+                 * @default
+                 */
+                region?: string;
+                /**
+                 * @description The secret half.
+                 * @default
+                 */
+                secret_key?: string;
+            } | null;
+            /**
+             * @description Add the secret keys of the node and of its callers. Only for the caller `local`.
+             * @default false
+             */
+            secrets?: boolean;
+            /**
+             * @description The absolute path of a file or a folder on the node's machine, or `s3://BUCKET/FOLDER`. Default: `backup.to`
+             *     of the node's settings. Only the caller `local` may name a place.
+             */
+            to?: string | null;
+        };
+        /**
+         * Taken
+         * @description A backup that was written.
+         */
+        ActionBackupTakeV1Output: {
+            /** @description The backup. */
+            backup: {
+                /**
+                 * Format: uint64
+                 * @description The bytes that this backup added to the archive.
+                 */
+                added_bytes: number;
+                /**
+                 * Format: uint64
+                 * @description The size of its streams.
+                 */
+                bytes: number;
+                /** @description Its realm, its time and its kind. */
+                header: {
+                    /** @description Whether the backup holds the bytes of capsules. */
+                    capsules: boolean;
+                    /**
+                     * Format: uint64
+                     * @description The last entry in the backup's state.
+                     */
+                    index: number;
+                    /** @description The realm's id. */
+                    realm: string;
+                    /** @description Whether the schedule took the backup. Retention deletes no other backups. */
+                    scheduled: boolean;
+                    /**
+                     * Format: uint64
+                     * @description The start of the backup, in microseconds since the Unix epoch.
+                     */
+                    time_us: number;
+                };
+                /** @description Its number in the archive, its time in UTC, and four random digits. */
+                id: string;
+                /** @description The public half of the recovery key that opens it. Null if the backup is not encrypted. */
+                recipient: string | null;
+                /**
+                 * Format: uint64
+                 * @description The number of its streams.
+                 */
+                streams: number;
+            };
+            /** @description The file, folder or bucket that has the backup. */
+            place: string;
+            /** @description Things that a person should know, such as capsules that are lost. */
+            warnings: string[];
         };
         /**
          * PutInput
@@ -7814,6 +7934,19 @@ export interface components {
             } | null;
         };
         /** Nothing */
+        ActionNodeAcceptClockV1Input: Record<string, never>;
+        /**
+         * ClockAccepted
+         * @description A clock that a person has accepted.
+         */
+        ActionNodeAcceptClockV1Output: {
+            /**
+             * Format: uint64
+             * @description How far the log's clock is ahead of this machine's clock, in microseconds.
+             */
+            lead_us: number;
+        };
+        /** Nothing */
         ActionNodeLeaveV1Input: Record<string, never>;
         /**
          * Left
@@ -10560,6 +10693,208 @@ export interface components {
             lost: number;
         };
         /**
+         * AuditInput
+         * @description Which instructions to list. An instruction must pass all filters.
+         */
+        QueryAuditListV1Input: {
+            /** @description Begins with the newest entries. Without it, the search begins with the oldest. */
+            backwards?: boolean | null;
+            /**
+             * Format: uint64
+             * @description Only entries before this one.
+             */
+            before?: number | null;
+            /**
+             * Format: uint64
+             * @description Only entries before this time.
+             */
+            before_us?: number | null;
+            /**
+             * Format: uint64
+             * @description Only instructions that ran under the grant with this id.
+             */
+            grant?: number | null;
+            /** @description Only instructions that this public key signed, in hexadecimal. */
+            key?: string | null;
+            /**
+             * Format: uint64
+             * @description The page ends with the entry that brings it to so many records; 100 if absent, 1,000 at most.
+             */
+            limit?: number | null;
+            /** @description Only instructions that name this path, or a path below it. */
+            path?: string | null;
+            /** @description Runs the log again to find the grants of entries without a note. Needs `sys/log_explain`. */
+            replay?: boolean | null;
+            /**
+             * Format: uint64
+             * @description Only this entry and later ones.
+             */
+            since?: number | null;
+            /**
+             * Format: uint64
+             * @description Only entries of this time or later, in microseconds since the Unix epoch.
+             */
+            since_us?: number | null;
+            /** @description Includes what only keeps the realm going: sessions, reports of members, renewals, readings. */
+            upkeep?: boolean | null;
+        };
+        /**
+         * AuditPage
+         * @description A page of the audit.
+         */
+        QueryAuditListV1Output: {
+            /**
+             * Format: uint64
+             * @description First entry that this node keeps. The audit knows nothing of earlier entries.
+             */
+            first_kept: number;
+            /**
+             * @description The grants that the records name. A revoked grant is missing if the log no longer has the entry that
+             *     gave it.
+             */
+            grants: {
+                /** @description Whether the grant reserves its path: grants for shorter prefixes do not apply there. */
+                exclusive: boolean;
+                /**
+                 * Format: uint64
+                 * @description When the grant ends, in microseconds since the Unix epoch.
+                 */
+                expires_us?: number | null;
+                /**
+                 * Format: uint64
+                 * @description The grant's number. `action:grant.revoke.v1` needs it.
+                 */
+                id: number;
+                /** @description A method, several with `|` between, or `*`. */
+                method: string;
+                /** @description Path prefix. Present if it is text. Without any prefix the grant holds everywhere. */
+                prefix?: string | null;
+                /** @description Path prefix in base64. Present if it is not text. */
+                prefix_base64?: string | null;
+                /** @description A program, or `*`. */
+                program: string;
+                /** @description Whether the realm no longer has the grant. */
+                revoked: boolean;
+                /** @description `key:HEX`, `role:NAME`, `program:ID` or `any`. */
+                subject: string;
+            }[];
+            /**
+             * Format: uint64
+             * @description Last entry that is applied.
+             */
+            last: number;
+            /**
+             * Format: uint64
+             * @description Present if entries are left to search. Pass it as `since`; with `backwards`, pass it as `before`.
+             */
+            next?: number | null;
+            /** @description The instructions that were found, oldest first. A page may have none although `next` is present. */
+            records: {
+                /** @description Why it failed. An instruction that failed changed nothing. */
+                failure?: string | null;
+                /**
+                 * @description Ids of the grants under which it ran. Empty if it needed none, or was refused. Absent if this node has
+                 *     no note of the entry.
+                 */
+                grants?: number[] | null;
+                /**
+                 * Format: uint64
+                 * @description Index of its entry.
+                 */
+                index: number;
+                /** @description The public key that signed it. */
+                key: string;
+                /** @description The method. */
+                method: string;
+                /** @description The paths for which it needed grants. Bytes that are no UTF-8 show as U+FFFD. */
+                paths?: string[];
+                /**
+                 * Format: uint32
+                 * @description Its place in the entry, from 0.
+                 */
+                position: number;
+                /** @description The program. */
+                program: string;
+                /** @description What it did, in a few words: `put /notes/first`. */
+                summary: string;
+                /**
+                 * Format: uint64
+                 * @description When the entry was proposed, in microseconds since the Unix epoch.
+                 */
+                timestamp_us: number;
+            }[];
+        };
+        /** Nothing */
+        QueryBackupStatusV1Input: Record<string, never>;
+        /**
+         * BackupStatus
+         * @description The backups of the realm.
+         */
+        QueryBackupStatusV1Output: {
+            /** @description The last good backup, by hand or by the schedule. */
+            last?: {
+                /**
+                 * Format: uint64
+                 * @description The size of its contents.
+                 */
+                bytes: number;
+                /** @description Whether it holds the bytes of capsules. */
+                capsules: boolean;
+                /** @description Its id at its place. */
+                id: string;
+                /**
+                 * Format: uint64
+                 * @description The last entry in its state.
+                 */
+                index: number;
+                /** @description Whether only the recovery key opens it. */
+                is_encrypted: boolean;
+                /** @description Whether the schedule took it. */
+                is_scheduled: boolean;
+                /**
+                 * Format: uint64
+                 * @description The number of the member that took it.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Its start, in microseconds since the Unix epoch.
+                 */
+                time_us: number;
+                /** @description Its file, folder or bucket. */
+                to: string;
+            } | null;
+            /** @description The schedule, if a member has one. */
+            schedule?: {
+                /**
+                 * Format: uint64
+                 * @description The time from one backup to the next.
+                 */
+                interval_seconds: number;
+                /**
+                 * Format: uint64
+                 * @description The start of its last good backup, in microseconds since the Unix epoch.
+                 */
+                last_us?: number | null;
+                /** @description Whether the fault may end without a person, as when a bucket is away. */
+                may_pass: boolean;
+                /**
+                 * Format: uint64
+                 * @description The number of the member that ran the schedule last.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description The beginning of the schedule, in microseconds since the Unix epoch.
+                 */
+                since_us: number;
+                /** @description The folder or the bucket. */
+                to: string;
+                /** @description If the last try has failed: the fault, a semicolon, and the remedy. */
+                trouble?: string | null;
+            } | null;
+        };
+        /**
          * StatInput
          * @description Names a blob.
          */
@@ -11655,6 +11990,39 @@ export interface components {
             /** @description Whether the board has a picture to show: GET /v1/board/screen.png. */
             screen: boolean;
         };
+        /** Nothing */
+        QueryDoctorCheckV1Input: Record<string, never>;
+        /**
+         * Diagnosis
+         * @description The result of all checks of one node.
+         */
+        QueryDoctorCheckV1Output: {
+            /** @description Each check, with or without findings. */
+            checks: {
+                /**
+                 * @description `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
+                 *     `backup` or `house`.
+                 */
+                check: string;
+                /** @description The facts that the check has seen, in a few sentences. */
+                seen: string;
+            }[];
+            /** @description The problems, in the order of the checks. Empty for a healthy node. */
+            findings: {
+                /** @description The check that found the problem. */
+                check: string;
+                /** @description A command that applies the remedy or shows more. */
+                command?: string | null;
+                /** @description The problem and its consequence, in whole sentences. */
+                finding: string;
+                /** @description Stays the same for as long as the problem lasts. A need of the house keeps its id. */
+                id: string;
+                /** @description The remedy, in whole sentences. */
+                remedy: string;
+            }[];
+            /** @description Whether the node answered. If not, the command has read the node's data directory. */
+            is_running: boolean;
+        };
         /**
          * SubscribeInput
          * @description A topic, and a place in the log.
@@ -12245,6 +12613,39 @@ export interface components {
              * @description Index of the last entry applied here.
              */
             index: number;
+            /** @description The last good backup, if the realm has had one. */
+            last_backup?: {
+                /**
+                 * Format: uint64
+                 * @description The size of its contents.
+                 */
+                bytes: number;
+                /** @description Whether it holds the bytes of capsules. */
+                capsules: boolean;
+                /** @description Its id at its place. */
+                id: string;
+                /**
+                 * Format: uint64
+                 * @description The last entry in its state.
+                 */
+                index: number;
+                /** @description Whether only the recovery key opens it. */
+                is_encrypted: boolean;
+                /** @description Whether the schedule took it. */
+                is_scheduled: boolean;
+                /**
+                 * Format: uint64
+                 * @description The number of the member that took it.
+                 */
+                member: number;
+                /**
+                 * Format: uint64
+                 * @description Its start, in microseconds since the Unix epoch.
+                 */
+                time_us: number;
+                /** @description Its file, folder or bucket. */
+                to: string;
+            } | null;
             /** @description All members, by number. */
             machines: {
                 /** @description Where other members reach it. */

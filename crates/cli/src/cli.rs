@@ -2,20 +2,21 @@
 
 use crate::{
     commands::{
-        actor, ai, alarm, board, build, capsule, command, completions, credentials, deploy,
-        describe, entry, events, explain, extension, grant, ingest, init, inspect, invite, job,
-        join, key, keys, kv, leases, leave, lifecycle, lock, log, mail, mcp, members, models, mqtt,
-        new, observe, ocr, ops, outbox, packages, page, placement, plugins, policy, program,
-        programs, readings, receipts, repair, role, search, semantics, sidecar, sign, snapshot,
-        spokes, status, test, token, transform, trust, up, worker, zfs,
+        actor, ai, alarm, audit, board, build, capsule, command, completions, credentials, deploy,
+        describe, doctor, entry, events, explain, extension, grant, ingest, init, inspect, invite,
+        job, join, key, keys, kv, leases, leave, lifecycle, lock, log, mail, man, mcp, members,
+        models, mqtt, new, observe, ocr, ops, outbox, packages, page, placement, plugins, policy,
+        program, programs, readings, receipts, recover, repair, role, search, semantics, service,
+        sidecar, sign, snapshot, spokes, status, test, token, transform, trust, up, worker, zfs,
     },
     context::{Context, Globals},
+    diagnostics::Format,
     exit::{self, Outcome, Stop},
     mistake::explained,
 };
 use althing_protocol::Error;
 use clap::{CommandFactory as _, Parser, Subcommand, error::ErrorKind};
-use std::{io, process::ExitCode};
+use std::process::ExitCode;
 use tracing_subscriber::EnvFilter;
 
 const AFTER_HELP: &str = "\
@@ -50,6 +51,7 @@ enum Command {
     Up(up::Args),
     Init(init::Args),
     Status(status::Args),
+    Doctor(doctor::Args),
     Page(page::Args),
     #[command(subcommand)]
     Kv(kv::Command),
@@ -121,6 +123,7 @@ enum Command {
     #[command(subcommand)]
     Log(log::Command),
     Explain(explain::Args),
+    Audit(audit::Args),
     Grant(grant::Grant),
     Revoke(grant::Revoke),
     Grants(grant::Grants),
@@ -138,9 +141,12 @@ enum Command {
     TransferLeader(leave::TransferLeader),
     Leave(leave::Leave),
     Semantics(semantics::Args),
+    Backup(crate::commands::backup::Args),
+    Restore(crate::commands::restore::Args),
     #[command(subcommand)]
     Snapshot(snapshot::Command),
     Repair(repair::Args),
+    Recover(recover::Args),
     #[command(subcommand)]
     Key(key::Command),
     #[command(subcommand)]
@@ -151,6 +157,9 @@ enum Command {
     Ops(ops::Command),
     Ingest(ingest::Args),
     Transform(transform::Args),
+    #[command(subcommand)]
+    Service(service::Command),
+    Man(man::Args),
     Completions(completions::Args),
 }
 
@@ -160,8 +169,13 @@ pub(crate) fn main() -> ExitCode {
         Ok(cli) => cli,
         Err(e) => return refuse(e),
     };
-    let json = cli.globals.json;
-    trace(&cli);
+    let format = match Format::from_environment() {
+        Ok(format) => format,
+        Err(e) => return exit::finish(Err(e.into()), cli.globals.json),
+    };
+    // The last error goes to stderr too, where a collector wants JSON only.
+    let json = cli.globals.json || format == Format::Json;
+    trace(&cli, format);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let outcome = match runtime {
         Ok(runtime) => {
@@ -178,10 +192,11 @@ pub(crate) fn main() -> ExitCode {
 async fn run(cli: Cli) -> Outcome {
     let context = Context::new(cli.globals);
     outbox::later::check(&context)?;
-    match cli.command {
+    let outcome = match cli.command {
         Command::Up(args) => up::run(&context, args).await,
         Command::Init(args) => init::run(&context, &args),
         Command::Status(args) => status::run(&context, args).await,
+        Command::Doctor(args) => doctor::run(&context, args).await,
         Command::Page(args) => page::run(&context, &args).await,
         Command::Kv(command) => kv::run(&context, command).await,
         Command::Capsule(command) => capsule::run(&context, command).await,
@@ -233,6 +248,7 @@ async fn run(cli: Cli) -> Outcome {
         Command::Logs(args) => program::logs(&context, args).await,
         Command::Log(command) => log::run(&context, command).await,
         Command::Explain(args) => explain::run(&context, args).await,
+        Command::Audit(args) => audit::run(&context, args).await,
         Command::Grant(args) => grant::grant(&context, args).await,
         Command::Revoke(args) => grant::revoke(&context, args).await,
         Command::Grants(args) => grant::grants(&context, args).await,
@@ -248,16 +264,22 @@ async fn run(cli: Cli) -> Outcome {
         Command::TransferLeader(args) => leave::transfer_leader(&context, args).await,
         Command::Leave(args) => leave::leave(&context, args).await,
         Command::Semantics(args) => semantics::run(&context, args).await,
+        Command::Backup(args) => crate::commands::backup::run(&context, args).await,
+        Command::Restore(args) => crate::commands::restore::run(&context, args).await,
         Command::Snapshot(command) => snapshot::run(&context, command).await,
         Command::Repair(args) => repair::run(&context, args).await,
-        Command::Key(command) => key::run(&context, command),
+        Command::Recover(args) => recover::run(&context, args).await,
+        Command::Key(command) => key::run(&context, command).await,
         Command::Outbox(command) => outbox::run(&context, command).await,
         Command::Keys(command) => keys::run(&context, command).await,
         Command::Ops(command) => ops::run(&context, command).await,
         Command::Transform(args) => transform::run(&context, &args).await,
         Command::Ingest(args) => ingest::run(&context, args).await,
         Command::Completions(args) => completions::run(&context, &args),
-    }
+        Command::Man(args) => man::run(&context, &args),
+        Command::Service(command) => service::run(&context, command).await,
+    };
+    context.conclude(outcome)
 }
 
 /// Help and version go to stdout; a mistake goes to stderr, as JSON when JSON was asked for.
@@ -277,7 +299,7 @@ fn refuse(error: clap::Error) -> ExitCode {
 }
 
 /// Diagnostics go to stderr: what `ALTHING_LOG` asks for, else what `-v` and the command suggest.
-fn trace(cli: &Cli) {
+fn trace(cli: &Cli, format: Format) {
     let level = match (cli.globals.verbose, &cli.command) {
         (0, Command::Up(_) | Command::Observe(_)) => "info",
         (0, Command::Worker(_)) => "info",
@@ -292,12 +314,7 @@ fn trace(cli: &Cli) {
         // s3s and rmcp log each refusal as an error, and signatures and inputs for debugging.
         EnvFilter::new(format!("{below},s3s=off,rmcp=off,althing={level}"))
     });
-    let terminal = io::IsTerminal::is_terminal(&io::stderr());
-    tracing_subscriber::fmt()
-        .with_env_filter(filter)
-        .with_writer(io::stderr)
-        .with_ansi(terminal)
-        .init();
+    format.start(filter);
 }
 
 #[cfg(test)]

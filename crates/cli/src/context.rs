@@ -5,6 +5,7 @@ use crate::{
     commands::outbox,
     exit::{Outcome, Stop},
     output::Output,
+    service::machine,
     values,
 };
 use althing_capsules::{Concluded, Unsigned};
@@ -20,6 +21,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use std::{
     path::{Path, PathBuf},
+    sync::OnceLock,
     time::Duration,
 };
 
@@ -33,7 +35,7 @@ const ANSWER_WAIT_LONG: Duration = Duration::from_secs(6 * 3_600);
 /// The flags that every command takes.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Globals {
-    /// Data directory of the node on this machine [default: althing in the user's data directory]
+    /// Data directory of the node on this machine [default: althing in the user's data directory; without a node there, /var/lib/althing of the Debian package]
     #[arg(long, global = true, env = "ALTHING_DATA", value_name = "DIR", hide_env_values = true, help_heading = NODE)]
     pub data: Option<PathBuf>,
     /// Configuration file of the node, for `up` [default: config/host.toml in the data directory]
@@ -71,12 +73,22 @@ pub(crate) struct Globals {
 pub(crate) struct Context {
     pub globals: Globals,
     pub out: Output,
+    /// The data directory, once the command has asked for it in order to work on its files.
+    worked_in: OnceLock<PathBuf>,
 }
 
 impl Context {
     pub(crate) fn new(globals: Globals) -> Self {
         let out = Output::new(globals.json);
-        Self { globals, out }
+        Self { globals, out, worked_in: OnceLock::new() }
+    }
+
+    /// Ends a command. The files of the machine's node must stay with the node's user.
+    pub(crate) fn conclude(&self, outcome: Outcome) -> Outcome {
+        match self.worked_in.get() {
+            Some(data) => machine::conclude(data, outcome),
+            None => outcome,
+        }
     }
 
     /// Whether the user wants to know more.
@@ -89,6 +101,12 @@ impl Context {
     /// # Errors
     /// `invalid`, when none is given and this user has no home.
     pub(crate) fn data(&self) -> Result<PathBuf> {
+        let data = self.find_data()?;
+        Ok(self.worked_in.get_or_init(|| data).clone())
+    }
+
+    /// As [`Self::data`], for a command that only looks for the node.
+    pub(crate) fn find_data(&self) -> Result<PathBuf> {
         if let Some(data) = &self.globals.data {
             // Paths that are printed are used in other directories.
             return std::path::absolute(data).map_err(|e| values::file_error(data, &e));
@@ -98,7 +116,7 @@ impl Context {
                 "data directory: this user has no home directory ({e}); name one with --data DIR"
             ))
         })?;
-        Ok(base.data_dir().join("althing"))
+        Ok(machine::or_own(base.data_dir().join("althing")))
     }
 
     /// The keys of this user.
@@ -181,7 +199,7 @@ impl Context {
                 return Ok(Destination::Url(Endpoint::new(url, token).url));
             }
         }
-        let data = self.data()?;
+        let data = self.find_data()?;
         realm_in(&data).map(Destination::Realm).ok_or_else(|| {
             Error::not_found(format!(
                 "data directory {}: holds no realm to sign for; name the realm with --data DIR or \
@@ -244,7 +262,7 @@ impl Context {
         Ok(vec![match (&self.globals.url, token) {
             (Some(url), Some(token)) => Endpoint::new(url, token),
             (url, token) => {
-                let found = Endpoint::discover(&self.data()?)?;
+                let found = Endpoint::discover(&self.find_data()?)?;
                 let url = url.as_ref().unwrap_or(&found.url);
                 Endpoint::new(url, token.unwrap_or(found.token))
             }
@@ -253,7 +271,7 @@ impl Context {
 
     /// Whether a node of the token's realm runs on this machine.
     fn is_here(&self, token: &Token) -> Result<bool> {
-        let data = self.data()?;
+        let data = self.find_data()?;
         let realm = token.read()?.realm();
         Ok(realm.is_some() && realm == realm_in(&data) && Endpoint::discover(&data).is_ok())
     }

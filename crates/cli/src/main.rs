@@ -1,9 +1,11 @@
 //! The `althing` command: a thin caller of operations, and `up`, which runs a node.
 
 mod answer;
+mod bundle;
 mod cli;
 mod commands;
 mod context;
+mod diagnostics;
 mod exit;
 mod ingest;
 mod mistake;
@@ -15,6 +17,7 @@ mod plugins;
 mod released;
 mod scenario;
 mod schema;
+mod service;
 mod shipped;
 mod signature;
 mod template;
@@ -27,6 +30,7 @@ use std::process::ExitCode;
 static ALLOCATOR: MiMalloc = MiMalloc;
 
 fn main() -> ExitCode {
+    service::resolver::confine();
     althing_jobs::serve_if_helper();
     althing_ocr::serve_if_worker();
     commands::lock::serve_if_guard();

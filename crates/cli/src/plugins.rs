@@ -56,6 +56,12 @@ pub(crate) fn all() -> Vec<Shipped> {
     all
 }
 
+/// The names of the shipped projects, with the interpreter.
+pub(crate) fn projects() -> Vec<&'static str> {
+    let projects = all().into_iter().filter(|plugin| matches!(plugin, Shipped::Project { .. }));
+    projects.map(|plugin| plugin.name()).chain([INTERPRETER]).collect()
+}
+
 /// Lays the sources of the project `name` out below `dir`, as in the checkout that this binary was built
 /// from, and opens it.
 ///

@@ -1,6 +1,7 @@
 //! The packages that we ship: sample programs, transforms, extensions and tasks, as sources in this binary.
 
 use crate::{
+    bundle,
     template::{self, File, SKIPPED, gather},
     values::file_error,
 };
@@ -25,16 +26,23 @@ pub(crate) const TASKS: [&str; 1] = ["photo-thumbnails"];
 /// Shipped packages of one kind, which a command installs by their names.
 pub(crate) struct Shelf {
     pub kind: &'static str,
+    /// The folder of this kind in a checkout, and in a bundle.
+    pub folder: &'static str,
     pub names: &'static [&'static str],
     pub open: fn(&str, &Path) -> Result<Project>,
 }
 
 impl Shelf {
     pub(crate) const EXTENSIONS: Self =
-        Self { kind: "extension", names: &EXTENSIONS, open: open_extension };
-    pub(crate) const TASKS: Self = Self { kind: "task", names: &TASKS, open: open_task };
-    pub(crate) const PLACEMENT: Self =
-        Self { kind: "placement program", names: &["placement"], open: open_program };
+        Self { kind: "extension", folder: "extensions", names: &EXTENSIONS, open: open_extension };
+    pub(crate) const TASKS: Self =
+        Self { kind: "task", folder: "tasks", names: &TASKS, open: open_task };
+    pub(crate) const PLACEMENT: Self = Self {
+        kind: "placement program",
+        folder: "guests",
+        names: &["placement"],
+        open: open_program,
+    };
 }
 
 /// A shipped package.
@@ -101,11 +109,14 @@ fn open_task(name: &str, dir: &Path) -> Result<Project> {
     Project::open(&dir.join("tasks").join(name))
 }
 
-/// Builds the shipped transform `name` below `dir`, and gives its image. Blocks.
+/// The image of the shipped transform `name`. Without a bundle, builds the image below `dir`. Blocks.
 ///
 /// # Errors
 /// Those of the file system and of the compiler.
 pub(crate) fn build_transform(name: &str, tools: &Tools, dir: &Path) -> Result<Vec<u8>> {
+    if let Some(image) = bundle::component("transforms", name)? {
+        return Ok(image);
+    }
     lay_out(&TRANSFORMS, "transforms", &SKIPPED, dir)?;
     let sources = dir.join("transforms").join(name);
     if let Some(image) = compile_single_file(tools, &sources)? {

@@ -4,7 +4,7 @@ use crate::{
     secure::{Speaks, Trust},
     start_command,
 };
-use althing_protocol::{AccessToken, Error, Result};
+use althing_protocol::{AccessToken, Error, Kind, Result};
 use std::{
     fmt, fs, io,
     path::{Path, PathBuf},
@@ -56,6 +56,11 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
+    /// The data directory of the machine's node, which the Debian package runs as the user `althing`.
+    pub const MACHINE_DATA: &str = "/var/lib/althing";
+    /// The machine's node shares its address and its token here, with the group `althing`.
+    pub const MACHINE_SHARE: &str = "/run/althing";
+
     /// The node at `address`, with or without `http://`.
     pub fn new(address: &str, token: Token) -> Self {
         let address = address.trim().trim_end_matches('/');
@@ -84,11 +89,35 @@ impl Endpoint {
     /// # Errors
     /// `unavailable` when no node runs there; `denied` when its files may not be read.
     pub fn discover(data_dir: &Path) -> Result<Self> {
+        if data_dir == Path::new(Self::MACHINE_DATA) && is_closed(data_dir) {
+            return Self::shared_in(Path::new(Self::MACHINE_SHARE));
+        }
         check_running(data_dir)?;
         let address = read(data_dir, data_dir.join("address"))?;
         let token = read(data_dir, data_dir.join("callers").join("local.token"))?;
         Ok(Self::new(&address, Token::new(&token)))
     }
+
+    /// The machine's node, for a user who cannot read the node's data directory.
+    fn shared_in(share: &Path) -> Result<Self> {
+        if is_closed(share) {
+            return Err(Error::denied(
+                "the machine's node: takes commands of root and of the group althing; use sudo, or run \
+                 `sudo usermod -aG althing $USER` and log in again",
+            ));
+        }
+        Self::discover(share).map_err(|error| match error.kind {
+            Kind::Unavailable => Error::unavailable(
+                "the machine's node: does not run, or is still starting; start it with `sudo althing up`",
+            ),
+            _ => error,
+        })
+    }
+}
+
+/// Whether `dir` exists, and this user may not look into it.
+fn is_closed(dir: &Path) -> bool {
+    fs::read_dir(dir).is_err_and(|error| error.kind() == io::ErrorKind::PermissionDenied)
 }
 
 impl Endpoint {
@@ -193,7 +222,6 @@ fn read(data_dir: &Path, path: PathBuf) -> Result<Zeroizing<String>> {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use althing_protocol::Kind;
 
     #[test]
     fn a_data_directory_says_where_its_node_is() {

@@ -180,6 +180,38 @@ impl Keystore {
         Ok(key)
     }
 
+    /// Keeps `key` under `name`. If the store has this key under this name already, does nothing.
+    ///
+    /// # Errors
+    /// `conflict` when another key has the name.
+    pub fn import(&self, name: &str, key: &SecretKey) -> Result<()> {
+        write_key(&self.path(name)?, key).or_else(|error| match self.show(name) {
+            Ok(present) if present == key.public() => Ok(()),
+            _ => Err(error),
+        })
+    }
+
+    /// Gives the key `successor` the name `name`. The key that had this name stays, as `former`. After a crash,
+    /// both keys are there, and `name` is one of them.
+    ///
+    /// # Errors
+    /// As [`read_key`]; `conflict` when another key is called `former`.
+    pub fn succeed(&self, name: &str, successor: &str, former: &str) -> Result<()> {
+        self.load(successor)?;
+        self.import(former, &self.load(name)?)?;
+        let path = self.path(name)?;
+        // The session and the outbox belong to the key, not to the name.
+        for ending in ["session", "outbox"] {
+            let from = path.with_extension(ending);
+            match fs::rename(&from, self.path(former)?.with_extension(ending)) {
+                Err(e) if e.kind() != io::ErrorKind::NotFound => return Err(failed(&from, &e)),
+                _ => {}
+            }
+        }
+        fs::rename(self.path(successor)?, &path).map_err(|e| failed(&path, &e))?;
+        fs::File::open(&self.dir).and_then(|dir| dir.sync_all()).map_err(|e| failed(&self.dir, &e))
+    }
+
     /// The key called `name`.
     ///
     /// # Errors

@@ -35,6 +35,7 @@ macro_rules! section {
 }
 
 // Behind the macro, which it uses.
+mod backup;
 mod board;
 mod capsules;
 mod cluster;
@@ -42,6 +43,7 @@ mod http;
 mod peers;
 mod plugins;
 
+pub use backup::Backup;
 pub use board::{Board, BoardKind};
 pub use capsules::{Bucket, Capsules};
 pub use cluster::{Cluster, ClusterRole};
@@ -189,6 +191,8 @@ section! {
         capsules: Capsules = Capsules::default(),
         /// `[bucket]`
         bucket: Bucket = Bucket::default(),
+        /// `[backup]`
+        backup: Backup = Backup::default(),
         /// `[cluster]`
         cluster: Cluster = Cluster::default(),
         /// `[board]`
@@ -376,6 +380,7 @@ impl Settings {
         self.http.check()?;
         self.board.check()?;
         self.ai.check()?;
+        self.backup.schedule()?;
         self.cluster.check()?;
         if (self.limits.burst as usize) < limits::BATCH_PAYLOADS_MAX {
             return Err(Error::invalid(format!(
@@ -420,7 +425,9 @@ pub(crate) fn file_with(set: &[(String, String)]) -> Result<String> {
         |section: &str| set.iter().any(|(name, _)| name.starts_with(&format!("{section}.")));
     for line in DEFAULT_FILE.lines() {
         let line = if section_off(line).is_some_and(is_set) { &line[2..] } else { line };
-        if let Some(name) = line.strip_prefix('[').and_then(|line| line.strip_suffix(']')) {
+        // A section that stays off ends the one before it, because two sections may have keys of one name.
+        let on = line.strip_prefix('[').and_then(|line| line.strip_suffix(']'));
+        if let Some(name) = on.or(section_off(line)) {
             section = name.to_owned();
         }
         let key = line.strip_prefix("# ").and_then(|line| line.split_once(" = "));

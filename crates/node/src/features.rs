@@ -4,6 +4,7 @@ use crate::config::Settings;
 use crate::{job_types, plugins, spokes};
 use althing_ai::Ai;
 use althing_alarms::Alarms;
+use althing_backup::{Backups, schedule::Schedule};
 use althing_capsules::{Capsules, Supplier};
 use althing_drivers::Drivers;
 use althing_extensions::Extensions;
@@ -29,6 +30,10 @@ pub(crate) struct Features {
     pub(crate) neighbours: Arc<Neighbours>,
     pub(crate) mail: Arc<Mail>,
     pub(crate) alarms: Arc<Alarms>,
+    pub(crate) backups: Arc<Backups>,
+    pub(crate) schedule: Arc<Schedule>,
+    /// The section `[backup]`.
+    usual_backup: crate::config::Backup,
     tree: Arc<Tree>,
     ai: Arc<Ai>,
     /// `DATA/pages`: the pages of this machine's owner.
@@ -62,8 +67,14 @@ impl Features {
         let ai = Ai::start(neighbours.site(), &tree, &settings.ai)?;
         let alarms =
             Alarms::start(Arc::clone(realm), secret, Arc::<Neighbours>::clone(&neighbours));
+        let reserve_bytes = settings.data.disk_low_water_bytes.saturating_mul(2);
+        let backups = Backups::new(neighbours.site(), dir.to_owned(), reserve_bytes);
+        let schedule = Schedule::start(neighbours.site(), &backups, settings.backup.schedule()?);
         let own_pages = dir.join("pages");
         Ok(Self {
+            schedule,
+            backups,
+            usual_backup: settings.backup.clone(),
             tree,
             ai,
             own_pages,
@@ -91,11 +102,15 @@ impl Features {
         all.extend(althing_extensions::operations(&self.extensions));
         all.extend(althing_ai::operations(&self.ai));
         all.push(job_types::operation(&self.capsules));
+        all.push(self.schedule.operation());
+        let (to, s3) = (self.usual_backup.to.clone(), self.usual_backup.s3());
+        all.push(althing_backup::operation(&self.backups, crate::LOCAL, to, s3));
         all
     }
 
     /// Stops each feature before the features that it uses.
     pub(crate) async fn stop(&self) -> Result<()> {
+        self.schedule.stop().await;
         self.alarms.stop().await;
         self.spokes.stop().await;
         if let Some(drivers) = self.drivers.clone() {
@@ -112,6 +127,7 @@ impl Features {
 
     /// Tells the features to stop, and does not wait.
     pub(crate) fn abandon(&self) {
+        drop(self.schedule.stop());
         drop(self.alarms.stop());
         drop(self.spokes.stop());
         drop(self.mail.stop());

@@ -4,6 +4,7 @@ use crate::admission::{Admission, Permit};
 use crate::callers::{Callers, LOCAL, revoked};
 use crate::catalog;
 use crate::config::Settings;
+use crate::doctor;
 use crate::features::Features;
 use crate::house;
 use crate::membership;
@@ -77,6 +78,8 @@ impl Host {
         operations.extend(names::operations(&realm, &callers));
         let house = house::Reader::new(Arc::clone(&realm), features.clone(), observer);
         operations.extend(house::operations(&house));
+        let capsules = &features.capsules;
+        operations.extend(doctor::operations(&realm, capsules, &house, &settings, (node, &reach)));
         operations.extend(features.operations(&realm));
         operations.push(ping::operation());
         let tickets = Arc::default();

@@ -9,6 +9,9 @@ use std::fs::{self, File};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
+/// The beginning of the name of a data directory that is not whole yet.
+const BUILDING: &str = ".althing-init-";
+
 /// What a new data directory is made of.
 #[derive(Clone, Debug)]
 pub struct InitOptions {
@@ -41,15 +44,20 @@ pub struct Initialised {
 /// # Errors
 /// `conflict` when something is there already; nothing is left behind by any error.
 pub fn init(options: &InitOptions) -> Result<Initialised> {
-    init_at(options, SEMANTICS)
+    init_at(options, SEMANTICS, None)
 }
 
-/// Makes a data directory whose realm begins with this number of the semantics.
+/// Makes a data directory whose realm begins with this number of the semantics, and with this recovery key.
 ///
 /// # Errors
 /// As for [`init`], and for a number that this binary does not run.
-pub fn init_at(options: &InitOptions, semantics: u32) -> Result<Initialised> {
-    let (dir, made) = make_directory(&options.dir, |building| build(building, options, semantics))?;
+pub fn init_at(
+    options: &InitOptions,
+    semantics: u32,
+    recovery: Option<&PublicKey>,
+) -> Result<Initialised> {
+    let fill = |building: &Path| build(building, options, semantics, recovery);
+    let (dir, made) = make_directory(&options.dir, fill)?;
     Ok(Initialised { dir, ..made })
 }
 
@@ -69,9 +77,11 @@ pub(crate) fn make_directory<T>(
     // Beside the place where it goes, so that the last step is one rename.
     let building = tempfile::Builder::new()
         .permissions(fs::Permissions::from_mode(0o700))
-        .prefix(".althing-init-")
+        .prefix(BUILDING)
         .tempdir_in(parent)
         .map_err(data_dir::failed("create a directory in", parent))?;
+    // The lock comes before the first file, so `remove_abandoned` takes no directory that is in use.
+    let _in_use = File::open(building.path()).inspect(|dir| drop(dir.lock()));
     let made = build(building.path())?;
     sync(building.path())?;
     fs::rename(building.path(), &dir).map_err(|error| match error.kind() {
@@ -82,6 +92,20 @@ pub(crate) fn make_directory<T>(
     let _ = building.keep();
     sync(parent)?;
     Ok((dir, made))
+}
+
+/// Removes the directories beside `dir` that a killed [`make_directory`] has left. After a restore, they can be large.
+pub(crate) fn remove_abandoned(dir: &Path) {
+    let beside = dir.parent().and_then(|parent| fs::read_dir(parent).ok());
+    for entry in beside.into_iter().flatten().flatten() {
+        let path = entry.path();
+        let is_abandoned = entry.file_name().to_string_lossy().starts_with(BUILDING)
+            && is_vacant(&path) == Ok(false)
+            && File::open(&path).is_ok_and(|dir| dir.try_lock().is_ok());
+        if is_abandoned && let Err(error) = fs::remove_dir_all(&path) {
+            tracing::warn!(path = %path.display(), %error, "cannot remove an unfinished data directory");
+        }
+    }
 }
 
 /// Makes what a node has before it has a realm: configuration, key, and the caller `local`. Gives both
@@ -103,7 +127,12 @@ pub(crate) fn build_machine(
     Ok((node, local.caller.key))
 }
 
-fn build(dir: &Path, options: &InitOptions, semantics: u32) -> Result<Initialised> {
+fn build(
+    dir: &Path,
+    options: &InitOptions,
+    semantics: u32,
+    recovery: Option<&PublicKey>,
+) -> Result<Initialised> {
     let (node, local) = build_machine(dir, &options.settings)?;
     let mut grants = vec![everything(&local)];
     grants.extend(althing_readings::grants());
@@ -111,6 +140,7 @@ fn build(dir: &Path, options: &InitOptions, semantics: u32) -> Result<Initialise
     grants.extend(althing_spokes::grants());
     grants.extend(althing_neighbours::grants());
     grants.extend(althing_alarms::grants());
+    grants.extend(recovery.into_iter().flat_map(althing_backup::recovery::founding_grants));
     let founding = Founding { name: options.name.clone(), founder: options.founder, node, grants };
     let realm = Realm::create_at(&Options::new(data_dir::realm(dir)), founding, semantics)?;
     Ok(Initialised { dir: dir.to_owned(), realm, node, local })

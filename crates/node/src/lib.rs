@@ -19,6 +19,7 @@ mod callers;
 mod catalog;
 mod config;
 mod data_dir;
+mod doctor;
 mod features;
 mod feed;
 mod host;
@@ -37,6 +38,7 @@ mod ping;
 mod plugins;
 mod reach;
 mod records;
+mod recover;
 mod repair;
 mod restore;
 mod server;
@@ -46,16 +48,20 @@ mod visitors;
 mod watch;
 mod worker;
 
-pub use althing_realm::Elsewhere;
+pub use althing_realm::{Elsewhere, FormerMember, Stuck, Survived};
 pub use callers::LOCAL;
 pub use config::{
-    Board, BoardKind, Bucket, Capsules, Cluster, ClusterRole, Config, Data, Http, Limits, Listen,
-    Log, Machine, Name, Names, Observe, Overrides, Peers, Plugin, Polling, S3, Sandbox, Settings,
+    Backup, Board, BoardKind, Bucket, Capsules, Cluster, ClusterRole, Config, Data, Http, Limits,
+    Listen, Log, Machine, Name, Names, Observe, Overrides, Peers, Plugin, Polling, S3, Sandbox,
+    Settings,
 };
+pub use doctor::{accept_clock, diagnose};
 pub use init::{InitOptions, Initialised, init, init_at};
 pub use join::{JoinOptions, Joined, join};
 pub use labels::{machine_labels, machine_name};
 pub use node::{Node, allow_many_files};
 pub use observer::{ObserveOptions, observe};
+pub use recover::Recovery;
 pub use repair::repair;
+pub use restore::backup::{RestoredBackup, restore_backup};
 pub use restore::{Restored, restore};

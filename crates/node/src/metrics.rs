@@ -1,6 +1,10 @@
 //! What is counted, in the text format of Prometheus. A registry per node, not per process.
+//!
+//! `docs/metrics.md` lists each metric. A test compares that list with the answer of a node.
 
-use crate::host::Host;
+use crate::{host::Host, house::House};
+use althing_backup::schedule;
+use althing_operations::Freshness;
 use althing_operations::jobs::{JobCounts, JobsOverview};
 use althing_protocol::{Error, Result};
 use althing_readings::Reading;
@@ -12,9 +16,10 @@ use prometheus_client::metrics::{
     histogram::Histogram,
 };
 use prometheus_client::registry::Registry;
+use schemars::{JsonSchema, generate::SchemaSettings};
 use serde_json::Value;
 use std::collections::BTreeMap;
-use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, LazyLock, atomic::AtomicU64};
 use std::time::Instant;
 
 /// From a read out of memory to a write that waits for a slow disk.
@@ -29,6 +34,14 @@ const COUNTED: [(&str, &str); 4] = [
     ("fuel", "Fuel used since the node started"),
     ("log_flushes", "Flushes of the log since the node started"),
 ];
+
+/// The help texts of the gauges that are fields of a status: the documentation of those fields.
+static FIELD_HELP: LazyLock<BTreeMap<String, String>> = LazyLock::new(|| {
+    let mut help = BTreeMap::new();
+    describe("realm", &schema::<althing_realm::Status>(), &mut help);
+    describe("capsules", &schema::<althing_capsules::Report>(), &mut help);
+    help
+});
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Asked {
@@ -77,14 +90,30 @@ impl Metrics {
     }
 }
 
-/// Everything, as text.
-pub(crate) fn render(
-    host: &Host,
-    capsules: &althing_capsules::Report,
-    jobs: Option<&JobsOverview>,
-    readings: &[Reading],
-) -> Result<String> {
-    let mut registry = Registry::with_prefix("althing");
+/// The parts of the metrics that must be awaited. A realm that has stopped tells only some of them.
+pub(crate) struct Facts {
+    capsules: althing_capsules::Report,
+    jobs: Option<JobsOverview>,
+    pub(crate) readings: Vec<Reading>,
+    house: Option<Arc<House>>,
+    backups: Option<schedule::Status>,
+}
+
+impl Facts {
+    pub(crate) async fn of(host: &Host) -> Self {
+        let capsules = &host.features.capsules;
+        let backups = capsules.look(Freshness::Local, |_, view| schedule::Status::of(view));
+        Self {
+            capsules: capsules.report().await.unwrap_or_default(),
+            jobs: host.realm.jobs_overview().await.ok(),
+            readings: althing_readings::current(&host.realm).await.unwrap_or_default(),
+            house: host.house.lately().await.ok().map(|seen| seen.house),
+            backups: backups.await.ok(),
+        }
+    }
+}
+
+fn register_requests(registry: &mut Registry, host: &Host) {
     let metrics = &host.metrics;
     registry.register("requests", "Requests by operation and result", metrics.requests.clone());
     registry.register(
@@ -99,18 +128,48 @@ pub(crate) fn render(
         metrics.connections_refused.clone(),
     );
     let (requests, streams) = host.admission.in_use();
-    let mut numbers = BTreeMap::from([
-        ("requests_in_flight".to_owned(), requests as f64),
-        ("jobs_polls".to_owned(), host.admission.polls_in_use() as f64),
-        ("streams_open".to_owned(), streams as f64),
-    ]);
+    let polls = host.admission.polls_in_use();
+    for (name, help, number) in [
+        ("requests_in_flight", "Requests under way", requests),
+        ("jobs_polls", "Polls of workers that wait at this node", polls),
+        ("streams_open", "Streams that are open", streams),
+    ] {
+        registry.register(name, help, ConstGauge::new(number as f64));
+    }
+}
+
+fn register_care(registry: &mut Registry, facts: &Facts) {
+    let mut gauge = |name, help, number: u64| {
+        registry.register(name, help, ConstGauge::new(number.cast_signed()));
+    };
+    if let Some(house) = &facts.house {
+        gauge("needs", "Things that need a person", house.needs.len() as u64);
+        gauge("voters_spare", "Voters that may still fail", house.spare);
+    }
+    if let Some(backups) = &facts.backups {
+        let seconds = backups.last.as_ref().map_or(0, |last| last.time_us / 1_000_000);
+        gauge("backup_last_timestamp_seconds", "Start of the last good backup, or 0", seconds);
+    }
+}
+
+/// Everything, as text.
+pub(crate) fn render(host: &Host, facts: &Facts) -> Result<String> {
+    let Facts { capsules, jobs, readings, .. } = facts;
+    let mut registry = Registry::with_prefix("althing");
+    register_requests(&mut registry, host);
+    register_care(&mut registry, facts);
+    let mut numbers = BTreeMap::new();
     let failed = |error: &dyn std::fmt::Display| Error::internal(format!("metrics: {error}"));
     let status = serde_json::to_value(host.realm.status()?).map_err(|error| failed(&error))?;
     flatten("realm", &status, &mut numbers);
     flatten("capsules", &serde_json::json!(capsules), &mut numbers);
     // The older name ends as that of a counter.
     if let Some(actors) = numbers.get("realm_actors_total").copied() {
-        numbers.insert("realm_actors".to_owned(), actors);
+        registry.register(
+            "realm_actors",
+            "Actors, including stopped ones",
+            ConstGauge::new(actors),
+        );
     }
     for (name, help) in COUNTED {
         if let Some(number) = numbers.get(&format!("realm_{name}")) {
@@ -123,9 +182,8 @@ pub(crate) fn render(
         registry.register(format!("capsules_{name}"), help, ConstCounter::new(count));
     }
     for (name, number) in numbers {
-        let gauge = Gauge::<f64, AtomicU64>::default();
-        gauge.set(number);
-        registry.register(name, "A number of this node, see ARCHITECTURE.md", gauge);
+        let help = FIELD_HELP.get(&name).cloned().unwrap_or_default();
+        registry.register(name, help, ConstGauge::new(number));
     }
     if let Some(jobs) = jobs {
         register_jobs(&mut registry, jobs);
@@ -196,6 +254,23 @@ fn flatten(path: &str, value: &Value, numbers: &mut BTreeMap<String, f64>) {
             numbers.insert(path.to_owned(), f64::from(u8::from(*flag)));
         }
         _ => {}
+    }
+}
+
+fn schema<T: JsonSchema>() -> Value {
+    let settings = SchemaSettings::default().with(|settings| settings.inline_subschemas = true);
+    settings.into_generator().into_root_schema_for::<T>().to_value()
+}
+
+/// The first sentence about each field of `schema`, under the name that [`flatten`] gives the field.
+fn describe(path: &str, schema: &Value, help: &mut BTreeMap<String, String>) {
+    for (name, field) in schema["properties"].as_object().into_iter().flatten() {
+        let path = format!("{path}_{name}");
+        describe(&path, field, help);
+        let text = field["description"].as_str().unwrap_or_default().replace('\n', " ");
+        // The registry adds the full stop.
+        let sentence = text.split(". ").next().unwrap_or_default().trim_end_matches('.');
+        help.insert(path, sentence.to_owned());
     }
 }
 

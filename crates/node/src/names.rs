@@ -8,8 +8,8 @@ use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
 use crate::visitors;
 use althing_operations::text::on_one_line;
 use althing_operations::{GrantNeeded, Need, Operation};
-use althing_protocol::{EXTENSION_ROLE, Error, PublicKey, Result, SYS};
-use althing_realm::{MemberShown, Realm};
+use althing_protocol::{EXTENSION_ROLE, PublicKey, Result, SYS};
+use althing_realm::{Freshness, MemberShown, Realm, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -75,9 +75,7 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
             is: "member".into(),
         })
     });
-    let status = tokio::task::spawn_blocking(move || realm.status()).await;
-    let key = status.map_err(|error| Error::internal(format!("status: {error}")))??.founder;
-    let founder = Named { key, name: "founder".into(), is: "founder".into() };
+    let founders = founders(realm).await?;
     let own: Vec<_> = callers.list().into_iter().map(|own| own.key.to_string()).collect();
     let locals = callers_of_others(&members, &called, &own);
     let extensions = grants.with_role(EXTENSION_ROLE).into_iter();
@@ -88,8 +86,22 @@ async fn list(realm: Arc<Realm>, callers: Arc<Callers>) -> Result<Names> {
     });
     let tokens = tokens.chain(everywhere).chain(extensions);
     let workers = members.iter().filter_map(|member| worker_of(member, &called));
-    let names = tokens.chain(machines).chain([founder]).chain(locals).chain(workers);
+    let names = tokens.chain(machines).chain(founders).chain(locals).chain(workers);
     Ok(Names { names: names.collect() })
+}
+
+/// The founder of the genesis, and the recovery key.
+async fn founders(realm: Arc<Realm>) -> Result<Vec<Named>> {
+    // A realm that has stopped gives no view, but still has names.
+    let view = realm.view(Freshness::Local).await.ok();
+    blocking(move || {
+        let named = |key, name: &str| Named { key, name: name.into(), is: "founder".into() };
+        let recovery = view.map_or(Ok(None), |view| althing_backup::recovery::of(&realm, &view))?;
+        let mut founders = vec![named(realm.status()?.founder, "founder")];
+        founders.extend(recovery.map(|key| named(key.to_string(), "recovery")));
+        Ok(founders)
+    })
+    .await
 }
 
 /// The worker of a node with `[worker]`, whose key the node tells in a label.

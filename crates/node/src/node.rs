@@ -3,6 +3,7 @@
 use crate::callers::Callers;
 use crate::config::{self, Config, Observe};
 use crate::data_dir::{self, Lock};
+use crate::doctor::LastRun;
 use crate::features::Features;
 use crate::host::Host;
 use crate::labels;
@@ -44,6 +45,7 @@ struct Running {
     /// The tasks of an observer.
     observing: Option<JoinSet<()>>,
     working: Option<Working>,
+    _last_run: LastRun,
     /// Let go of last: what is on disk is ours until then.
     _lock: Lock,
 }
@@ -64,6 +66,7 @@ impl Node {
         settings.check()?;
         allow_many_files();
         let lock = Lock::take(&dir)?;
+        let _last_run = LastRun::begin(&dir)?;
         let secret = Keystore::open(&dir)?.load(data_dir::NODE_KEY)?;
         let key = secret.public();
         let callers = Callers::open(data_dir::callers(&dir))?;
@@ -99,7 +102,8 @@ impl Node {
         tracing::info!(%address, realm = %host.realm.id(), "listening");
         let server = tokio::spawn(server::run(listener, s3, Arc::clone(&host)));
         let working = worker.map(|one| Working::start(one, host.realm.clone(), key.to_string()));
-        let running = Mutex::new(Some(Running { server, observing, working, _lock: lock }));
+        let running =
+            Mutex::new(Some(Running { server, observing, working, _last_run, _lock: lock }));
         Ok(Self { address, s3_address, key, dir, host, running })
     }
 

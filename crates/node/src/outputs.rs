@@ -21,6 +21,16 @@ pub mod tokens {
     pub use crate::tokens::{List, Listed, Revoked, Shown};
 }
 
+/// Outputs of `doctor.check` and `node.accept_clock`.
+pub mod doctor {
+    pub use crate::doctor::{Checked, ClockAccepted, Diagnosis, Finding};
+}
+
+/// The output of `backup.status`.
+pub mod schedule {
+    pub use althing_backup::schedule::{LastBackup, Scheduled, Status};
+}
+
 /// The output of `house.show`.
 pub mod house {
     pub use crate::house::{House, Machine, Need, Reads, State};

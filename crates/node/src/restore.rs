@@ -1,4 +1,7 @@
-//! Putting a snapshot in the place of a node's realm.
+//! Putting a snapshot in the place of a node's realm. `backup.rs` does the same with a backup.
+
+pub(crate) mod backup;
+mod settings;
 
 use crate::callers::LOCAL;
 use crate::config::{Config, Overrides};
@@ -6,12 +9,15 @@ use crate::data_dir::{self, Lock};
 use crate::init::{build_machine, is_vacant, make_directory, sync};
 use althing_client::Keystore;
 use althing_protocol::{Error, Result};
-use althing_realm::{Options, Owner, Realm, Restoration, RestoredSnapshot};
+use althing_realm::{FormerMember, Options, Owner, Realm, Restoration, RestoredSnapshot};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use rustix::io::Errno;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
+
+/// The realm's folder until it is whole.
+const RESTORING: &str = "realm.restoring";
 
 /// What a restore did, or would do.
 #[derive(Clone, Debug)]
@@ -24,6 +30,8 @@ pub struct Restored {
     pub is_elsewhere: bool,
     /// Paths of the snapshot's capsules of which this node lacks chunks.
     pub incomplete: Vec<String>,
+    /// The other members of the snapshot. They must join anew.
+    pub former: Vec<FormerMember>,
 }
 
 /// Makes the state of the node in `dir` that of the snapshot in `file`; the log begins behind it. What
@@ -54,14 +62,16 @@ pub async fn restore(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restor
         if is_for_good {
             return make_directory(&dir, build).map(|(_, restored)| restored);
         }
-        // Keys are only kept where nobody else reads.
-        let tried =
-            tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o700)).tempdir();
-        let tried = tried.map_err(data_dir::failed("create a directory to try it for", &dir))?;
-        build(tried.path())
+        build(for_a_try(&dir)?.path())
     };
     let made = tokio::task::spawn_blocking(make).await;
     made.map_err(|error| Error::internal(format!("restoring: {error}")))?
+}
+
+/// A directory for a dry run. Keys are only kept where nobody else reads.
+fn for_a_try(dir: &Path) -> Result<tempfile::TempDir> {
+    let tried = tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o700)).tempdir();
+    tried.map_err(data_dir::failed("create a directory to try it for", dir))
 }
 
 /// Waits for the restore of the snapshot `file`, and looks for the chunks of its capsules on the node in `dir`.
@@ -70,17 +80,17 @@ async fn with_capsules(
     file: &Path,
     restore: impl Future<Output = Result<Restoration>>,
 ) -> Result<Restored> {
-    let Restoration { snapshot, is_elsewhere, member } = restore.await?;
+    let Restoration { snapshot, is_elsewhere, member, former } = restore.await?;
     let options = Config::load(dir, &Overrides::from_environment())?.settings.for_capsules(dir)?;
     let incomplete = althing_capsules::incomplete(&options, file, member).await?;
-    Ok(Restored { snapshot, previous: None, is_elsewhere, incomplete })
+    Ok(Restored { snapshot, previous: None, is_elsewhere, incomplete, former })
 }
 
 /// Puts the realm of a snapshot in the place of the one in `dir`.
 async fn replace(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> {
     let _lock = Lock::take(dir)?;
     let realm = data_dir::realm(dir);
-    let building = dir.join("realm.restoring");
+    let building = dir.join(RESTORING);
     remove_leftover(&building)?;
     let options = Options::new(&building);
     // A realm that was used is not replaced by another one: that is a mistake of somebody.
@@ -101,8 +111,13 @@ async fn replace(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> 
         remove_leftover(&building)?;
         return Ok(restored);
     }
-    let previous = free_name(dir)?;
-    fs::rename(&building, &previous).map_err(data_dir::failed("rename", &building))?;
+    Ok(Restored { previous: Some(swap(dir, &building, "restore")?), ..restored })
+}
+
+/// Puts the realm in `building` in the place of the one in `dir`, which becomes `realm.before-WHY-N`.
+pub(crate) fn swap(dir: &Path, building: &Path, why: &str) -> Result<PathBuf> {
+    let (realm, previous) = (data_dir::realm(dir), free_name(dir, why)?);
+    fs::rename(building, &previous).map_err(data_dir::failed("rename", building))?;
     // One step: at every moment there is a whole realm under the name, and the one that was there
     // before is under no name that a later restore removes.
     if let Err(error) = renameat_with(CWD, &previous, CWD, &realm, RenameFlags::EXCHANGE) {
@@ -110,8 +125,7 @@ async fn replace(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restored> 
         remove_leftover(&previous)?;
         return Err(not_replaced(&realm, error));
     }
-    sync(dir)?;
-    Ok(Restored { previous: Some(previous), ..restored })
+    sync(dir).map(|()| previous)
 }
 
 /// Directories have no second name, as files may have, so a file system that cannot exchange two has
@@ -128,7 +142,7 @@ fn not_replaced(realm: &Path, error: Errno) -> Error {
     data_dir::failed("replace", realm)(error.into())
 }
 
-fn remove_leftover(dir: &Path) -> Result<()> {
+pub(crate) fn remove_leftover(dir: &Path) -> Result<()> {
     match fs::remove_dir_all(dir) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
             Err(data_dir::failed("remove", dir)(error))
@@ -137,8 +151,8 @@ fn remove_leftover(dir: &Path) -> Result<()> {
     }
 }
 
-fn free_name(dir: &Path) -> Result<PathBuf> {
-    let names = (1..1_000).map(|n| dir.join(format!("realm.before-restore-{n}")));
+fn free_name(dir: &Path, why: &str) -> Result<PathBuf> {
+    let names = (1..1_000).map(|n| dir.join(format!("realm.before-{why}-{n}")));
     names.into_iter().find(|name| !name.exists()).ok_or_else(|| {
         Error::exhausted(format!(
             "{}: holds a thousand realms from before restores; remove those you do not need",

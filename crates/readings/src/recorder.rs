@@ -11,7 +11,7 @@ use crate::store;
 use crate::waiting::Waiting;
 use althing_operations::Freshness;
 use althing_protocol::{Error, Kind, Result, SecretKey};
-use althing_realm::Realm;
+use althing_realm::{CLOCK_US_MIN, Lead, Realm};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Mutex;
@@ -21,11 +21,7 @@ use tokio::time::{Instant, timeout_at};
 /// How long one cycle waits for the realm. Afterwards its measurements wait in memory, and the next cycle
 /// can begin.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
-/// The clock of a machine that is behind the log by more is not set yet.
-const BEHIND_US_MAX: u64 = 60_000_000;
-/// No clock that is set shows an earlier time: the first of January 2026. A board without a battery for its
-/// clock starts in 1970, and a realm that it founds has no better time.
-const CLOCK_US_MIN: u64 = 1_767_225_600_000_000;
+
 /// Cycles that one hour adds, in bytes, before they are moved earlier.
 pub(crate) const OPEN_BYTES_MAX: usize = 4 << 20;
 
@@ -94,7 +90,8 @@ impl Recorder {
     /// The inner error names a measurement that is refused.
     async fn add_at(&self, cycle: Vec<Measurement>, now_us: u64) -> Result<Result<()>> {
         let view = self.realm.view(Freshness::Local).await?;
-        check_clock(now_us, view.applied().timestamp_us)?;
+        let us = view.applied().timestamp_us.saturating_sub(now_us);
+        check_clock(now_us, Lead { us, ..self.realm.clock_lead()? })?;
         let mut state = self.state.lock().await;
         Ok(state.take(cycle, now_us, |series| {
             store::get(&view, &series.newest_key()).is_ok_and(|found| found.is_some())
@@ -147,7 +144,11 @@ impl Recorder {
         let Some(node) = state.node.clone() else { return };
         if until > state.closed && state.closing.is_none() {
             let (realm, secret) = (Arc::clone(&self.realm), self.secret.clone());
-            state.closing = Some(tokio::spawn(close::run(realm, secret, node, until, now_us)));
+            state.closing = Some(tokio::spawn(async move {
+                // If only this machine's clock is ahead, the history is not old.
+                let log_us = realm.view(Freshness::Local).await?.applied().timestamp_us;
+                close::run(realm, secret, node, until, now_us.min(log_us)).await
+            }));
             (state.closed, state.open_bytes) = (until, 0);
         }
     }
@@ -170,6 +171,10 @@ impl State {
         now_us: u64,
         exists: impl Fn(&Series) -> bool,
     ) -> Result<()> {
+        // The clock was ahead, and is set back. Cycles with numbers of the future would stay open until then.
+        if self.last > now_us.saturating_add(HOUR_US) {
+            (self.last, self.closed) = (0, 0);
+        }
         let node = self.node.as_deref();
         let taken = intake::take(&mut self.sensors, cycle, now_us, |name| {
             // Without a name, nothing is in the realm yet, and nothing was deleted.
@@ -217,12 +222,13 @@ fn report_lost(cycles: usize) {
 
 /// # Errors
 /// `unavailable` when this machine's clock is not set: times of measurements would be wrong for ever.
-fn check_clock(now_us: u64, log_us: u64) -> Result<()> {
-    if now_us >= CLOCK_US_MIN && log_us.saturating_sub(now_us) <= BEHIND_US_MAX {
+fn check_clock(now_us: u64, lead: Lead) -> Result<()> {
+    if now_us >= CLOCK_US_MIN && !lead.is_unexplained() {
         return Ok(());
     }
     Err(Error::unavailable(
-        "clock of this machine: is not set, or behind the realm's; readings are recorded once it is set",
+        "clock of this machine: is not set, or behind the realm's; readings are recorded once it is set; \
+         `althing doctor` says more",
     ))
 }
 

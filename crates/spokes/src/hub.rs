@@ -247,7 +247,12 @@ impl Hub {
         // For spokes that have not pushed in this run. They take no seat.
         let mut absent = BTreeMap::new();
         loop {
-            if let Err(error) = self.tidy(&mut absent, now_us()).await {
+            let tidied = async {
+                // If only this machine's clock is ahead, the history is not old.
+                let log_us = self.book.realm.view(Freshness::Local).await?.applied().timestamp_us;
+                self.tidy(&mut absent, now_us().min(log_us)).await
+            };
+            if let Err(error) = tidied.await {
                 tracing::warn!(%error, "the history of spokes stays as it is for a minute");
             }
             tokio::time::sleep(TIDY_EVERY).await;

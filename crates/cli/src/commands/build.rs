@@ -7,6 +7,7 @@ use super::{
     packages::FOLDER,
 };
 use crate::{
+    bundle,
     context::Context,
     exit::{Outcome, Stop},
     output::{self, fields},
@@ -83,16 +84,19 @@ async fn script(context: &Context, project: &Project, out: PathBuf) -> Outcome {
 ///
 /// A shipped name comes first: a folder `receipts` likely holds pictures, and a build runs the code of a project.
 pub(super) async fn component(context: &Context, shelf: Shelf, source: &Path) -> Result<PathBuf> {
-    let Shelf { kind, names: shipped, open } = shelf;
+    let Shelf { kind, folder, names: shipped, open } = shelf;
     if let Some(name) = shipped.iter().find(|name| source.as_os_str() == **name) {
         if Project::open(source).is_ok() {
             context
                 .out
                 .note(&format!("{name} is the shipped {kind}; for your project, write ./{name}"));
         }
-        context.out.note(&format!("{name}: building; the first build takes some minutes"));
         let tools = tools()?.locked();
         let dir = tools.dir().join(FOLDER);
+        if let Some(component) = bundle::unpack(folder, name, &dir)? {
+            return Ok(component);
+        }
+        context.out.note(&format!("{name}: building; the first build takes some minutes"));
         let project = open(name, &dir)?;
         return Ok(build_into(&project, tools, dir.join("built")).await?.component);
     }

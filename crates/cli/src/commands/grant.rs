@@ -170,7 +170,7 @@ fn subject(names: &Names, subject: &str) -> Result<String> {
 }
 
 /// The subject of a grant. A name that could be taken for another kind of subject stands as a key's.
-fn named(names: &Names, subject: &str) -> String {
+pub(super) fn named(names: &Names, subject: &str) -> String {
     match subject.strip_prefix("key:").and_then(|key| names.find(key)) {
         Some(name) if name == "any" || name.contains(':') => format!("key:{name}"),
         Some(name) => name,

@@ -90,7 +90,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let tags = tags(context, &args, &remote).await?;
     let options = Options {
         prefix: Prefix::new(&args.prefix)?,
-        without: context.data()?.canonicalize().ok(),
+        without: context.find_data()?.canonicalize().ok(),
         tags,
         retag: args.retag,
         dry_run: args.dry_run,

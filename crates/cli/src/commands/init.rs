@@ -1,6 +1,10 @@
 //! `althing init`.
 
-use super::{settings::Settings, up};
+use super::{
+    key::recovery::{Paper, Wish},
+    settings::Settings,
+    up,
+};
 use crate::{context::Context, exit::Outcome, output::fields};
 use althing_node::{InitOptions, Initialised};
 use althing_protocol::{Kind, PublicKey, Result, SEMANTICS, SEMANTICS_FIRST};
@@ -9,13 +13,16 @@ use std::path::Path;
 
 /// Name that the founder's key gets in the keystore.
 const FOUNDER: &str = "founder";
+const WORDS_LOST: &str =
+    "the realm is made; start its node, and run: althing key recovery --replace";
 
 /// Make a realm in the data directory
 #[derive(Debug, Clone, clap::Args)]
 #[command(after_help = "\
 The realm's founder starts with every grant. Its key stays with you and never gets onto the node: by
 default it is the key `founder` of your keystore, made when it is not there yet. Settings given here
-stay in the configuration of the data directory.
+stay in the configuration of the data directory. On a terminal, the command also prints the realm's
+recovery key, once, as words to write down.
 
 Examples:
   althing init
@@ -32,6 +39,8 @@ pub(crate) struct Args {
     #[arg(value_parser = clap::value_parser!(u32).range(i64::from(SEMANTICS_FIRST)..=i64::from(SEMANTICS)))]
     semantics: u32,
     #[command(flatten)]
+    recovery: Wish,
+    #[command(flatten)]
     settings: Settings,
 }
 
@@ -43,20 +52,36 @@ pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
     };
     let (name, settings) = (args.name.clone(), args.settings.pairs());
     let options = InitOptions { dir: data, name, founder, settings };
-    let made = althing_node::init_at(&options, args.semantics)?;
-    let document = json!({
+    let paper = args.recovery.key(context)?;
+    let recovery = paper.as_ref().map(Paper::public);
+    let made = althing_node::init_at(&options, args.semantics, recovery.as_ref())?;
+    let mut document = json!({
         "realm": made.realm.to_string(), "name": args.name, "data": made.dir,
         "founder": founder.to_string(), "node": made.node.to_string(), "local": made.local.to_string(),
     });
-    context.out.show(&document, || {
-        fields(&[
-            ("realm", args.name.clone()),
-            ("id", made.realm.to_string()),
-            ("data", made.dir.display().to_string()),
-            ("founder", founder.to_string()),
-            ("next", format!("{} up", up::command(context, &made.dir))),
-        ])
-    })
+    let text = fields(&[
+        ("realm", args.name.clone()),
+        ("id", made.realm.to_string()),
+        ("data", made.dir.display().to_string()),
+        ("founder", founder.to_string()),
+        ("next", format!("{} up", up::command(context, &made.dir))),
+    ]);
+    let Some(paper) = paper else { return context.out.show(&document, || text) };
+    paper.add_to(&mut document)?;
+    let sheet = paper.sheet()?;
+    let shown = context.out.show(&document, || format!("{text}\n\n{}", *sheet));
+    shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
+}
+
+/// Makes the realm for the first `up`. On a terminal, the realm gets a recovery key.
+pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Settings) -> Outcome {
+    let (dir, name, settings) = (data.to_owned(), name.to_owned(), settings.pairs());
+    let options = InitOptions { dir, name, founder: founder(context)?, settings };
+    let paper = Paper::for_terminal(context)?;
+    althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(Paper::public).as_ref())?;
+    let Some(paper) = paper else { return Ok(()) };
+    let shown = context.out.bytes(format!("{}\n", *paper.sheet()?).as_bytes());
+    shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
 }
 
 /// Makes the realm.

@@ -1,19 +1,29 @@
-//! `althing key`: the keys of this user.
+//! `althing key`: the keys of this user, and their rights in a realm.
+
+mod founders;
+pub(super) mod recovery;
+mod revoke;
+mod rights;
+mod rotate;
+pub(crate) mod words;
 
 use crate::{context::Context, exit::Outcome, output::table};
 use althing_client::KeyInfo;
+use althing_protocol::PublicKey;
 use serde_json::{Value, json};
 
-/// Manage your signing keys; needs no node
+/// Make, rotate and revoke signing keys; make the realm's recovery key
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 The keys are files in your configuration directory. Only you can read them. For the keys that
-encrypt capsules, see `althing keys`.
+encrypt capsules, see `althing keys`. Only `recovery`, `rotate` and `revoke` need a node.
 
 Examples:
   althing key new camera
   althing grant key:camera sys/put --prefix /photos
-  althing --key camera kv put /photos/one @one.jpg")]
+  althing --key camera kv put /photos/one @one.jpg
+  althing key rotate camera
+  althing key recovery")]
 pub(crate) enum Command {
     /// Make a key
     New {
@@ -27,21 +37,39 @@ pub(crate) enum Command {
         /// Name of the key
         name: String,
     },
+    /// Put the key of 24 recovery words into the keystore
+    Import {
+        /// Name that the key gets
+        name: String,
+        /// File with the words [default: ask on the terminal, or read stdin]
+        #[arg(long, value_name = "FILE")]
+        words: Option<String>,
+    },
+    Recovery(recovery::Args),
+    Rotate(rotate::Args),
+    Revoke(revoke::Args),
 }
 
-pub(crate) fn run(context: &Context, command: Command) -> Outcome {
-    let keys = context.keystore()?;
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    let show = |name: &str, key: PublicKey| {
+        context.out.show(&json!({ "name": name, "key": key.to_string() }), || key.to_string())
+    };
     match command {
-        Command::New { name } => {
-            let key = keys.create(&name)?.public().to_string();
-            context.out.show(&json!({ "name": name, "key": key }), || key.clone())
+        Command::New { name } => show(&name, context.keystore()?.create(&name)?.public()),
+        Command::Show { name } => show(&name, context.keystore()?.show(&name)?),
+        Command::Import { name, words } => {
+            let keys = context.keystore()?;
+            // A bad name is refused before a person types 24 words.
+            keys.path(&name)?;
+            let key = words::read(words.as_deref())?;
+            keys.import(&name, &key)?;
+            show(&name, key.public())
         }
-        Command::Show { name } => {
-            let key = keys.show(&name)?.to_string();
-            context.out.show(&json!({ "name": name, "key": key }), || key.clone())
-        }
+        Command::Recovery(args) => recovery::run(context, &args).await,
+        Command::Rotate(args) => rotate::run(context, &args).await,
+        Command::Revoke(args) => revoke::run(context, &args).await,
         Command::List => {
-            let list = keys.list()?;
+            let list = context.keystore()?.list()?;
             let documents: Vec<_> = list.iter().map(document).collect();
             context.out.show(&json!({ "keys": documents }), || {
                 let rows = list.iter().map(|info| {

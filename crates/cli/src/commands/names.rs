@@ -4,8 +4,11 @@ use crate::{
     context::{Context, Remote},
     output::short,
 };
-use althing_node::outputs::node::{self, Named};
-use althing_protocol::{Error, PublicKey, Result};
+use althing_node::outputs::{
+    admin::Grants,
+    node::{self, Named},
+};
+use althing_protocol::{Error, Kind, PublicKey, Result};
 use serde_json::json;
 
 /// Names of keys, those of the keystore first. For these, `is` says `key`.
@@ -53,8 +56,10 @@ impl Names {
     /// # Errors
     /// `not-found`; `invalid` when the node knows several keys of that name.
     pub(super) fn key(&self, wanted: &str) -> Result<PublicKey> {
-        if wanted.len() == 64 && wanted.bytes().all(|b| b.is_ascii_hexdigit()) {
-            return wanted.parse();
+        // `althing grants` prints a key as a subject.
+        let digits = wanted.strip_prefix("key:").unwrap_or(wanted);
+        if digits.len() == 64 && digits.bytes().all(|b| b.is_ascii_hexdigit()) {
+            return digits.parse();
         }
         let mut found = self.0.iter().filter(|named| named.name == wanted);
         let first = found.next().ok_or_else(|| {
@@ -74,6 +79,24 @@ impl Names {
             ))),
         }
     }
+
+    /// As [`Self::key`], but also takes the beginning that lists print of a key with a name or a grant.
+    ///
+    /// # Errors
+    /// As [`Self::key`].
+    pub(super) async fn printed_key(&self, remote: &Remote, wanted: &str) -> Result<PublicKey> {
+        let unknown = match self.key(wanted) {
+            Err(error) if error.kind == Kind::NotFound => error,
+            found => return found,
+        };
+        let listed = remote.ask::<Grants>("query:grant.list.v1", json!({})).await;
+        let grants = listed.map(|listed| listed.grants).unwrap_or_default();
+        let granted = grants.iter().filter_map(|grant| grant.subject.strip_prefix("key:"));
+        let named = self.0.iter().map(|named| named.key.as_str());
+        let mut found = granted.chain(named).filter(|key| short(key) == wanted);
+        let first = found.next().filter(|first| found.all(|other| other == *first));
+        first.ok_or(unknown)?.parse()
+    }
 }
 
 fn keystore(context: &Context) -> Vec<Named> {
@@ -88,7 +111,6 @@ fn keystore(context: &Context) -> Vec<Named> {
 mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
-    use althing_protocol::Kind;
 
     fn names(all: &[(u8, &str, &str)]) -> Names {
         let named = |(n, name, is): &(u8, &str, &str)| Named {
@@ -113,6 +135,7 @@ mod tests {
         let taken = |name: &str| names.key(name).map(|key| key.to_string());
         assert_eq!((taken("camera"), taken("attic")), (key(1), key(5)));
         assert_eq!(taken(&"09".repeat(32)), key(9));
+        assert_eq!(taken(&format!("key:{}", "09".repeat(32))), key(9));
         let twice = names.key("phone").unwrap_err();
         assert!(twice.kind == Kind::Invalid && twice.message.contains(&"04".repeat(32)), "{twice}");
         assert_eq!(names.key("tablet").unwrap_err().kind, Kind::NotFound);

@@ -83,7 +83,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
 pub(super) fn welcome(context: &Context, data: &Path, node: &Node) -> Outcome {
     let endpoint = Endpoint::discover(data)?;
     let status = node.realm().status()?;
-    let page = node.has_page().then(|| page::address(&endpoint)).transpose()?;
+    let page = page::for_welcome(node, &endpoint)?;
     let document = json!({
         "realm": status.realm, "name": status.name, "address": endpoint.url, "page": page, "data": data,
     });

@@ -1,13 +1,14 @@
-//! `althing packages`: the sample programs and the transforms that this binary brings along as source.
+//! `althing packages`: the sample programs and the transforms that this binary brings along.
 
 use super::{
     build::{blocking, build_into, tools},
     deploy::{Deployed, deploy_package},
 };
 use crate::{
+    bundle,
     context::{Context, Remote},
     exit::Outcome,
-    output::table,
+    output::{size, table},
     package::Package,
     shipped::{self, Shipped},
     values::file_error,
@@ -25,9 +26,9 @@ pub(super) const FOLDER: &str = "packages";
 #[derive(Debug, clap::Args)]
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = "\
-This binary holds the samples as source. `install` builds a sample on this machine and deploys it.
-If tools of the sample's language are missing, `install` gets them where it may.
-`build` makes the file NAME.wasm of a transform in the same way.
+`install` deploys a sample, and `build` makes the file NAME.wasm of a transform. A binary of
+`cargo xtask dist` holds them built. Any other binary holds their sources, and builds them on this
+machine. If tools of a language are missing, the command gets them where it may.
 
 Examples:
   althing packages
@@ -45,6 +46,23 @@ enum Command {
     List,
     Install(Install),
     Build(Build),
+    Bundle(Bundle),
+}
+
+/// Put the built samples, plugins, transforms, extensions and tasks into a binary of althing
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+`cargo xtask dist` runs this command. The binary then installs its packages without build tools.
+Strip the binary first: `strip` removes a bundle.
+
+Examples:
+  althing packages bundle target/dist/althing-x86_64")]
+struct Bundle {
+    /// The binary, for any processor; an earlier bundle in it is replaced
+    binary: PathBuf,
+    /// The directory in which `cargo xtask guests` has built the packages
+    #[arg(long, value_name = "DIR", default_value = "target")]
+    from: PathBuf,
 }
 
 /// Build transforms, each as NAME.wasm; no node is needed
@@ -80,6 +98,13 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         None | Some(Command::List) => list(context, &context.remote().await?).await,
         Some(Command::Install(args)) => install(context, &context.remote().await?, args).await,
         Some(Command::Build(args)) => build(context, args).await,
+        Some(Command::Bundle(Bundle { binary, from })) => {
+            let names = bundle::names()?;
+            let bytes = bundle::append(&binary, &from, &names)?;
+            context.out.show(&json!({ "files": names, "bytes": bytes }), || {
+                format!("{}: holds {} files in {}", binary.display(), names.len(), size(bytes))
+            })
+        }
     }
 }
 
@@ -228,14 +253,19 @@ pub(super) async fn install_if_missing(
     Ok(())
 }
 
-/// Builds a sample in the directory of the user's tools and deploys it.
+/// Deploys a sample. Without a bundle, builds the sample in the directory of the user's tools.
 async fn bring(context: &Context, remote: &Remote, package: &Shipped) -> Result<Deployed> {
     let tools = tools()?.locked();
     let dir = tools.dir().join(FOLDER);
-    let project = shipped::open(package, &dir)?;
-    eprintln!("{}: building, in {}", package.name, project.language().title());
-    let built = build_into(&project, tools, dir.join("built")).await?;
-    let package = Package::unsigned(&built.component, None, None)?;
+    let component = match bundle::unpack("guests", package.name, &dir)? {
+        Some(component) => component,
+        None => {
+            let project = shipped::open(package, &dir)?;
+            eprintln!("{}: building, in {}", package.name, project.language().title());
+            build_into(&project, tools, dir.join("built")).await?.component
+        }
+    };
+    let package = Package::unsigned(&component, None, None)?;
     deploy_package(context, remote, &package, false).await
 }
 

@@ -75,6 +75,18 @@ pub(super) fn qr(text: &str) -> Result<String> {
     Ok(code.render::<qrcode::render::unicode::Dense1x2>().build())
 }
 
+/// The address that a starting node prints. The address holds a token, so the journal gets none.
+///
+/// # Errors
+/// As [`address`].
+pub(super) fn for_welcome(
+    node: &althing_node::Node,
+    endpoint: &Endpoint,
+) -> Result<Option<String>> {
+    let is_shown = node.has_page() && !crate::service::supervision::prints_to_journal();
+    is_shown.then(|| address(endpoint)).transpose()
+}
+
 /// The address that opens the page of the node at `endpoint`. The token is behind the `#`, so a browser
 /// never sends it as part of an address.
 ///

@@ -1,7 +1,8 @@
 //! `althing plugins`: what measures and shows on this machine.
 
-use super::build::{build_into, tools};
+use super::build::{blocking, build_into, tools};
 use crate::{
+    bundle,
     context::{Context, Remote},
     exit::Outcome,
     output::{printable, printable_lines, table, time},
@@ -31,7 +32,7 @@ const PATIENCE: Duration = Duration::from_secs(130);
 #[command(args_conflicts_with_subcommands = true)]
 #[command(after_help = "\
 A node runs plugins if its configuration names a board: board.kind = \"simulated\" makes one up.
-This binary holds some plugins as source. A running node notices within a second that a plugin is
+This binary brings some plugins along. A running node notices within a second that a plugin is
 new, changed or gone. A plugin reaches only the hardware that config/permission.toml in the data
 directory allows. The list shows each denial, with the line that grants it.
 
@@ -336,8 +337,11 @@ impl Interpreter {
     }
 }
 
-/// Builds a shipped project in the directory of the user's tools.
-async fn build(name: &str) -> Result<Vec<u8>> {
+/// The component of a shipped project. Without a bundle, builds it in the directory of the user's tools.
+async fn build(name: &'static str) -> Result<Vec<u8>> {
+    if let Some(component) = blocking(move || bundle::component("plugins", name)).await? {
+        return Ok(component);
+    }
     let tools = tools()?.locked();
     let dir = tools.dir().join("packages");
     let project = plugins::open(name, &dir)?;

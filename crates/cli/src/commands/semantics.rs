@@ -19,8 +19,8 @@ The semantics are the rules by which nodes run the log. A binary runs every numb
 First replace the binary on all machines, then raise the number. The switch needs the grant
 sys/semantics. After the switch, older binaries cannot run the realm.
 
-Before the switch, the leader saves the snapshot before-semantics-NUMBER. A realm with one voter
-can go back to this snapshot. A realm with several voters has no way back.
+Before the switch, the leader saves the snapshot before-semantics-NUMBER. The realm can go back to
+this snapshot. If several members vote, all but one must then join anew.
 
 Examples:
   althing semantics
@@ -128,11 +128,11 @@ fn report(switched: &Switched) -> String {
     let mut lines = vec![match switched.index {
         None => format!(
             "The realm can switch from semantics {from} to {to}. This was a dry run.\n\
-             A realm with several voters cannot undo the switch."
+             To undo the switch, you restore a snapshot and lose all later writes."
         ),
         Some(index) => format!(
             "The realm runs semantics {to} since entry {index}.\n\
-             {leader} saved the snapshot before-semantics-{to}. Only a realm with one voter can go back to it."
+             {leader} saved the snapshot before-semantics-{to}. `althing snapshot restore` goes back to it."
         ),
     }];
     lines.extend(left_behind.iter().map(|id| {

@@ -20,7 +20,8 @@ use std::path::{Path, PathBuf};
 #[command(after_help = "\
 A snapshot holds all keys and values of the realm. It holds no log entries, callers, signing keys
 or images. Before you restore a snapshot, stop the node. The node then has the snapshot's state, and
-its log begins after the snapshot. The old state and log are moved aside.
+its log begins after the snapshot. The old state and log are moved aside. If several members voted,
+this machine becomes the only member, and the others must join anew.
 
 On a new machine, restore into an empty data directory. The machine gets new keys, and you may do
 everything there. Other callers need new tokens and grants. Programs are disabled until you deploy
@@ -71,8 +72,8 @@ async fn save(context: &Context, args: Save) -> Outcome {
     let status = remote.ask::<Status>("query:realm.status.v1", json!({})).await;
     if status.is_ok_and(|status| status.voters > 1) {
         context.out.note(
-            "several members vote, so `snapshot restore` refuses this file; to back up capsules, run \
-             `althing capsule get / FOLDER --raw`",
+            "several members vote, so after `snapshot restore` of this file the other machines must join \
+             anew; `althing backup` also keeps the log and the capsules",
         );
     }
     context.out.show(&saved, || {
@@ -102,7 +103,7 @@ async fn restore(context: &Context, args: Restore) -> Outcome {
         "realm": restored.snapshot.realm, "index": restored.snapshot.index,
         "pairs": restored.snapshot.pairs, "state_hash": restored.snapshot.state_hash,
         "previous": restored.previous, "dry_run": args.dry_run, "elsewhere": restored.is_elsewhere,
-        "incomplete": restored.incomplete,
+        "incomplete": restored.incomplete, "former": restored.former,
     });
     context.out.show(&document, || {
         let previous = match &restored.previous {
@@ -125,8 +126,17 @@ async fn restore(context: &Context, args: Restore) -> Outcome {
             ("state hash", restored.snapshot.state_hash.clone()),
             ("before", previous),
             ("keys", keys.to_owned()),
-        ]) + &about_capsules(&restored, &data)
+        ]) + about_members(&restored)
+            + &about_capsules(&restored, &data)
     })
+}
+
+fn about_members(restored: &Restored) -> &'static str {
+    if restored.former.is_empty() {
+        return "";
+    }
+    "\n\nSeveral members voted. After the restore, this machine is the only member. Stop the other\n\
+     machines, and let them join with empty data directories."
 }
 
 /// The paragraphs about capsules that cannot be read yet.

@@ -1,8 +1,10 @@
 //! `althing status`.
 
+mod watch;
+
 use crate::{
     answer::{self, Answer},
-    context::Context,
+    context::{Context, Remote},
     exit::Outcome,
     output::{self, fields, number},
 };
@@ -10,6 +12,7 @@ use althing_node::outputs::{
     admin::Status,
     house::{House, Reads},
 };
+use althing_protocol::Result;
 use serde_json::json;
 use std::time::Duration;
 
@@ -17,24 +20,42 @@ const HOUSE: &str = "query:house.show.v1";
 
 /// Say whether anything needs you, and how the realm and its node are
 #[derive(Debug, clap::Args)]
-pub(crate) struct Args {}
+#[command(after_help = "\
+`althing doctor` checks more, and also works while the node is stopped.")]
+pub(crate) struct Args {
+    /// Keep the view current until Ctrl-C. Without a terminal, print each change
+    #[arg(long)]
+    watch: bool,
+}
 
-pub(crate) async fn run(context: &Context, _: Args) -> Outcome {
+/// The answers of a node at one moment.
+struct Look {
+    status: Answer<Status>,
+    /// A node of an older version does not know the operation.
+    house: Option<Result<House>>,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    if args.watch {
+        return watch::run(context).await;
+    }
     let remote = context.remote().await?;
-    let mut status: Answer<Status> = remote.ask("query:realm.status.v1", json!({})).await?;
-    // A node of an older version does not know the operation.
-    let told: Option<House> = match remote.call(HOUSE, json!({})).await {
-        Ok(json) => {
-            status.json["house"] = json.clone();
-            answer::read(HOUSE, json).inspect_err(|error| context.out.note(&error.message)).ok()
-        }
-        Err(_) => None,
-    };
+    let Look { status, house: told } = look(&remote).await?;
+    let told = told.and_then(|told| told.inspect_err(|e| context.out.note(&e.message)).ok());
     let mail = super::mail::status_lines(&remote).await;
     context.out.show(&status, || match &told {
         Some(told) => format!("{}\n\n{}", house(told), shown(&status, told.reads.as_ref(), mail)),
         None => shown(&status, None, mail),
     })
+}
+
+async fn look(remote: &Remote) -> Result<Look> {
+    let mut status: Answer<Status> = remote.ask("query:realm.status.v1", json!({})).await?;
+    let house = remote.call(HOUSE, json!({})).await.ok().map(|json| {
+        status.json["house"] = json.clone();
+        answer::read(HOUSE, json)
+    });
+    Ok(Look { status, house })
 }
 
 /// Whether anything needs a person, and what to do about it.

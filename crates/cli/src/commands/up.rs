@@ -8,6 +8,7 @@ use crate::{
     exit::{Outcome, Stop},
     output::fields,
     package::Package,
+    service::{self, machine::is_vacant, share::Share, supervision},
 };
 use althing_client::{Endpoint, shell_word};
 use althing_node::{BoardKind, Config, Elsewhere, Node, Overrides};
@@ -25,7 +26,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 What is set here when the realm is made is kept in DATA/config/host.toml; later it holds for one
-run.
+run. With the Debian package, `sudo althing up` starts the machine's node and shows its page.
 
 Examples:
   althing up
@@ -46,6 +47,10 @@ pub(crate) struct Args {
     /// other addresses than before, so that none finds another; may be repeated
     #[arg(long, value_name = "MEMBER@HOST:PORT", value_parser = elsewhere)]
     meet: Vec<Elsewhere>,
+    /// Keep the node's address and the token of the caller `local` in this directory, readable for the
+    /// group. Members of the group reach the node with --data DIR
+    #[arg(long, value_name = "DIR")]
+    share: Option<PathBuf>,
     /// Name of the realm, when it is made now
     #[arg(long, default_value = "home")]
     name: String,
@@ -54,12 +59,23 @@ pub(crate) struct Args {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let mut signals = Signals::new()?;
     let data = context.data()?;
-    if is_vacant(&data) {
-        init::init(&data, &args.name, init::founder(context)?, args.settings.pairs())?;
+    let is_new = is_vacant(&data);
+    if is_new {
+        init::for_up(context, &data, &args.name, &args.settings)?;
+    }
+    if service::start::is_for_service(&data) {
+        let has_files = args.packages.is_some() || context.globals.config.is_some();
+        let has_settings = !(is_new || args.settings.pairs().is_empty());
+        service::start::up(context, has_files || has_settings || !args.meet.is_empty()).await?;
+        return if args.samples { samples(context, &data).await } else { Ok(()) };
     }
     let config = config(context, &data, &args)?;
     let is_simulated = config.settings.board.kind == BoardKind::Simulated;
     let node = start(context, &mut signals, config).await?;
+    let _share = match &args.share {
+        Some(dir) => Some(Share::open(&data, dir).await?),
+        None => None,
+    };
     let begin = async {
         if node.realm().observes() {
             observe::welcome(context, &data, &node)?;
@@ -111,6 +127,7 @@ pub(super) async fn start(
     signals: &mut Signals,
     config: Config,
 ) -> Result<Node> {
+    supervision::starting();
     tokio::select! {
         node = Node::start(config) => node,
         () = signals.any() => {
@@ -147,18 +164,12 @@ pub(super) async fn serve(
         ended = life => ended,
         () = signals.any() => context.out.say("stopping"),
         ended = end(context, node) => ended,
+        never = supervision::supervise(node) => match never {},
     };
+    supervision::stopping();
     let stopped = node.shutdown().await;
     ran?;
     Ok(stopped?)
-}
-
-/// Whether there is nothing yet. What is there already is the node's to judge.
-fn is_vacant(data: &Path) -> bool {
-    match std::fs::read_dir(data) {
-        Ok(mut entries) => entries.next().is_none(),
-        Err(e) => e.kind() == std::io::ErrorKind::NotFound,
-    }
 }
 
 fn config(context: &Context, data: &Path, args: &Args) -> Result<Config> {
@@ -205,7 +216,7 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
         }
     }
     let (status, peers) = (node.realm().status()?, node.realm().peer_address());
-    let page = node.has_page().then(|| page::address(&endpoint)).transpose()?;
+    let page = page::for_welcome(node, &endpoint)?;
     let document = json!({
         "realm": status.realm, "name": status.name, "member": status.member, "address": url,
         "page": page, "peers": peers, "data": data, "packages": deployed, "elsewhere": node.url(),
@@ -226,6 +237,10 @@ async fn welcome(context: &Context, data: &Path, node: &Node, packages: Option<&
         pairs.extend(node.s3_url().map(|url| ("s3", url)));
         if !deployed.is_empty() {
             pairs.push(("packages", deployed.join(", ")));
+        }
+        // No terminal belongs to a journal.
+        if crate::service::supervision::prints_to_journal() {
+            return fields(&pairs);
         }
         let althing = command(context, data);
         let open = "Open the page of this house. The address signs you in, so keep it to yourself:";

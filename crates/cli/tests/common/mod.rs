@@ -145,6 +145,18 @@ impl User {
         assert_eq!(again["state"], "unchanged");
     }
 
+    /// Gives the node one driver, in Rust, which starts at once. The node installs no plugin that it has
+    /// installed before.
+    #[allow(dead_code)]
+    pub(crate) fn give_sensor(&self) {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let shipped = fs::read_dir(root.join("plugins")).unwrap().map(|file| file.unwrap().path());
+        let names = shipped.map(|file| format!("{}\n", file.file_stem().unwrap().display()));
+        self.write("data/plugins/installed-once", &names.collect::<String>());
+        fs::copy(root.join("target/plugins/bme280.wasm"), self.path("data/plugins/bme280.wasm"))
+            .unwrap();
+    }
+
     /// Makes a file in the home with what is above it.
     pub(crate) fn write(&self, name: &str, text: &str) {
         let path = self.path(name);

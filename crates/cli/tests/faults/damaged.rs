@@ -10,6 +10,7 @@ use std::{
     io::Write as _,
     os::unix::fs::FileExt as _,
     path::PathBuf,
+    process::Command,
 };
 
 const WRITES: u64 = 60;
@@ -37,6 +38,30 @@ async fn a_tail_that_nobody_was_promised_is_dropped() {
     assert!(log.contains("dropping a tail that was never acknowledged"), "{log}");
     load.more(WRITES).await;
     load.stop().await.check(&mut cluster).await;
+}
+
+/// A disk that is full for a moment refuses an entry of the log, and then takes the state with that entry.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_log_that_begins_anew_behind_the_state_can_be_verified() {
+    let mut cluster = Cluster::of(3).await;
+    let place = cluster.follower().await;
+    let machine = &mut cluster.machines[place];
+    let (log, shorter) = (machine.data().join("realm/log"), machine.user.path("shorter"));
+    machine.terminate();
+    assert!(Command::new("cp").arg("-a").args([&log, &shorter]).status().unwrap().success());
+    machine.start().await;
+    machine.user.says(&["kv", "put", "/a", "1"]);
+    cluster.agree().await;
+
+    let machine = &mut cluster.machines[place];
+    machine.terminate();
+    fs::remove_dir_all(&log).unwrap();
+    fs::rename(shorter, log).unwrap();
+    machine.start().await;
+    assert!(machine.number("first_kept").await > 1);
+    machine.user.says(&["kv", "put", "/b", "2"]);
+    cluster.agree().await;
+    cluster.verify();
 }
 
 /// Damages the log of a node, which refuses to go on with it; a machine takes its place.

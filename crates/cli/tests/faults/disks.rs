@@ -135,10 +135,10 @@ async fn a_node_short_of_disk_serves_and_does_not_lead() {
 }
 
 /// Time that a flush of a slow disk takes longer, in milliseconds.
-const FLUSH_MS: u64 = 400;
+pub(crate) const FLUSH_MS: u64 = 400;
 
 /// Stands before the system's own flushes.
-const SLOW: &str = r#"
+pub(crate) const SLOW: &str = r#"
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>

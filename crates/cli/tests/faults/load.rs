@@ -207,34 +207,45 @@ impl Ledger {
         }
         cluster.agree().await;
         for client in cluster.clients(Options::default()).await {
-            for page in &self.0 {
-                let found = keys(&client, page.writer).await;
-                for (number, entry) in &page.acknowledged {
-                    let revisions = found.get(number);
-                    assert_eq!(revisions, Some(&(*entry, *entry)), "{}, {number}", page.writer);
-                }
-                assert!(found.values().all(|(made, last)| made == last), "written twice");
-            }
+            self.check_at(&client).await;
         }
         cluster.verify();
+    }
+
+    /// The node of `client` has each acknowledged write as the entry that its writer was told, and none twice.
+    pub(crate) async fn check_at(&self, client: &Client) {
+        for page in &self.0 {
+            let found = keys(client, page.writer).await;
+            for (number, entry) in &page.acknowledged {
+                let revisions = found.get(number);
+                assert_eq!(revisions, Some(&(*entry, *entry)), "{}, {number}", page.writer);
+            }
+            assert!(found.values().all(|(made, last)| made == last), "written twice");
+        }
     }
 }
 
 /// Numbers that a writer wrote, with the entries that made and last changed their keys.
 async fn keys(client: &Client, writer: usize) -> BTreeMap<u64, (u64, u64)> {
-    let mut input = json!({"prefix": format!("/w/{writer}/"), "limit": 1000});
     let mut found = BTreeMap::new();
+    for item in items(client, &format!("/w/{writer}/")).await {
+        let number: u64 = item["value"].as_str().unwrap().parse().unwrap();
+        let index = |name: &str| item[name].as_u64().unwrap();
+        assert_eq!(item["key"], key(writer, number));
+        found.insert(number, (index("create"), index("modify")));
+    }
+    found
+}
+
+/// All keys below `prefix` that the node of `client` has itself, as `kv.list` shows them.
+pub(crate) async fn items(client: &Client, prefix: &str) -> Vec<Value> {
+    let (mut input, mut items) = (json!({"prefix": prefix, "limit": 1000}), Vec::new());
     loop {
         let page = client.call("query:kv.list.v1", input.clone(), Freshness::Local).await.unwrap();
-        for item in page["items"].as_array().unwrap() {
-            let number: u64 = item["value"].as_str().unwrap().parse().unwrap();
-            let index = |name: &str| item[name].as_u64().unwrap();
-            assert_eq!(item["key"], key(writer, number));
-            found.insert(number, (index("create"), index("modify")));
-            input["after"] = item["key"].clone();
-        }
+        items.extend_from_slice(page["items"].as_array().unwrap());
         if page["more"] == false {
-            return found;
+            return items;
         }
+        input["after"] = items[items.len() - 1]["key"].clone();
     }
 }

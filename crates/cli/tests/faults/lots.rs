@@ -9,7 +9,11 @@ pub(crate) struct Lots(StdRng);
 impl Lots {
     /// Says its seed.
     pub(crate) fn draw() -> Self {
-        let seed = number("ALTHING_FAULT_SEED").unwrap_or_else(rand::random);
+        Self::of(seed().unwrap_or_else(rand::random))
+    }
+
+    /// Says the seed.
+    pub(crate) fn of(seed: u64) -> Self {
         eprintln!("lots are drawn with ALTHING_FAULT_SEED={seed}");
         Self(StdRng::seed_from_u64(seed))
     }
@@ -39,7 +43,12 @@ pub(crate) fn rounds(usual: usize) -> usize {
     number("ALTHING_FAULT_ROUNDS").map_or(usual, |rounds| rounds as usize)
 }
 
-fn number(name: &str) -> Option<u64> {
+/// The seed that the environment names.
+pub(crate) fn seed() -> Option<u64> {
+    number("ALTHING_FAULT_SEED")
+}
+
+pub(crate) fn number(name: &str) -> Option<u64> {
     let text = env::var(name).ok()?;
     Some(text.parse().unwrap_or_else(|_| panic!("{name}={text}: is no number")))
 }

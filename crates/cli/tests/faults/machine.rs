@@ -152,6 +152,13 @@ impl Machine {
         assert!(!ended.unwrap().success(), "{}", self.log());
     }
 
+    /// The exit status, if its node has ended by itself since the last look.
+    pub(crate) fn has_ended(&mut self) -> Option<ExitStatus> {
+        let ended = self.child.as_mut()?.try_wait().unwrap()?;
+        (self.child, self.process) = (None, Process::None);
+        Some(ended)
+    }
+
     fn begin(&mut self, args: &[&str]) {
         assert_eq!(self.process, Process::None, "it runs");
         let mut node = self.user.command(args);
@@ -246,7 +253,7 @@ impl Machine {
         self.signal(Signal::CONT);
     }
 
-    fn log_path(&self) -> PathBuf {
+    pub(crate) fn log_path(&self) -> PathBuf {
         self.logs.path().join("node.log")
     }
 

@@ -15,6 +15,7 @@ mod common;
 
 mod behind;
 mod capsules;
+mod care;
 mod cluster;
 mod damaged;
 mod disks;
@@ -32,6 +33,7 @@ mod outside;
 mod preload;
 mod restarted;
 mod severed;
+mod soak;
 mod stopped;
 mod switch;
 mod transfers;

@@ -23,23 +23,23 @@ const UNKNOWN_FIELD: &str = "has unknown fields";
 /// The words of the released binary for a state or snapshot from after the switch.
 const NEWER_FORMAT: &str = "format version 2, this program reads up to 1";
 
-fn released() -> PathBuf {
+pub(crate) fn released() -> PathBuf {
     env::var_os("ALTHING_RELEASED").expect("`cargo xtask test-upgrade` runs this test").into()
 }
 
-fn present() -> PathBuf {
+pub(crate) fn present() -> PathBuf {
     env!("CARGO_BIN_EXE_althing").into()
 }
 
 impl Machine {
-    fn released(settings: &[&str]) -> Self {
+    pub(crate) fn released(settings: &[&str]) -> Self {
         let mut machine = Self::new(settings);
         machine.user.binary = released();
         machine
     }
 
     /// Starts the node with `binary`. If the node runs, stops it first.
-    async fn exchange(&mut self, binary: PathBuf) {
+    pub(crate) async fn exchange(&mut self, binary: PathBuf) {
         eprintln!("{} goes on with {}", self.address, binary.display());
         if self.runs() {
             self.terminate();

@@ -2,7 +2,6 @@
 
 use crate::common::{Running, User, until};
 use serde_json::Value;
-use std::{fs, path::Path};
 
 /// A node that other machines could reach, if there were any.
 const REACHED: [&str; 6] =
@@ -19,7 +18,7 @@ fn voter(name: &str, founder: Option<&User>) -> (User, Running) {
             machine.says(&[&["join", &token, "--exit"], &REACHED[..]].concat())
         }
     };
-    give_sensor(&machine);
+    machine.give_sensor();
     let config = format!(
         "[cluster]\nrole = \"voter\"\nnode_id = \"{name}\"\n[board]\nkind = \"simulated\"\n\
          [polling]\ninterval_seconds = 1\n"
@@ -28,16 +27,6 @@ fn voter(name: &str, founder: Option<&User>) -> (User, Running) {
     let mut node = machine.start(&[&["up"], &REACHED[..]].concat());
     node.line();
     (machine, node)
-}
-
-/// The driver in Rust starts at once. The node installs no plugin that it has installed before.
-fn give_sensor(machine: &User) {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let shipped = fs::read_dir(root.join("plugins")).unwrap().map(|file| file.unwrap().path());
-    let names = shipped.map(|file| format!("{}\n", file.file_stem().unwrap().display()));
-    machine.write("data/plugins/installed-once", &names.collect::<String>());
-    fs::copy(root.join("target/plugins/bme280.wasm"), machine.path("data/plugins/bme280.wasm"))
-        .unwrap();
 }
 
 /// The time of the newest temperature that the hub has of the machine `name`.

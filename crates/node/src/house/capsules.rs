@@ -1,7 +1,83 @@
-//! Things about capsules that need a person.
+//! Things about capsules that need a person, and the repairs that need nobody.
 
-use super::Need;
-use althing_capsules::Report;
+use super::{Facts, House, Need, words};
+use althing_capsules::{Capsules, Presence, Report};
+use althing_operations::Freshness;
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::time::timeout;
+
+/// The members' answers serve for so long. An open page reads the house each second.
+const ANSWERS_SHARED: Duration = Duration::from_secs(2);
+/// A member may wait a second for its checks before it answers.
+const ANSWER_WAIT: Duration = Duration::from_millis(1_500);
+
+/// The work on capsules that goes on without a person.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Work {
+    /// Capsules that lack copies or shards until a member has fetched them.
+    pub(super) repairing: u64,
+    pub(super) moving: u64,
+    /// Capsules in which any member has found a chunk that no member has.
+    pub(super) damaged: u64,
+}
+
+/// The last answers of the members. Only the member that fetches a part knows that the part is missing.
+#[derive(Default)]
+pub(super) struct Survey(Option<(Instant, Work)>);
+
+impl Survey {
+    /// Adds the damage that other members have found to `facts`.
+    pub(super) async fn work(&mut self, capsules: &Arc<Capsules>, facts: &mut Facts) -> Work {
+        let here = Work { moving: facts.capsules.moving, ..Work::default() };
+        // A silent member would cost each reader a wait, and it is a need already.
+        let is_silent = facts.members.iter().any(|member| member.silent_since_us.is_some());
+        if facts.capsules.paths == 0 || facts.members.len() < 2 || is_silent {
+            return here;
+        }
+        if self.0.is_none_or(|(at, _)| at.elapsed() >= ANSWERS_SHARED) {
+            // If a member is too busy to answer, its repair still goes on.
+            let work = ask(capsules).await.or(self.0.map(|(_, work)| work)).unwrap_or(here);
+            self.0 = Some((Instant::now(), work));
+        }
+        let work = self.0.map_or(here, |(_, work)| work);
+        facts.capsules.damaged = facts.capsules.damaged.max(work.damaged);
+        work
+    }
+}
+
+async fn ask(capsules: &Arc<Capsules>) -> Option<Work> {
+    let health = timeout(ANSWER_WAIT, capsules.health(Freshness::Local)).await.ok()?.ok()?;
+    let answers = |state| matches!(state, Presence::Answers | Presence::Leaving);
+    health.members.iter().all(|member| answers(member.state)).then_some(Work {
+        // While all members answer, a degraded capsule is one whose repair is tried again.
+        repairing: health.being_repaired.count + health.degraded.count,
+        moving: health.moving,
+        damaged: health.lost.count,
+    })
+}
+
+impl Work {
+    /// A house whose capsules lack copies needs nobody, but it is not well.
+    pub(super) fn tell(self, mut house: House) -> House {
+        let (count, doing) = match self {
+            Self { repairing: 0, moving: 0, .. } => return house,
+            Self { repairing: 0, moving, .. } => (moving, "moved"),
+            Self { repairing, .. } => (repairing, "repaired"),
+        };
+        let subject = if count == 1 { "capsule is" } else { "capsules are" };
+        let work = format!("{} {subject} being {doing}.", words::capital(&words::count(count)));
+        if house.needs.is_empty() {
+            house.sentence = work;
+            house.rest = "Nothing needs you. `althing capsule health` shows the progress.".into();
+        } else {
+            house.rest = format!("{} {work}", house.rest);
+        }
+        house
+    }
+}
 
 /// The needs in the report of this node, the most urgent first.
 pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {

@@ -5,6 +5,7 @@
 
 mod alarms;
 mod along;
+pub(crate) mod backup;
 mod capsules;
 mod credentials;
 mod extensions;
@@ -14,10 +15,11 @@ mod mail;
 mod mqtt;
 mod needs;
 mod read;
+mod recover;
 mod spokes;
 #[cfg(test)]
 mod tests;
-mod words;
+pub(crate) mod words;
 
 pub(crate) use along::ReadAlong;
 pub(crate) use read::{Reader, need, operations};
@@ -55,6 +57,9 @@ pub struct House {
     /// If this node is no member and only reads along: how far it is.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reads: Option<Reads>,
+    /// The last good backup, if the realm has had one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_backup: Option<althing_backup::schedule::LastBackup>,
 }
 
 /// How far an observer is.
@@ -158,8 +163,10 @@ pub(crate) struct Facts {
     pub(crate) spokes: spokes::Facts,
     pub(crate) credentials: althing_neighbours::credentials::CredentialList,
     pub(crate) mail: althing_mail::AccountList,
+    pub(crate) backups: althing_backup::schedule::Status,
     pub(crate) mqtt: althing_neighbours::mqtt::Status,
     pub(crate) alarms: althing_alarms::AlarmList,
+    pub(crate) histories: Vec<althing_realm::OtherHistory>,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,
@@ -229,6 +236,7 @@ impl House {
             spare: quorum.spare(),
             machines: facts.members.iter().map(|member| Machine::of(facts, member)).collect(),
             reads: None,
+            last_backup: facts.backups.last.clone(),
         }
     }
 

@@ -20,6 +20,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
         return vec![stopped(facts, reason)];
     }
     let mut needs = Vec::new();
+    needs.extend(facts.histories.iter().map(super::recover::need));
     needs.extend(no_leader(facts, quorum));
     needs.extend(alarms::needs(&facts.alarms, facts.now_us));
     needs.extend(facts.members.iter().filter_map(|member| away(facts, quorum, member)));
@@ -27,6 +28,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
     needs.extend(spokes::needs(&facts.spokes, facts.now_us));
     needs.extend(capsules::needs(&facts.capsules));
     needs.extend(facts.extensions.iter().filter_map(extensions::need));
+    needs.extend(super::backup::need(&facts.backups, facts.now_us));
     needs.extend(letters(facts.letters));
     needs.extend(jobs::needs(facts.jobs, facts.now_us));
     needs.extend(mqtt::need(&facts.mqtt, facts.now_us));
@@ -74,7 +76,9 @@ fn no_leader(facts: &Facts, quorum: Quorum) -> Option<Need> {
             "Of {voters} machines that vote, {} {answer}. Writes need {needed}.",
             words::count(answering)
         );
-        (reason, "Start the machines that are away.")
+        let remedy = "Start the machines that are away. If they are gone for good, stop this node and run \
+                      `althing recover --alone`.";
+        (reason, remedy)
     } else if lasts {
         let since = since.map(|since| format!(" since {since}")).unwrap_or_default();
         let waits = facts.waits_for.as_deref().unwrap_or("a leader");

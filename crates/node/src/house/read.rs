@@ -60,6 +60,7 @@ struct Last {
     seen: Option<(Instant, Seen)>,
     silences: Beginnings,
     faults: Beginnings,
+    survey: super::capsules::Survey,
     /// When each plugin began to say that it has no value: each of its readings has a new time.
     failures: BTreeMap<(String, String), u64>,
 }
@@ -82,7 +83,7 @@ impl Reader {
     }
 
     /// The house as it is.
-    async fn now(&self) -> Result<House> {
+    pub(crate) async fn now(&self) -> Result<House> {
         let mut last = self.last.lock().await;
         self.read(&mut last).await.map(|seen| (*seen.house).clone())
     }
@@ -101,7 +102,11 @@ impl Reader {
         let told = self.observer.as_ref().filter(|_| self.realm.stopped().is_none());
         let house = match told.and_then(|told| told.house(*self.realm.applied().borrow())) {
             Some(house) => house,
-            None => House::of(&self.facts(last).await?),
+            None => {
+                let mut facts = self.facts(last).await?;
+                let work = last.survey.work(&self.features.capsules, &mut facts).await;
+                work.tell(House::of(&facts))
+            }
         };
         let revision = match &last.seen {
             Some((_, seen)) if seen.house.noticeable() == house.noticeable() => seen.revision,
@@ -129,11 +134,13 @@ impl Reader {
             capsules: capsules.report().await.unwrap_or_default(),
             extensions: extensions.list(Freshness::Local, None).await.unwrap_or_default(),
             jobs: self.realm.job_troubles().await.unwrap_or_default(),
+            histories: self.realm.other_histories(),
             spokes: super::spokes::Facts::of(spokes).await,
             credentials: althing_neighbours::credentials::list(neighbours.site(), Freshness::Local)
                 .await
                 .unwrap_or_default(),
             mail: self.features.mail.accounts(Freshness::Local).await.unwrap_or_default(),
+            backups: self.features.schedule.status(Freshness::Local).await.unwrap_or_default(),
             mqtt: neighbours.mqtt(Freshness::Local).await.unwrap_or_default(),
             alarms: alarms.list(Freshness::Local).await.unwrap_or_default(),
             ..last.facts(status, members, has_diverged)
@@ -191,9 +198,11 @@ impl Last {
             capsules: Default::default(),
             extensions: Vec::new(),
             jobs: Default::default(),
+            histories: Vec::new(),
             spokes: Default::default(),
             credentials: Default::default(),
             mail: Default::default(),
+            backups: Default::default(),
             mqtt: Default::default(),
             alarms: Default::default(),
         }

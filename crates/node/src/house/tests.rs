@@ -45,6 +45,8 @@ fn well(voters: u64) -> Facts {
         jobs: Default::default(),
         credentials: Default::default(),
         mail: Default::default(),
+        backups: Default::default(),
+        histories: Vec::new(),
         mqtt: Default::default(),
         alarms: Default::default(),
         leader: Some(1),
@@ -131,7 +133,8 @@ fn without_a_quorum_that_comes_first() {
     assert_eq!(
         told[2],
         "no-leader: Nothing can be written. Of 3 machines that vote, one answers. Writes need 2. \
-         Start the machines that are away. [althing members]"
+         Start the machines that are away. If they are gone for good, stop this node and run \
+         `althing recover --alone`. [althing members]"
     );
     assert!(
         told[3].starts_with("member-2-away: desktop is away. ") && !told[3].contains("one more")

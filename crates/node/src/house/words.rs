@@ -61,7 +61,7 @@ pub(super) fn said(text: &str) -> String {
 }
 
 /// A time of day; with the date when that was another day.
-pub(super) fn time(us: u64, now_us: u64) -> String {
+pub(crate) fn time(us: u64, now_us: u64) -> String {
     const DAY_US: u64 = 86_400_000_000;
     let text =
         humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(us)).to_string();
@@ -75,7 +75,7 @@ pub(super) fn time(us: u64, now_us: u64) -> String {
 }
 
 /// A size in the unit that people buy disks in.
-pub(super) fn size(bytes: u64) -> String {
+pub(crate) fn size(bytes: u64) -> String {
     match bytes {
         0..=999_999_999 => format!("{} MB", bytes / 1_000_000),
         _ => format!("{}.{} GB", bytes / 1_000_000_000, bytes % 1_000_000_000 / 100_000_000),

@@ -5,8 +5,10 @@
 
 mod own;
 mod tls;
+mod validity;
 
 pub(crate) use tls::Tls;
+pub(crate) use validity::Validity;
 
 use crate::config::{Name, Settings};
 use crate::{data_dir, labels};

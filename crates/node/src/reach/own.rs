@@ -67,15 +67,21 @@ pub(super) struct Authority {
 }
 
 impl Own {
-    /// The certificate for `names`: the one in `path`, or a new one if that is missing, old or for other names.
+    /// The certificate for `names`: the one in `path`, or a new one if that is missing, old, not yet valid or for
+    /// other names.
     pub(super) fn load(path: &Path, names: &[String]) -> Result<Self> {
+        let is_valid = |own: &Self| {
+            now_s() + SPARE_S < own.expires_s && !is_early(own.expires_s, CERTIFICATE_S)
+        };
         let kept = match Self::read(path)? {
-            Some(kept) if kept.names == names && now_s() + SPARE_S < kept.expires_s => {
-                return Ok(kept);
-            }
+            Some(kept) if kept.names == names && is_valid(&kept) => return Ok(kept),
             kept => kept.map(|kept| kept.authority),
         };
         let authority = match kept.filter(|authority| authority.fits(names)) {
+            // Its key stays, so a browser that has installed the authority goes on trusting it.
+            Some(Authority { names, expires_s, key, .. }) if is_early(expires_s, AUTHORITY_S) => {
+                Authority::sign(names, &KeyPair::from_pem(&key).map_err(|error| failed(&error))?)?
+            }
             Some(authority) => authority,
             None => Authority::make(names)?,
         };
@@ -85,7 +91,7 @@ impl Own {
         Ok(own)
     }
 
-    fn read(path: &Path) -> Result<Option<Self>> {
+    pub(super) fn read(path: &Path) -> Result<Option<Self>> {
         let text = match fs::read_to_string(path) {
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
             text => text.map_err(data_dir::failed("read", path))?,
@@ -122,11 +128,15 @@ impl Own {
 impl Authority {
     fn make(names: &[String]) -> Result<Self> {
         let names = names.iter().filter(|name| !is_home(name)).cloned().collect();
-        let expires_s = now_s() + AUTHORITY_S;
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(|error| failed(&error))?;
+        Self::sign(names, &key)
+    }
+
+    fn sign(names: Vec<String>, key: &KeyPair) -> Result<Self> {
+        let expires_s = now_s() + AUTHORITY_S;
         let mut made =
             Self { names, expires_s, certificate: String::new(), key: key.serialize_pem() };
-        let certificate = made.params()?.self_signed(&key).map_err(|error| failed(&error))?;
+        let certificate = made.params()?.self_signed(key).map_err(|error| failed(&error))?;
         made.certificate = certificate.pem();
         Ok(made)
     }
@@ -162,6 +172,12 @@ impl Authority {
         });
         Ok(params)
     }
+}
+
+/// Whether a certificate begins in the future, because a clock was ahead. A clock that is not set cannot tell.
+fn is_early(expires_s: u64, lifetime_s: u64) -> bool {
+    now_s() >= althing_realm::CLOCK_US_MIN / 1_000_000
+        && now_s() + lifetime_s + CLOCK_SLACK_S < expires_s
 }
 
 fn params(name: &str, expires_s: u64) -> CertificateParams {
@@ -246,6 +262,20 @@ mod tests {
         own.expires_s = now_s() + SPARE_S - 1;
         fs::write(&path, toml::to_string(&own).unwrap()).unwrap();
         assert_ne!(Own::load(&path, &names).unwrap().certificate, own.certificate);
+    }
+
+    #[test]
+    fn certificates_of_a_clock_that_was_ahead_are_replaced() {
+        let dir = tempfile::tempdir().unwrap();
+        let (path, names) = (dir.path().join("tls.toml"), names(&["pi.lan"]));
+        let mut early = Own::load(&path, &names).unwrap();
+        early.expires_s += 365 * DAY_S;
+        early.authority.expires_s += 365 * DAY_S;
+        fs::write(&path, toml::to_string(&early).unwrap()).unwrap();
+        let own = Own::load(&path, &names).unwrap();
+        assert!(own.expires_s < early.expires_s);
+        assert!(own.authority.expires_s < early.authority.expires_s);
+        assert_eq!(own.authority.key, early.authority.key);
     }
 
     #[test]

@@ -167,12 +167,11 @@ async fn metrics(
     State(host): State<Arc<Host>>,
     Extension(caller): Extension<Caller>,
 ) -> Reply<Response> {
-    let capsules = host.features.capsules.report().await.unwrap_or_default();
-    let jobs = host.realm.jobs_overview().await.ok();
-    let mut readings = althing_readings::current(&host.realm).await.unwrap_or_default();
+    let mut facts = metrics::Facts::of(&host).await;
     let text = off_reactor(move || {
+        let readings = &mut facts.readings;
         readings.retain(|one| host.allow(&caller, &althing_readings::need(&one.series)).is_ok());
-        metrics::render(&host, &capsules, jobs.as_ref(), &readings)
+        metrics::render(&host, &facts)
     });
     let text = text.await??;
     Ok(([(header::CONTENT_TYPE, METRICS)], text).into_response())

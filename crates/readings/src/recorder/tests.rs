@@ -173,12 +173,30 @@ async fn hours_that_are_over_move_and_old_values_are_deleted() {
     let kept = world.call("query:readings.keep.v1", json!({})).await.unwrap();
     assert_eq!(kept, json!({"raw_days": 1, "minute_days": 90, "hour_days": null}));
     let later_us = minute(0) + 3 * DAY_US;
-    recorder.record_at(vec![measured("temperature", 1.0, later_us)], later_us).await.unwrap();
-    recorder.settle().await;
+    let (realm, node) = (Arc::clone(&world.realm), "kitchen".to_owned());
+    close::run(realm, key(200), node, later_us, later_us).await.unwrap();
     assert_eq!(world.keys(&format!("{prefix}bme680/temperature/raw/")).await.len(), 0);
     // What is left are the values of minutes.
     let all = history(minute(0), minute(150), 5_000).await;
     assert_eq!(all["mean"], json!(expected));
+    world.realm.shutdown().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_clock_that_is_ahead_of_the_log_makes_no_history_old_and_hours_close_after_it() {
+    let world = World::new(crate::grants()).await;
+    let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
+    let series: Series = "kitchen/bme680/temperature".parse().unwrap();
+    let raw = |time_us| crate::series::Level::Raw.key(&series, time_us);
+    let (old, young) = (raw(now_us - 10 * DAY_US), raw(now_us - 2 * DAY_US));
+    let puts = [&old, &young].map(|key| sys::put(key.as_str(), run::encode::<Point>(&[])));
+    world.realm.submit_as(&key(1), puts.into()).await.unwrap();
+    for time_us in [now_us + 365 * DAY_US, now_us, now_us + HOUR_US] {
+        recorder.record_at(vec![measured("temperature", 1.0, time_us)], time_us).await.unwrap();
+        recorder.settle().await;
+    }
+    let kept = world.keys("/readings-history/kitchen/bme680/temperature/raw/").await;
+    assert_eq!(kept, [young, raw(now_us)]);
     world.realm.shutdown().await.unwrap();
 }
 

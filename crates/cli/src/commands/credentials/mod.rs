@@ -2,7 +2,7 @@
 
 mod connect;
 mod loopback;
-mod secret;
+pub(super) mod secret;
 
 use crate::{
     answer::Answer,

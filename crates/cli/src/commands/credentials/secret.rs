@@ -10,7 +10,7 @@ use std::io::{self, IsTerminal as _, Write as _, stderr, stdin};
 const FILE_BYTES_MAX: usize = 4 * SECRET_BYTES_MAX;
 
 /// Editors and `echo` add line ends and blank lines, which are no part of the secret.
-pub(super) fn read(file: Option<String>, prompt: &str) -> Result<String> {
+pub(crate) fn read(file: Option<String>, prompt: &str) -> Result<String> {
     let text = match file.filter(|file| file != "-") {
         Some(file) => Source::File(file).read_text(FILE_BYTES_MAX)?,
         None if stdin().is_terminal() => {

@@ -5,7 +5,7 @@ mod collection;
 mod contents;
 mod copies;
 mod derived;
-mod placement;
+pub(crate) mod placement;
 mod repair;
 mod secrecy;
 mod shards;
@@ -113,7 +113,7 @@ impl Http {
         curl
     }
 
-    fn send(&self, path: &str, args: &[&str]) -> Reply {
+    pub(crate) fn send(&self, path: &str, args: &[&str]) -> Reply {
         let output = self.curl(path, args).output().unwrap();
         let status = String::from_utf8(output.stderr).unwrap().parse().unwrap();
         Reply { status, body: output.stdout, is_whole: output.status.success() }

@@ -84,7 +84,7 @@ async fn deploy(cluster: &Cluster, file: &str) {
 }
 
 /// Lets the shipped program place the capsules under `prefix`. An empty `scheme` leaves the choice to the program.
-pub(super) async fn place(cluster: &Cluster, prefix: &str, scheme: &str) {
+pub(crate) async fn place(cluster: &Cluster, prefix: &str, scheme: &str) {
     deploy(cluster, package("placement").0.to_str().unwrap()).await;
     let args = if scheme.is_empty() { json!({}) } else { json!({"scheme": scheme}) };
     let policy = json!({"placement": {"program": "placement", "args": args}});

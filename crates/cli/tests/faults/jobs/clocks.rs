@@ -7,10 +7,10 @@ use crate::{
     preload,
 };
 use serde_json::json;
-use std::{fs, os::unix::fs::symlink};
+use std::{fs, os::unix::fs::symlink, path::PathBuf};
 use tempfile::TempDir;
 
-const YEAR: i64 = 365 * 86_400;
+pub(crate) const YEAR: i64 = 365 * 86_400;
 
 /// Moves the wall clock by the seconds that the symbolic link `SHIFT` has as its target.
 const SHIFTED: &str = r#"
@@ -28,10 +28,10 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
 "#;
 
 /// The wall clock of one node.
-struct Clock(TempDir);
+pub(crate) struct Clock(TempDir);
 
 impl Clock {
-    fn of(machine: &mut Machine) -> Option<Self> {
+    pub(crate) fn of(machine: &mut Machine) -> Option<Self> {
         let dir = tempfile::tempdir().unwrap();
         let definition = format!("SHIFT={:?}", dir.path().join("shift"));
         let Some(library) = preload::library(dir.path(), SHIFTED, &definition) else {
@@ -42,7 +42,12 @@ impl Clock {
         Some(Self(dir))
     }
 
-    fn shift(&self, seconds: i64) {
+    /// The library for `LD_PRELOAD`, which gives a command this clock too.
+    pub(crate) fn library(&self) -> PathBuf {
+        self.0.path().join("preload.so")
+    }
+
+    pub(crate) fn shift(&self, seconds: i64) {
         let next = self.0.path().join("next");
         symlink(seconds.to_string(), &next).unwrap();
         fs::rename(next, self.0.path().join("shift")).unwrap();

@@ -1,6 +1,6 @@
 //! Jobs and leases under faults. A job may run several times, but it takes effect once.
 
-mod clocks;
+pub(crate) mod clocks;
 mod disks;
 mod killed;
 mod severed;

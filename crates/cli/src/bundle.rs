@@ -1,0 +1,238 @@
+//! The built packages that a distributed binary carries behind its last byte.
+//!
+//! A binary builds the packages, so the packages cannot be part of its compilation. `althing packages bundle`
+//! appends them. A binary without a bundle builds each package from its sources, in `shipped.rs`.
+//!
+//! ```text
+//! BINARY  STREAM  size of STREAM (u64, little endian)  MARK
+//! ```
+//!
+//! STREAM is one frame of zstd, so files that share a runtime store the runtime once. Inside the frame, each file is
+//! a line `NAME SIZE HASH` and then the file's bytes.
+
+use crate::{plugins, shipped, values::file_error};
+use althing_packaging::write_if_changed;
+use althing_protocol::{Error, Hash, Result};
+use std::{
+    fs::{self, File},
+    io::{self, BufRead, BufReader, Read, Seek as _, SeekFrom, Write},
+    os::unix::fs::FileExt as _,
+    path::{Path, PathBuf},
+};
+
+/// After an upgrade has replaced the file, this path still leads to the binary that runs.
+const OWN_BINARY: &str = "/proc/self/exe";
+const MARK: &[u8; 16] = b"althing bundle 1";
+const FOOTER_BYTES: u64 = 8 + MARK.len() as u64;
+/// 64 MiB reach from one copy of the Python runtime to the next.
+const WINDOW_LOG: u32 = 26;
+const LEVEL: i32 = 19;
+const HEAD_BYTES_MAX: u64 = 256;
+const FILE_BYTES_MAX: u64 = 256 << 20;
+
+/// The files of a bundle, as paths below the folder in which `cargo xtask guests` builds them.
+///
+/// # Errors
+/// As [`shipped::all`].
+pub(crate) fn names() -> Result<Vec<String>> {
+    let programs = shipped::all()?.into_iter().map(|program| ("guests", program.name));
+    let extensions = shipped::EXTENSIONS.map(|name| ("extensions", name));
+    let tasks = shipped::TASKS.map(|name| ("tasks", name));
+    let mut names = Vec::new();
+    for (folder, name) in programs.chain(extensions).chain(tasks) {
+        names.extend(["wasm", "toml"].map(|ending| format!("{folder}/{name}.{ending}")));
+    }
+    names.extend(shipped::transforms()?.iter().map(|it| format!("transforms/{}.wasm", it.name)));
+    names.extend(plugins::projects().iter().map(|name| format!("plugins/{name}.wasm")));
+    Ok(names)
+}
+
+/// Appends the files `names` of the folder `built` to `binary`, in place of an earlier bundle. Gives the
+/// bundle's size.
+///
+/// # Errors
+/// Those of the file system. If a file of `names` is missing, `binary` stays as it is.
+pub(crate) fn append(binary: &Path, built: &Path, names: &[String]) -> Result<u64> {
+    let mut files = Vec::new();
+    for name in names {
+        let path = built.join(name);
+        let bytes = fs::read(&path).map_err(|error| {
+            let Error { kind, message, .. } = file_error(&path, &error);
+            Error::new(kind, format!("{message}; `cargo xtask guests` builds this file"))
+        })?;
+        files.push((name, bytes));
+    }
+    // A reader stops at its file. So only a reader of a large file unpacks large files.
+    files.sort_by_key(|(_, bytes)| bytes.len());
+    let write = || -> io::Result<u64> {
+        let mut file = File::options().read(true).append(true).open(binary)?;
+        let stream = compress(&files)?;
+        if let Some((start, _)) = locate(&file)? {
+            file.set_len(start)?;
+        }
+        let size = stream.len() as u64;
+        file.write_all(&[&stream[..], &size.to_le_bytes(), MARK].concat())?;
+        Ok(size)
+    };
+    write().map_err(|error| file_error(binary, &error))
+}
+
+fn compress(files: &[(&String, Vec<u8>)]) -> io::Result<Vec<u8>> {
+    let mut plain = Vec::new();
+    for (name, bytes) in files {
+        writeln!(plain, "{name} {} {}", bytes.len(), Hash::of(bytes))?;
+        plain.extend_from_slice(bytes);
+    }
+    let mut stream = zstd::Encoder::new(Vec::new(), LEVEL)?;
+    stream.set_pledged_src_size(Some(plain.len() as u64))?;
+    stream.window_log(WINDOW_LOG)?;
+    stream.long_distance_matching(true)?;
+    stream.write_all(&plain)?;
+    stream.finish()
+}
+
+/// The component `FOLDER/NAME.wasm` of this binary's bundle. None if the binary has no bundle. Blocks.
+///
+/// # Errors
+/// `internal` when the bundle is damaged.
+pub(crate) fn component(folder: &str, name: &str) -> Result<Option<Vec<u8>>> {
+    read(Path::new(OWN_BINARY), &format!("{folder}/{name}.wasm"))
+}
+
+/// Writes a component of this binary's bundle below `dir`, with its manifest beside it. Gives the component's
+/// path, or none if the binary has no bundle. Blocks.
+///
+/// # Errors
+/// As [`component`], and those of the file system.
+pub(crate) fn unpack(folder: &str, name: &str, dir: &Path) -> Result<Option<PathBuf>> {
+    let dir = dir.join("bundled").join(folder);
+    for ending in ["toml", "wasm"] {
+        let file = format!("{name}.{ending}");
+        let bytes = read(Path::new(OWN_BINARY), &format!("{folder}/{file}"))?;
+        let Some(bytes) = bytes else { return Ok(None) };
+        fs::create_dir_all(&dir).map_err(|error| file_error(&dir, &error))?;
+        write_if_changed(&dir.join(file), &bytes)?;
+    }
+    Ok(Some(dir.join(format!("{name}.wasm"))))
+}
+
+fn read(binary: &Path, name: &str) -> Result<Option<Vec<u8>>> {
+    // Without /proc, the sources still serve.
+    let Ok(mut file) = File::open(binary) else { return Ok(None) };
+    let mut search = || -> io::Result<Option<Vec<u8>>> {
+        let Some((start, size)) = locate(&file)? else { return Ok(None) };
+        file.seek(SeekFrom::Start(start))?;
+        let mut stream = zstd::Decoder::new((&file).take(size))?;
+        stream.window_log_max(WINDOW_LOG)?;
+        find(&mut BufReader::new(stream), name).map(Some)
+    };
+    search().map_err(|error| {
+        Error::internal(format!(
+            "{name}: its copy in this binary is damaged ({error}); install althing again"
+        ))
+    })
+}
+
+/// The start and the size of the stream in `file`, if the file has a bundle.
+fn locate(file: &File) -> io::Result<Option<(u64, u64)>> {
+    let Some(end) = file.metadata()?.len().checked_sub(FOOTER_BYTES) else { return Ok(None) };
+    let (mut size, mut mark) = ([0; 8], [0; MARK.len()]);
+    file.read_exact_at(&mut size, end)?;
+    file.read_exact_at(&mut mark, end + 8)?;
+    if mark != *MARK {
+        return Ok(None);
+    }
+    let size = u64::from_le_bytes(size);
+    let start = end.checked_sub(size).ok_or_else(|| io::Error::other("the size is wrong"))?;
+    Ok(Some((start, size)))
+}
+
+fn find(stream: &mut impl BufRead, wanted: &str) -> io::Result<Vec<u8>> {
+    loop {
+        let mut head = String::new();
+        stream.take(HEAD_BYTES_MAX).read_line(&mut head)?;
+        let [name, size, hash] = head.split_whitespace().collect::<Vec<_>>()[..] else {
+            return Err(io::Error::other("the file is missing"));
+        };
+        let size = size.parse().ok().filter(|size| *size <= FILE_BYTES_MAX);
+        let mut file = stream.take(size.ok_or_else(|| io::Error::other("a size is wrong"))?);
+        if name != wanted {
+            io::copy(&mut file, &mut io::sink())?;
+            continue;
+        }
+        let mut bytes = Vec::new();
+        file.read_to_end(&mut bytes)?;
+        let is_whole = Hash::of(&bytes).to_string() == hash;
+        return if is_whole { Ok(bytes) } else { Err(io::Error::other("the hash differs")) };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    const PROGRAM: &[u8] = b"the bytes of a program without a bundle";
+
+    /// Bytes that do not compress.
+    fn noise(size: usize) -> Vec<u8> {
+        let mut bytes = vec![0; size];
+        blake3::Hasher::new().finalize_xof().fill(&mut bytes);
+        bytes
+    }
+
+    fn bundled(dir: &Path, files: &[(&str, &[u8])]) -> PathBuf {
+        let binary = dir.join("binary");
+        if !binary.exists() {
+            fs::write(&binary, PROGRAM).unwrap();
+        }
+        files.iter().for_each(|(name, bytes)| fs::write(dir.join(name), bytes).unwrap());
+        let names: Vec<_> = files.iter().map(|(name, _)| (*name).to_owned()).collect();
+        append(&binary, dir, &names).unwrap();
+        binary
+    }
+
+    #[test]
+    fn a_shared_runtime_is_stored_once_and_a_second_bundle_replaces_the_first() {
+        let dir = tempfile::tempdir().unwrap();
+        let runtime = noise(200_000);
+        let [a, b] = [b"a", b"b"].map(|own| [&own[..], &runtime].concat());
+        let binary = bundled(dir.path(), &[("a", &a), ("b", &b)]);
+        assert!(fs::metadata(&binary).unwrap().len() < 201_000);
+        assert_eq!(read(&binary, "b").unwrap(), Some(b));
+
+        bundled(dir.path(), &[("c", b"c")]);
+        let bytes = fs::read(&binary).unwrap();
+        assert!(bytes.starts_with(PROGRAM) && bytes.len() < 1_000);
+        assert_eq!(read(&binary, "c").unwrap().unwrap(), b"c");
+
+        let missing = append(&binary, dir.path(), &["d".to_owned()]).unwrap_err();
+        assert!(missing.message.contains("cargo xtask guests"), "{missing}");
+        assert_eq!(fs::read(&binary).unwrap(), bytes);
+    }
+
+    #[test]
+    fn no_altered_byte_gives_another_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = noise(100);
+        let binary = bundled(dir.path(), &[("a", &file)]);
+        let whole = fs::read(&binary).unwrap();
+        for at in PROGRAM.len()..whole.len() {
+            let mut altered = whole.clone();
+            altered[at] ^= 0x40;
+            fs::write(&binary, altered).unwrap();
+            match read(&binary, "a") {
+                Ok(Some(bytes)) => assert_eq!(bytes, file),
+                Ok(None) => assert!(at >= whole.len() - MARK.len()),
+                Err(error) => assert!(error.message.contains("install althing again")),
+            }
+        }
+    }
+
+    #[test]
+    fn heads_and_files_are_bounded() {
+        let huge = format!("a {} hash\n", FILE_BYTES_MAX + 1);
+        assert!(find(&mut huge.as_bytes().chain(BufReader::new(io::repeat(0))), "a").is_err());
+        assert!(find(&mut BufReader::new(io::repeat(b'a')), "a").is_err());
+    }
+}

@@ -1,0 +1,396 @@
+//! `althing audit`: which key did what, when, under which grant.
+
+use super::{grant, names::Names};
+use crate::{
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{self, counted, printable},
+    values,
+};
+use althing_node::outputs::{
+    audit::{AuditGrant, AuditPage, AuditRecord},
+    log::Page,
+};
+use althing_protocol::{PublicKey, Result, SYS};
+use serde::Serialize;
+use serde_json::{Value, json};
+use std::{
+    collections::BTreeMap,
+    str::FromStr,
+    time::{Duration, UNIX_EPOCH},
+};
+
+const LIST: &str = "query:audit.list.v1";
+/// Records that one question asks for.
+const PAGE_RECORDS: usize = 1_000;
+/// A [`Listing`] ends after the page that brings it to so many records.
+const LISTING_RECORDS_MAX: usize = 1_000;
+
+/// Show which key did what, when, and under which grant
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+WHEN is the index of an entry (1200), a time ago (90m, 2d), or a time in UTC (2030-12-24T18:00:00Z).
+
+Examples:
+  althing audit
+  althing audit --by phone --since 2d
+  althing audit --path /photos -n 100
+  althing audit --grant 4352 --since 1 --json")]
+pub(crate) struct Args {
+    /// Only instructions of this key: a name (of your keystore, a token or a machine), or HEX
+    #[arg(long, value_name = "KEY")]
+    by: Option<String>,
+    /// Only instructions that name this path, or a path below it
+    #[arg(long, value_name = "PATH")]
+    path: Option<String>,
+    /// Only instructions that ran under this grant, also after it was revoked
+    #[arg(long, value_name = "ID")]
+    grant: Option<u64>,
+    /// Show everything from then on, instead of the last instructions
+    #[arg(long, value_name = "WHEN")]
+    since: Option<When>,
+    /// Only instructions before then
+    #[arg(long, value_name = "WHEN")]
+    before: Option<When>,
+    /// How many of the last instructions
+    #[arg(short = 'n', long, default_value_t = 20, value_name = "COUNT", conflicts_with = "since")]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    lines: u32,
+    /// Include sessions, reports of members and workers, renewals and readings
+    #[arg(long)]
+    upkeep: bool,
+    /// Run the log again to find the grants that this node has not noted; may take long
+    #[arg(long)]
+    replay: bool,
+}
+
+/// A place in the log, as a person names it.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum When {
+    Entry(u64),
+    Ago(Duration),
+    /// Since the Unix epoch.
+    At(Duration),
+}
+
+impl FromStr for When {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        // A time without a zone is refused, because the user may mean local time.
+        let at = || humantime::parse_rfc3339(text).ok()?.duration_since(UNIX_EPOCH).ok();
+        let when = text.parse().ok().map(Self::Entry);
+        when.or_else(|| values::duration(text).ok().map(Self::Ago)).or_else(|| at().map(Self::At)).ok_or(
+            "wants an entry like 1200, a time ago like 2d, or a time in UTC like 2030-12-24T18:00:00Z",
+        )
+    }
+}
+
+impl When {
+    /// Sets the filter `name`, or its twin for times.
+    async fn set(self, remote: &Remote, input: &mut Value, name: &str) -> Result<()> {
+        let us = |time: Duration| u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
+        match self {
+            Self::Entry(index) => input[name] = index.into(),
+            Self::At(at) => input[format!("{name}_us")] = us(at).into(),
+            Self::Ago(ago) => {
+                let now_us = values::from_now_us(remote, Duration::ZERO).await?.unwrap_or(0);
+                input[format!("{name}_us")] = now_us.saturating_sub(us(ago)).into();
+            }
+        }
+        Ok(())
+    }
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let remote =
+        if args.replay { context.patient_remote().await? } else { context.remote().await? };
+    let names = Names::of(context, &remote).await;
+    let key = match &args.by {
+        Some(name) => Some(names.printed_key(&remote, name).await?),
+        None => None,
+    };
+    let mut input = json!({
+        "key": key.map(|key| key.to_string()), "path": args.path, "grant": args.grant,
+        "upkeep": args.upkeep, "replay": args.replay,
+    });
+    for (name, when) in [("since", args.since), ("before", args.before)] {
+        if let Some(when) = when {
+            when.set(&remote, &mut input, name).await?;
+        }
+    }
+    let mut printer = Printer { context, names: &names, printed: 0, unknown: 0 };
+    let pages = match args.since {
+        Some(_) => all(&remote, input, &mut printer).await?,
+        None => last(&remote, input, args.lines as usize, &mut printer).await?,
+    };
+    context.out.say(match printer.printed {
+        0 => NOTHING.to_owned(),
+        _ => legend(pages.grants.values(), &names),
+    })?;
+    if printer.unknown > 0 {
+        context.out.note(&format!(
+            "this node has no note of the grants of {}; to find them, add --replay",
+            counted(printer.unknown, "instruction")
+        ));
+    }
+    let reaches_back = args.since.is_some() || printer.printed < u64::from(args.lines);
+    if let Some(gap) = gap(pages.first_kept, pages.since).filter(|_| reaches_back) {
+        context.out.note(&gap);
+    }
+    Ok(())
+}
+
+/// Prints all records, page by page.
+async fn all(remote: &Remote, input: Value, printer: &mut Printer<'_>) -> Result<Pages, Stop> {
+    let mut pages = Pages::new(input, false);
+    while let Some(records) = pages.next(remote, PAGE_RECORDS).await? {
+        printer.print(&records, &pages.grants)?;
+    }
+    Ok(pages)
+}
+
+/// Prints the last `count` records, oldest first.
+async fn last(
+    remote: &Remote,
+    input: Value,
+    count: usize,
+    printer: &mut Printer<'_>,
+) -> Result<Pages, Stop> {
+    let (mut pages, mut records) = (Pages::new(input, true), Vec::new());
+    while records.len() < count
+        && let Some(page) = pages.next(remote, count - records.len()).await?
+    {
+        records.extend(page.into_iter().rev());
+    }
+    records.truncate(count);
+    records.reverse();
+    pages.keep_grants_of(&records);
+    printer.print(&records, &pages.grants)?;
+    Ok(pages)
+}
+
+/// A search, as a row of questions.
+struct Pages {
+    /// None after the last page.
+    input: Option<Value>,
+    /// The first entry that the user asked for.
+    since: u64,
+    first_kept: u64,
+    /// The grants that the pages have named so far.
+    grants: BTreeMap<u64, AuditGrant>,
+}
+
+impl Pages {
+    fn new(mut input: Value, is_backwards: bool) -> Self {
+        input["backwards"] = is_backwards.into();
+        let since = input["since"].as_u64().unwrap_or(0);
+        Self { input: Some(input), since, first_kept: 0, grants: BTreeMap::new() }
+    }
+
+    async fn next(&mut self, remote: &Remote, limit: usize) -> Result<Option<Vec<AuditRecord>>> {
+        let Some(mut input) = self.input.take() else { return Ok(None) };
+        input["limit"] = limit.into();
+        let mut page: AuditPage = remote.ask(LIST, input.clone()).await?;
+        name_receivers(remote, &mut page.records).await?;
+        self.first_kept = page.first_kept;
+        self.grants.extend(page.grants.into_iter().map(|named| (named.grant.id, named)));
+        if let Some(next) = page.next {
+            // A busy log must not keep the search going.
+            input["before"] = input["before"].as_u64().unwrap_or(page.last + 1).into();
+            let end = if input["backwards"] == true { "before" } else { "since" };
+            input[end] = next.into();
+            self.input = Some(input);
+        }
+        Ok(Some(page.records))
+    }
+
+    fn keep_grants_of(&mut self, records: &[AuditRecord]) {
+        self.grants
+            .retain(|id, _| records.iter().any(|record| grant_ids(record).any(|own| own == id)));
+    }
+}
+
+fn changes_rights(record: &AuditRecord) -> bool {
+    record.program == SYS && matches!(&*record.method, "grant" | "role_add" | "role_remove")
+}
+
+/// The node's summary says "a key" for the receiver of a grant or a role. An audit needs the key itself.
+async fn name_receivers(remote: &Remote, records: &mut [AuditRecord]) -> Result<()> {
+    for of_entry in records.chunk_by_mut(|a, b| a.index == b.index) {
+        let Some(first) = of_entry.iter().find(|record| changes_rights(record)) else { continue };
+        let input = json!({ "from": first.index, "limit": 1 });
+        let page: Page = remote.ask("query:log.list.v1", input).await?;
+        for record in of_entry.iter_mut().filter(|record| changes_rights(record)) {
+            let key = || {
+                let instruction =
+                    page.entries.first()?.instructions.get(record.position as usize)?;
+                let args = instruction.args.as_ref()?;
+                args["key"].as_str().or_else(|| args["subject"].as_str()?.strip_prefix("key:"))
+            };
+            if let Some((key, (before, after))) = key().zip(record.summary.rsplit_once(" a key")) {
+                record.summary = format!("{before} key:{key}{after}");
+            }
+        }
+    }
+    Ok(())
+}
+
+fn grant_ids(record: &AuditRecord) -> impl Iterator<Item = &u64> {
+    record.grants.iter().flatten()
+}
+
+/// Prints records as they come.
+struct Printer<'a> {
+    context: &'a Context,
+    names: &'a Names,
+    printed: u64,
+    /// Records whose grants the node does not know.
+    unknown: u64,
+}
+
+impl Printer<'_> {
+    fn print(&mut self, records: &[AuditRecord], grants: &BTreeMap<u64, AuditGrant>) -> Outcome {
+        for record in records {
+            if self.printed == 0 {
+                self.context.out.say(titles())?;
+            }
+            // A line of JSON stands alone, so it has its grants in full.
+            let under: Vec<_> = grant_ids(record).filter_map(|id| grants.get(id)).collect();
+            let mut item = json!(record);
+            item["under"] = json!(under);
+            self.context.out.item(&item, || line(record, self.names))?;
+            self.printed += 1;
+            self.unknown += u64::from(record.grants.is_none());
+        }
+        Ok(())
+    }
+}
+
+/// The changes that one key made.
+#[derive(Debug, Serialize)]
+pub(super) struct Listing {
+    pub(super) records: Vec<AuditRecord>,
+    grants: Vec<AuditGrant>,
+    since: u64,
+    first_kept: u64,
+    /// If the listing is cut short: the entry with which `althing audit --since` goes on.
+    next: Option<u64>,
+    #[serde(skip)]
+    key: PublicKey,
+}
+
+/// The instructions of `key` that succeeded, from entry `since` on. Readings count, sessions do not.
+pub(super) async fn changes_of(remote: &Remote, key: &PublicKey, since: u64) -> Result<Listing> {
+    let input = json!({ "key": key.to_string(), "since": since, "upkeep": true });
+    let (mut pages, mut records) = (Pages::new(input, false), Vec::new());
+    let is_change = |record: &AuditRecord| {
+        let is_session = record.program == SYS && record.method.starts_with("session_");
+        record.failure.is_none() && !is_session
+    };
+    while records.len() < LISTING_RECORDS_MAX
+        && let Some(page) = pages.next(remote, PAGE_RECORDS).await?
+    {
+        records.extend(page.into_iter().filter(is_change));
+    }
+    pages.keep_grants_of(&records);
+    let next = pages.input.and_then(|input| input["since"].as_u64());
+    let grants = pages.grants.into_values().collect();
+    Ok(Listing { records, grants, since, first_kept: pages.first_kept, next, key: *key })
+}
+
+impl Listing {
+    /// The listing for people.
+    pub(super) fn text(&self, names: &Names) -> String {
+        let mut lines = vec![if self.records.is_empty() { NOTHING.to_owned() } else { titles() }];
+        lines.extend(self.records.iter().map(|record| line(record, names)));
+        lines.extend((!self.grants.is_empty()).then(|| legend(&self.grants, names)));
+        lines.extend(gap(self.first_kept, self.since));
+        lines.extend(self.next.map(|next| {
+            format!("there may be more: althing audit --by {} --since {next} --upkeep", self.key)
+        }));
+        lines.join("\n")
+    }
+}
+
+const NOTHING: &str = "no instructions were found";
+
+/// Fixed widths, because lines are printed before the last page is there.
+fn row([entry, time, key, grant, did]: [&str; 5]) -> String {
+    format!("{entry:>8}  {time:24}  {:12}  {grant:>9}  {}", printable(key), printable(did))
+}
+
+fn titles() -> String {
+    row(["ENTRY", "TIME", "KEY", "GRANT", "DID"])
+}
+
+fn line(record: &AuditRecord, names: &Names) -> String {
+    let grants = match record.grants.as_deref() {
+        None => "?".to_owned(),
+        Some([]) => "-".to_owned(),
+        Some(ids) => ids.iter().map(u64::to_string).collect::<Vec<_>>().join(","),
+    };
+    let did = did(record, names);
+    let (index, time) = (record.index.to_string(), output::time(record.timestamp_us));
+    row([&index, &time, &names.or_short(&record.key), &grants, &did])
+}
+
+/// The summary with names for keys, a path if the summary has none, and the failure.
+fn did(record: &AuditRecord, names: &Names) -> String {
+    let mut did = record.summary.clone();
+    if changes_rights(record) {
+        did = did.split(' ').map(|word| grant::named(names, word)).collect::<Vec<_>>().join(" ");
+    }
+    if let [first, rest @ ..] = record.paths.as_slice()
+        && record.method.ends_with("txn")
+        && !did.contains(first)
+    {
+        let more = if rest.is_empty() { "" } else { ", ..." };
+        did = format!("{did}: {}{more}", output::preview(first.as_bytes(), 80));
+    }
+    match &record.failure {
+        None => did,
+        Some(why) => format!("{did}  ({})", output::preview(why.as_bytes(), 60)),
+    }
+}
+
+/// An empty line, then a line for each grant.
+fn legend<'a>(grants: impl IntoIterator<Item = &'a AuditGrant>, names: &Names) -> String {
+    let line = |AuditGrant { grant, revoked }: &AuditGrant| {
+        let prefix = grant::prefix(grant).unwrap_or_default();
+        let at = if prefix.is_empty() { "" } else { " at " };
+        let text = format!(
+            "grant {}: {}/{}{at}{} to {}{}",
+            grant.id,
+            grant.program,
+            grant.method,
+            String::from_utf8_lossy(&prefix),
+            grant::named(names, &grant.subject),
+            if *revoked { ", revoked" } else { "" },
+        );
+        format!("\n{}", printable(&text))
+    };
+    grants.into_iter().map(line).collect()
+}
+
+/// The words for entries from `since` on that the node no longer has.
+fn gap(first_kept: u64, since: u64) -> Option<String> {
+    (first_kept > since.max(1)).then(|| {
+        format!("this node's log begins at entry {first_kept}; earlier instructions are not listed")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn when_is_an_entry_a_time_ago_or_a_time_in_utc() {
+        assert_eq!("0".parse(), Ok(When::Entry(0)));
+        assert_eq!("90m".parse(), Ok(When::Ago(Duration::from_secs(5_400))));
+        assert_eq!("1970-01-02T00:00:00Z".parse(), Ok(When::At(Duration::from_secs(86_400))));
+        for unclear in ["", "-1", "yesterday", "2030-12-24", "2030-12-24T18:00:00"] {
+            assert!(unclear.parse::<When>().is_err(), "{unclear}");
+        }
+    }
+}

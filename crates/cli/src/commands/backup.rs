@@ -1,0 +1,186 @@
+//! `althing backup`: takes a backup, lists the backups of a place, or reads them back.
+
+use crate::{
+    answer::Answer,
+    context::Context,
+    exit::Outcome,
+    output::{self, counted, fields, printable, short},
+    values,
+};
+use althing_backup::{
+    TAKE, Taken,
+    archive::{Archive, Backup, Place, S3},
+};
+use althing_node::{Config, Overrides, Settings};
+use althing_protocol::{Error, Kind, Result};
+use serde_json::json;
+use std::path::Path;
+
+/// Back up the realm while the node runs
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+A backup holds state, log, images, settings, realm keys and capsules. It is encrypted to the
+recovery key (see `althing key recovery`), so only `althing restore` needs the words.
+
+A folder or a bucket keeps many backups, and each backup adds only the new bytes. A file keeps one
+backup, and is never overwritten. The node writes the backup, so its user must be able to write
+there. A bucket needs endpoint and keys: see the section [backup] of the settings.
+
+Examples:
+  althing backup /mnt/usb/althing/
+  althing backup before-upgrade.backup --no-capsules
+  althing backup s3://house/althing
+  althing backup /mnt/usb/althing/ --check")]
+pub(crate) struct Args {
+    /// FILE, FOLDER/ or s3://BUCKET/FOLDER [default: backup.to of the settings]
+    place: Option<String>,
+    /// Leave out the bytes of capsules
+    #[arg(long, conflicts_with_all = ["list", "check"])]
+    no_capsules: bool,
+    /// Add the secret keys of the node and of its callers, so that their tokens work after a restore
+    #[arg(long, conflicts_with_all = ["list", "check"])]
+    secrets: bool,
+    /// Take no backup; list the backups of the place
+    #[arg(long, conflicts_with = "check")]
+    list: bool,
+    /// Take no backup; read all bytes of the newest backup back. Needs no node and no words
+    #[arg(long)]
+    check: bool,
+    /// Check this backup instead of the newest
+    #[arg(long, requires = "check")]
+    id: Option<String>,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    if !args.list && !args.check {
+        return take(context, args).await;
+    }
+    let place = place(context, args.place.as_deref())?;
+    if args.list { list(context, place).await } else { check(context, place, args.id).await }
+}
+
+async fn take(context: &Context, args: Args) -> Outcome {
+    context.refuse_key("backups")?;
+    let mut input = json!({ "no_capsules": args.no_capsules, "secrets": args.secrets });
+    match args.place.as_deref() {
+        Some(bucket) if is_bucket(bucket) => {
+            // Without an endpoint here, the node takes its own settings.
+            let s3 = settings(context).map(|settings| settings.backup.s3()).ok();
+            input["s3"] = json!(s3.filter(|s3| !s3.endpoint.is_empty()));
+            input["to"] = bucket.into();
+        }
+        Some(path) => {
+            let whole = std::path::absolute(path);
+            let whole = whole.map_err(|error| values::file_error(Path::new(path), &error))?;
+            input["to"] = whole.to_string_lossy().into();
+        }
+        None => {}
+    }
+    let taken: Answer<Taken> = context.patient_remote().await?.ask(TAKE, input).await?;
+    for warning in &taken.warnings {
+        context.out.note(warning);
+    }
+    context.out.show(&taken, || {
+        let mut lines = describe(&taken.place, &taken.backup);
+        lines.push(("added", output::size(taken.backup.added_bytes)));
+        fields(&lines)
+    })
+}
+
+async fn list(context: &Context, place: Place) -> Outcome {
+    let (backups, damaged) = off_the_reactor(move || all_in(&place)).await?;
+    damaged.iter().for_each(|damage| context.out.note(damage));
+    context.out.show(&json!({ "backups": backups, "damaged": damaged }), || {
+        let yes = |holds: bool| if holds { "yes" } else { "no" }.to_owned();
+        let row = |backup: &Backup| {
+            vec![
+                backup.id.clone(),
+                output::time(backup.header.time_us),
+                backup.header.index.to_string(),
+                output::size(backup.bytes),
+                output::size(backup.added_bytes),
+                yes(backup.header.capsules),
+                yes(backup.recipient.is_some()),
+            ]
+        };
+        let titles = ["BACKUP", "TIME", "ENTRY", "SIZE", "ADDED", "CAPSULES", "ENCRYPTED"];
+        output::table(&titles, backups.iter().map(row), "no backups")
+    })
+}
+
+/// The backups, and a message for each one that cannot be read. The list matters most when a backup is damaged.
+fn all_in(place: &Place) -> Result<(Vec<Backup>, Vec<String>)> {
+    let (archive, mut backups, mut damaged) = (Archive::open(place)?, Vec::new(), Vec::new());
+    for id in archive.list()? {
+        match archive.find(Some(&id)) {
+            Ok(backup) => backups.push(backup),
+            Err(error) if error.kind == Kind::Invalid => damaged.push(error.message),
+            // Retention has deleted it meanwhile.
+            Err(error) if error.kind == Kind::NotFound => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok((backups, damaged))
+}
+
+async fn check(context: &Context, place: Place, id: Option<String>) -> Outcome {
+    let name = place.to_string();
+    let (backup, bytes) = off_the_reactor(move || {
+        let archive = Archive::open(&place)?;
+        let backup = archive.find(id.as_deref())?;
+        archive.check(&backup).map(|bytes| (backup, bytes))
+    })
+    .await?;
+    context.out.show(&json!({ "place": name, "backup": backup, "read_bytes": bytes }), || {
+        let mut lines = describe(&name, &backup);
+        lines.push(("check", format!("whole: {} read back", counted(bytes, "byte"))));
+        fields(&lines)
+    })
+}
+
+/// The lines that all commands print about a backup.
+pub(super) fn describe(place: &str, backup: &Backup) -> Vec<(&'static str, String)> {
+    let capsules = if backup.header.capsules { "with" } else { "without" };
+    let key = backup.recipient.as_deref().map(printable);
+    vec![
+        ("backup", format!("{} in {}", printable(&backup.id), printable(place))),
+        ("realm", printable(&backup.header.realm).into()),
+        ("entry", format!("{} at {}", backup.header.index, output::time(backup.header.time_us))),
+        ("size", format!("{}, {capsules} capsules", output::size(backup.bytes))),
+        (
+            "encrypted",
+            key.map_or("no".into(), |key| format!("to the recovery key {}", short(&key))),
+        ),
+    ]
+}
+
+/// The place that the user names, or else the place of the settings.
+pub(super) fn place(context: &Context, named: Option<&str>) -> Result<Place> {
+    if let Some(path) = named.filter(|named| !is_bucket(named)) {
+        return Place::parse(path, &S3::default());
+    }
+    let settings = settings(context)?.backup;
+    match named.unwrap_or(&settings.to) {
+        "" => Err(Error::invalid("backup: has no place; name a file, a folder or a bucket")),
+        text => Place::parse(text, &settings.s3()),
+    }
+}
+
+fn is_bucket(place: &str) -> bool {
+    // `Place::parse` names a scheme that is not known.
+    place.contains("://")
+}
+
+/// On a new machine, the environment alone gives the settings.
+fn settings(context: &Context) -> Result<Settings> {
+    let overrides =
+        Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() };
+    Ok(Config::load(context.data()?, &overrides)?.settings)
+}
+
+/// An archive blocks.
+pub(super) async fn off_the_reactor<T: Send + 'static>(
+    work: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Result<T> {
+    tokio::task::spawn_blocking(work).await.map_err(|error| Error::internal(error.to_string()))?
+}

@@ -1,0 +1,168 @@
+//! `althing doctor`.
+
+use crate::{
+    context::Context,
+    exit::{Outcome, Stop},
+    output::{counted, printable},
+    service::machine,
+};
+use althing_node::{
+    Overrides,
+    outputs::doctor::{Checked, ClockAccepted, Diagnosis, Finding},
+};
+use althing_protocol::{Error, Kind, Result};
+use serde_json::json;
+use std::{
+    fs,
+    os::unix::fs::MetadataExt as _,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+const CHECK: &str = "query:doctor.check.v1";
+
+/// Check a running or stopped node, and name the remedy of each problem
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The checks cover quorum, clocks, disk, versions, ports, certificates, images, capsules and the last
+backup. If the node is stopped, the command reads its data directory: all of the state and all of
+the log. The exit code is 1 if there is a finding.
+
+Examples:
+  althing doctor
+  althing doctor --ignore two-voters
+  althing doctor --accept-clock")]
+pub(crate) struct Args {
+    /// Leave out the finding with this id; may be repeated
+    #[arg(long, value_name = "ID")]
+    ignore: Vec<String>,
+    /// Say that this machine's clock is right, though it is far from the node's last run or from the
+    /// log's clock. Runs no check
+    #[arg(long, conflicts_with = "ignore")]
+    accept_clock: bool,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let stopped = stopped_here(context)?;
+    if args.accept_clock {
+        return accept_clock(context, stopped).await;
+    }
+    let diagnosis = match stopped {
+        Some(data) => {
+            let overrides =
+                Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() };
+            althing_node::diagnose(&data, &overrides)
+        }
+        None => ask(context).await,
+    };
+    let mut diagnosis = diagnosis.or_else(unanswered)?;
+    diagnosis.findings.retain(|finding| !args.ignore.contains(&finding.id));
+    context.out.show(&diagnosis, || shown(&diagnosis))?;
+    if diagnosis.findings.is_empty() { Ok(()) } else { Err(Stop::Refuted) }
+}
+
+/// The data directory, if the command is about this machine's node and that node takes no calls.
+fn stopped_here(context: &Context) -> Result<Option<PathBuf>> {
+    let is_down = context.endpoints().is_err_and(|error| error.kind == Kind::Unavailable);
+    if !is_down || context.globals.url.is_some() {
+        return Ok(None);
+    }
+    let data = context.data()?;
+    check_owner(&data).map(|()| Some(data))
+}
+
+/// Opening the state and the log may make files, and the node could not read the files of another user. In the
+/// machine's directory, root's files go to the node's user when the command ends.
+fn check_owner(data: &Path) -> Result<()> {
+    let user = rustix::process::geteuid();
+    let owner = fs::metadata(data).map_or(user.as_raw(), |found| found.uid());
+    if owner == user.as_raw() || (user.is_root() && machine::owns(data)) {
+        return Ok(());
+    }
+    let sudo = if machine::owns(data) { "sudo".to_owned() } else { format!("sudo -u '#{owner}'") };
+    Err(Error::denied(format!(
+        "data directory {}: its node is stopped, and the directory belongs to another user; run the \
+         command with `{sudo}` before it",
+        data.display()
+    )))
+}
+
+async fn ask(context: &Context) -> Result<Diagnosis> {
+    context.unflushed_remote().await?.ask(CHECK, json!({})).await
+}
+
+/// A node that cannot examine itself is a finding. A caller without the right to ask is none.
+fn unanswered(error: Error) -> Result<Diagnosis> {
+    let (id, finding, remedy) = match error.kind {
+        Kind::NotFound if error.message.contains(CHECK) => (
+            "binary-too-old",
+            "The node runs an older binary, which has no checks.".to_owned(),
+            "Start the node again with this binary.",
+        ),
+        Kind::Unavailable | Kind::Internal => (
+            "no-answer",
+            format!("The node gives no answer to the checks: {}.", error.message),
+            "If the node is starting, wait. Otherwise stop it, and run `althing doctor` on its machine.",
+        ),
+        _ => return Err(error),
+    };
+    let (check, id, remedy) = ("node".to_owned(), id.to_owned(), remedy.to_owned());
+    Ok(Diagnosis {
+        is_running: false,
+        checks: vec![Checked { check: check.clone(), seen: "No check has run.".into() }],
+        findings: vec![Finding { check, id, finding, remedy, command: None }],
+    })
+}
+
+async fn accept_clock(context: &Context, stopped: Option<PathBuf>) -> Outcome {
+    let accepted = match stopped {
+        Some(data) => althing_node::accept_clock(&data)?,
+        None => {
+            let remote = context.unflushed_remote().await?;
+            remote.ask::<ClockAccepted>("action:node.accept_clock.v1", json!({})).await?
+        }
+    };
+    context.out.show(&accepted, || match Duration::from_micros(accepted.lead_us).as_secs() {
+        0 => "This machine's clock counts as right.".to_owned(),
+        lead_s => format!(
+            "This machine's clock counts as right. The log's clock stays {} ahead.",
+            humantime::format_duration(Duration::from_secs(lead_s))
+        ),
+    })
+}
+
+/// A line for each check, then a paragraph for each finding.
+fn shown(diagnosis: &Diagnosis) -> String {
+    let Diagnosis { checks, findings, .. } = diagnosis;
+    let width = checks.iter().map(|checked| checked.check.len()).max().unwrap_or(0);
+    let line = |Checked { check, seen }: &Checked| {
+        let mark = if findings.iter().any(|it| it.check == *check) { "PROBLEM" } else { "ok" };
+        format!("{check:width$}  {mark:7}  {seen}")
+    };
+    let mut lines = Vec::from_iter(checks.iter().map(line));
+    for Finding { id, finding, remedy, command, .. } in findings {
+        lines.extend([String::new(), format!("{id}: {finding}"), format!("  Remedy: {remedy}")]);
+        lines.extend(command.iter().map(|command| format!("  Try: {command}")));
+    }
+    let sum = match findings.len() as u64 {
+        0 => "No findings.".to_owned(),
+        count => format!("{}.", counted(count, "finding")),
+    };
+    lines.extend([String::new(), sum]);
+    Vec::from_iter(lines.iter().map(|line| printable(line))).join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    #[test]
+    fn a_node_without_an_answer_is_a_finding_and_a_refusal_is_an_error() {
+        let diagnosis = unanswered(Error::unavailable("it\u{1b}[2J waits")).unwrap();
+        let text = shown(&diagnosis);
+        assert!(text.starts_with("node  PROBLEM  No check has run.\n\nno-answer: "), "{text}");
+        assert!(text.contains("it\\u{1b}[2J waits.\n  Remedy: ") && text.ends_with("\n1 finding."));
+        assert!(unanswered(Error::denied("token: revoked")).is_err());
+    }
+}

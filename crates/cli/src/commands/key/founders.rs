@@ -1,0 +1,72 @@
+//! The checks before a key loses its rights.
+//!
+//! The realm itself only keeps some key that may grant. That key may be `local`, which dies with its machine, or a
+//! key that nobody has. So these checks count only the founders that a person can be expected to have.
+
+use super::rights::Rights;
+use crate::context::{Context, Remote};
+use althing_node::outputs::node::{Named, Names};
+use althing_protocol::{Error, PublicKey, Result};
+use serde_json::json;
+
+/// The founders of a realm that the user can reach.
+#[derive(Debug)]
+pub(super) struct Founders {
+    /// Those of the keystore, then the recovery key.
+    held: Vec<PublicKey>,
+    /// The founder of the genesis, if the key still may grant. It may lie on another machine, or be lost.
+    first: Option<PublicKey>,
+    names: Vec<Named>,
+}
+
+impl Founders {
+    pub(super) async fn of(context: &Context, remote: &Remote, rights: &Rights) -> Result<Self> {
+        let names = remote.ask::<Names>("query:name.list.v1", json!({})).await?.names;
+        let own = context.keystore()?.list()?.into_iter().filter_map(|info| info.public.ok());
+        let held = own.chain(rights.recovery_key()).filter(|key| rights.is_founder(key)).collect();
+        let first = names.iter().find(|named| named.is == "founder" && named.name == "founder");
+        let first = first.map(|named| named.key.parse()).transpose()?;
+        Ok(Self { held, first: first.filter(|key| rights.is_founder(key)), names })
+    }
+
+    /// A founder that remains without `key`.
+    pub(super) fn other_than(&self, key: &PublicKey) -> Option<PublicKey> {
+        // A key at hand is never given up for one that may be lost.
+        let first = self.first.filter(|_| !self.held.contains(key));
+        self.held.iter().copied().chain(first).find(|other| other != key)
+    }
+
+    /// Refuses to take the rights of the last founder.
+    pub(super) fn keep_one(&self, rights: &Rights, name: &str, key: &PublicKey) -> Result<()> {
+        if !rights.is_founder(key) || self.other_than(key).is_some() {
+            return Ok(());
+        }
+        let remedy = match rights.recovery_key() {
+            Some(_) => "first run: althing key new NAME && althing grant NAME '*/*'",
+            None => "first run: althing key recovery",
+        };
+        Err(Error::conflict(format!(
+            "key {name}: may grant, and no other key of your keystore and no recovery key may; \
+             without it you could be locked out of the realm; {remedy}"
+        )))
+    }
+
+    /// Refuses a key that a node keeps. Such a key has a command of its own, and without the rights of `local`,
+    /// even a founder could not reach the node.
+    pub(super) fn refuse_keys_of_nodes(&self, name: &str, key: &PublicKey) -> Result<()> {
+        let hex = key.to_string();
+        let Some(named) = self.names.iter().find(|named| named.key == hex && named.is != "founder")
+        else {
+            return Ok(());
+        };
+        let (owner, command) = match named.is.as_str() {
+            "member" => ("a machine", "althing remove"),
+            "extension" => ("an extension", "althing extension remove"),
+            _ => ("a token", "althing token revoke"),
+        };
+        Err(Error::invalid(format!(
+            "key {name}: belongs to {owner}, so a node keeps it; `{command}` ends such a key, and \
+             `althing audit` lists its changes"
+        )))
+    }
+}

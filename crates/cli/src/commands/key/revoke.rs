@@ -1,0 +1,132 @@
+//! `althing key revoke`: a key loses all rights now.
+
+use super::{
+    founders::Founders,
+    rights::{self, Rights, Taken},
+};
+use crate::{
+    commands::{audit, names::Names},
+    context::{Context, Remote},
+    exit::Outcome,
+    output::preview,
+};
+use althing_protocol::{Error, PublicKey, Result, v1};
+use serde_json::json;
+use std::collections::BTreeSet;
+
+/// Take all rights from a key now, and list the changes that the key made
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The key loses its grants and roles, and its programs go to a founder. No change is undone. The
+last founder is not revoked. To take one grant away, use `althing revoke`.
+
+Examples:
+  althing key revoke laptop
+  althing key revoke laptop --since 4711")]
+pub(crate) struct Args {
+    /// Name of the key, or the public key in hexadecimal
+    key: String,
+    /// List the changes from this entry of the log on [default: from the first entry]
+    #[arg(long, value_name = "INDEX")]
+    since: Option<u64>,
+}
+
+pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
+    let remote = context.remote().await?;
+    let names = Names::of(context, &remote).await;
+    let key = names.printed_key(&remote, &args.key).await?;
+    let rights = Rights::of(&remote).await?;
+    let founders = Founders::of(context, &remote, &rights).await?;
+    founders.refuse_keys_of_nodes(&args.key, &key)?;
+    founders.keep_one(&rights, &args.key, &key)?;
+
+    // The programs go first, because the key may be the signer. Their failure must not keep the key alive.
+    let heir = founders.other_than(&key);
+    let programs = pass_programs(&remote, &key, heir).await;
+    let taken = rights::take(&remote, &key).await?;
+    let mut notes = notes(&rights, &key);
+    notes.extend(programs_note(&programs, heir.map(|heir| names.or_key(&heir.to_string()))));
+    notes.extend(rights::trust_note(&remote, &key).await);
+    let taken = Taken { programs: programs.unwrap_or_default(), ..taken };
+    let done = match taken.is_empty() {
+        true => format!("key {} has no grant, no role and no program", args.key),
+        false => format!("revoked key {}: {}", args.key, taken.in_words()),
+    };
+    // The search of a long log takes its time.
+    context.out.say([vec![done], notes.clone()].concat().join("\n"))?;
+
+    let changes = audit::changes_of(&remote, &key, args.since.unwrap_or(0)).await;
+    let changes = changes.map_err(|error| {
+        let message = format!(
+            "key {}: has no rights now, but its changes are not listed: {}",
+            args.key, error.message
+        );
+        Error::new(error.kind, message)
+    })?;
+    let document =
+        json!({ "key": key.to_string(), "revoked": taken, "notes": notes, "changes": changes });
+    context.out.show(&document, || format!("\n{}", changes.text(&names)))
+}
+
+/// Gives the programs of `key` to `heir`. Gives their ids.
+async fn pass_programs(
+    remote: &Remote,
+    key: &PublicKey,
+    heir: Option<PublicKey>,
+) -> Result<Vec<String>> {
+    let programs = rights::programs_of(remote, key).await?;
+    let pass = |program| {
+        let heir =
+            heir.ok_or_else(|| Error::not_found("no founder is known that could take them"))?;
+        rights::hand_over(program, key, &heir, false)
+    };
+    rights::submit(remote, &programs.iter().map(pass).collect::<Result<Vec<_>>>()?).await?;
+    Ok(programs.into_iter().map(|program| program.program).collect())
+}
+
+fn programs_note(programs: &Result<Vec<String>>, heir: Option<String>) -> Option<String> {
+    match programs {
+        Ok(programs) if programs.is_empty() => None,
+        Ok(programs) => Some(format!(
+            "Where the key was the owner or the only publisher, {} has its place: {}",
+            heir?,
+            programs.join(", ")
+        )),
+        Err(error) => Some(format!(
+            "The rules of programs may still name the key ({}). `althing rules` changes them.",
+            error.message
+        )),
+    }
+}
+
+/// The effects of the revocation that the user may not expect. `rights` are those from before.
+fn notes(rights: &Rights, key: &PublicKey) -> Vec<String> {
+    let mut notes = Vec::new();
+    if rights.recovery_key() == Some(*key) {
+        notes
+            .push("This was the recovery key. Backups need a new one: althing key recovery".into());
+    }
+    if rights.is_founder(key) {
+        notes.push(
+            "The key could grant. Its grants to other keys, its tokens and its invitations still count; \
+             look for them below."
+                .into(),
+        );
+    }
+    if rights.granted_to("any".into()).next().is_some() {
+        notes.push(
+            "The grants to `any` still count for the key; `althing grants` shows them.".into(),
+        );
+    }
+    let subject = format!("key:{key}");
+    let reserved = |is_own: bool| -> BTreeSet<&[u8]> {
+        let counts = |grant: &&v1::Grant| grant.exclusive && (grant.subject == subject) == is_own;
+        let grants = rights.grants.iter().map(|(_, grant)| grant);
+        grants.filter(counts).map(|grant| grant.prefix.as_slice()).collect()
+    };
+    notes.extend(reserved(true).difference(&reserved(false)).map(|path| {
+        let path = preview(path, usize::MAX);
+        format!("{path} is no longer reserved, so grants for shorter paths count there again.")
+    }));
+    notes
+}

@@ -1,0 +1,213 @@
+//! The grants and roles of a realm, and the instructions that copy or remove the rights of one key.
+
+use crate::{commands::grant, context::Remote, output::counted};
+use althing_backup::recovery;
+use althing_capsules::operations::trust::Trusted;
+use althing_node::outputs::{
+    admin,
+    programs::{Program, Programs},
+};
+use althing_operations::{sys::SubmitOutput, text::encode_base64};
+use althing_protocol::{Error, PublicKey, Result, SYS, limits, sys, v1};
+use serde::Serialize;
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A stolen key that may grant can give itself new rights while it loses the old ones.
+const ROUNDS_MAX: usize = 8;
+/// Instructions with the longest paths still fit into one request.
+const INSTRUCTIONS_PER_ENTRY: usize = limits::BATCH_PAYLOADS_MAX / 2;
+
+/// All grants and roles of a realm.
+#[derive(Debug, Default)]
+pub(super) struct Rights {
+    pub grants: Vec<(u64, v1::Grant)>,
+    pub roles: BTreeMap<PublicKey, BTreeSet<String>>,
+}
+
+/// The rights that a key has lost.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Taken {
+    /// The ids of the grants.
+    pub grants: Vec<u64>,
+    pub roles: BTreeSet<String>,
+    /// The programs whose rules named the key.
+    pub programs: Vec<String>,
+    /// The last entry that took a right.
+    pub index: Option<u64>,
+}
+
+impl Taken {
+    pub(super) fn is_empty(&self) -> bool {
+        self.index.is_none() && self.programs.is_empty()
+    }
+
+    pub(super) fn in_words(&self) -> String {
+        let count = |count: usize, what| counted(count as u64, what);
+        format!(
+            "{}, {} and the rules of {}",
+            count(self.grants.len(), "grant"),
+            count(self.roles.len(), "role"),
+            count(self.programs.len(), "program")
+        )
+    }
+}
+
+impl Rights {
+    pub(super) async fn of(remote: &Remote) -> Result<Self> {
+        let grants: admin::Grants = remote.ask("query:grant.list.v1", json!({})).await?;
+        let roles: admin::Roles = remote.ask("query:role.list.v1", json!({})).await?;
+        let mut rights = Self::default();
+        for listed in grants.grants {
+            let (prefix, expires_us) = (grant::prefix(&listed)?, listed.expires_us.unwrap_or(0));
+            let admin::Grant { id, subject, program, method, exclusive, .. } = listed;
+            let grant = v1::Grant { subject, program, method, prefix, exclusive, expires_us };
+            rights.grants.push((id, grant));
+        }
+        for member in roles.members {
+            rights.roles.entry(member.key.parse()?).or_default().insert(member.role);
+        }
+        Ok(rights)
+    }
+
+    pub(super) fn recovery_key(&self) -> Option<PublicKey> {
+        recovery::among(&self.grants)
+    }
+
+    /// The grants whose subject is `subject`, with their ids.
+    pub(super) fn granted_to(&self, subject: String) -> impl Iterator<Item = &(u64, v1::Grant)> {
+        self.grants.iter().filter(move |(_, grant)| grant.subject == subject)
+    }
+
+    pub(super) fn grants_of(&self, key: &PublicKey) -> impl Iterator<Item = &(u64, v1::Grant)> {
+        self.granted_to(format!("key:{key}"))
+    }
+
+    pub(super) fn roles_of(&self, key: &PublicKey) -> impl Iterator<Item = &String> {
+        self.roles.get(key).into_iter().flatten()
+    }
+
+    /// Whether a grant or a role names `key`.
+    pub(super) fn names(&self, key: &PublicKey) -> bool {
+        self.roles.contains_key(key) || self.grants_of(key).next().is_some()
+    }
+
+    /// Whether `key` may grant, without end. Such a key can give itself every other right.
+    pub(super) fn is_founder(&self, key: &PublicKey) -> bool {
+        let of_roles = self.roles_of(key).flat_map(|role| self.granted_to(format!("role:{role}")));
+        let mut all = self.grants_of(key).chain(of_roles);
+        all.any(|(_, grant)| grant.expires_us == 0 && allows(grant, "grant"))
+    }
+
+    /// The instructions that give `to` each grant and role of `from` that it lacks.
+    pub(super) fn copies(&self, from: &PublicKey, to: &PublicKey) -> Vec<v1::Instruction> {
+        let present = Vec::from_iter(self.grants_of(to).map(|(_, grant)| grant));
+        let grants = self
+            .grants_of(from)
+            .map(|(_, grant)| v1::Grant { subject: format!("key:{to}"), ..grant.clone() })
+            .filter(|copy| !recovery::is_mark(copy) && !present.contains(&copy));
+        let roles = self.roles_of(from).map(|role| sys::role_add(&member(role, to)));
+        grants.map(|copy| sys::grant(&copy)).chain(roles).collect()
+    }
+
+    /// The instructions that take all grants and roles from `key`. The key may be the signer, so the rights that
+    /// these instructions need go last.
+    fn removals(&self, key: &PublicKey) -> Vec<v1::Instruction> {
+        let rank = |grant: &v1::Grant| (allows(grant, "revoke"), allows(grant, "role_remove"));
+        let grants = self.grants_of(key).map(|(id, grant)| (rank(grant), sys::revoke(*id)));
+        let roles = self.roles_of(key).map(|role| {
+            let ranks = self.granted_to(format!("role:{role}")).map(|(_, grant)| rank(grant));
+            (ranks.max().unwrap_or_default(), sys::role_remove(&member(role, key)))
+        });
+        let mut all = Vec::from_iter(grants.chain(roles));
+        all.sort_by_key(|(rank, _)| *rank);
+        all.into_iter().map(|(_, instruction)| instruction).collect()
+    }
+}
+
+fn member(role: &str, key: &PublicKey) -> v1::RoleMember {
+    v1::RoleMember { role: role.to_owned(), key: key.0.to_vec() }
+}
+
+/// Whether `grant` covers a method of `sys` that takes no path.
+fn allows(grant: &v1::Grant, method: &str) -> bool {
+    ["*", SYS].contains(&grant.program.as_str())
+        && grant.method.split('|').any(|each| each == "*" || each == method)
+        && althing_protocol::is_prefix(&grant.prefix, b"")
+}
+
+/// Runs the instructions in order, in few entries. Gives the last entry.
+pub(super) async fn submit(
+    remote: &Remote,
+    instructions: &[v1::Instruction],
+) -> Result<Option<u64>> {
+    let mut index = None;
+    for entry in instructions.chunks(INSTRUCTIONS_PER_ENTRY) {
+        let each = entry.iter().map(|one| {
+            json!({ "program": one.program_id, "method": one.method, "args_base64": encode_base64(&one.args) })
+        });
+        let input = json!({ "instructions": Vec::from_iter(each) });
+        let done: SubmitOutput = remote.ask("action:instruction.submit.v1", input).await?;
+        index = Some(done.index);
+    }
+    Ok(index)
+}
+
+/// Takes all grants and roles from `key`, until the realm lists none.
+pub(super) async fn take(remote: &Remote, key: &PublicKey) -> Result<Taken> {
+    let mut taken = Taken::default();
+    for _ in 0..ROUNDS_MAX {
+        let rights = Rights::of(remote).await?;
+        if !rights.names(key) {
+            return Ok(taken);
+        }
+        taken.index = submit(remote, &rights.removals(key)).await?;
+        taken.grants.extend(rights.grants_of(key).map(|(id, _)| id));
+        taken.roles.extend(rights.roles_of(key).cloned());
+    }
+    Err(Error::conflict(format!(
+        "key {key}: got new rights {ROUNDS_MAX} times while it lost the old ones; `althing audit` shows \
+         which key grants them; revoke that key first"
+    )))
+}
+
+/// The programs whose owner or publisher is `key`.
+pub(super) async fn programs_of(remote: &Remote, key: &PublicKey) -> Result<Vec<Program>> {
+    let mut all = remote.ask::<Programs>("query:program.list.v1", json!({})).await?.programs;
+    let key = key.to_string();
+    all.retain(|program| program.owner == key || program.publishers.contains(&key));
+    Ok(all)
+}
+
+/// The instruction that puts `to` in the place of `from` in the rules of `program`. Without `keeps_publishing`,
+/// `to` becomes a publisher only if no other is left: a program without publishers would take any image.
+pub(super) fn hand_over(
+    program: &Program,
+    from: &PublicKey,
+    to: &PublicKey,
+    keeps_publishing: bool,
+) -> Result<v1::Instruction> {
+    let publishers = program.publishers.iter().map(|key| key.parse());
+    let mut keys = publishers.collect::<Result<Vec<PublicKey>>>()?;
+    let publishes = keys.contains(from);
+    keys.retain(|key| key != from);
+    if (keeps_publishing || keys.is_empty()) && !keys.contains(to) {
+        keys.push(*to);
+    }
+    let keys = keys.iter().map(|key| key.0.to_vec()).collect();
+    Ok(sys::program_rules(&v1::ProgramRules {
+        program: program.program.clone(),
+        owner: (program.owner == from.to_string()).then(|| to.0.to_vec()),
+        role: None,
+        publishers: publishes.then_some(v1::Publishers { keys }),
+    }))
+}
+
+/// A note if the realm trusts `key` as a publisher of transforms. Policies that run its images would stop
+/// without the trust, so a person decides.
+pub(super) async fn trust_note(remote: &Remote, key: &PublicKey) -> Option<String> {
+    let trusted: Trusted = remote.ask("query:trust.list.v1", json!({})).await.ok()?;
+    trusted.publishers.iter().any(|publisher| publisher.key == key.to_string()).then(|| {
+        format!("The realm still trusts images that the key signs. To end that: althing trust remove {key}")
+    })
+}

@@ -1,0 +1,175 @@
+//! `althing key rotate`: a new key takes the place of an old one.
+//!
+//! The steps have an order in which a crash loses nothing: the new key is on disk before it gets a right, and has
+//! all rights before the old key loses one. The same command goes on where it was cut off.
+
+use super::{
+    founders::Founders,
+    rights::{self, Rights, Taken},
+};
+use crate::{
+    commands::names::Names,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::short,
+};
+use althing_client::{Keystore, outbox::Outbox};
+use althing_node::outputs::programs::Program;
+use althing_protocol::{Error, Kind, PublicKey, Result};
+use serde_json::json;
+
+/// Of a key's name, so many characters begin the names of its successor and its former key.
+const STEM_CHARS_MAX: usize = 40;
+
+/// Move the grants, roles and programs of a key to a new key
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+The new key gets the name of the old key. The old key stays in your keystore under another name,
+because other realms may still know it. If the command is cut off, run it again.
+
+Examples:
+  althing key rotate founder
+  althing key rotate camera --to camera2")]
+pub(crate) struct Args {
+    /// Name of a key of your keystore; with --to also a public key in hexadecimal
+    key: String,
+    /// Move the rights to this existing key, by name or in hexadecimal, and leave the keystore alone
+    #[arg(long, value_name = "KEY")]
+    to: Option<String>,
+}
+
+/// The key that is rotated, and the realm before the change.
+struct Old<'a> {
+    name: &'a str,
+    key: PublicKey,
+    rights: Rights,
+    founders: Founders,
+    programs: Vec<Program>,
+}
+
+pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
+    let remote = context.remote().await?;
+    let names = Names::of(context, &remote).await;
+    let old = Old::find(context, &remote, &args.key, names.key(&args.key)?).await?;
+    let keys = context.keystore()?;
+    let (new, taken, former) = match &args.to {
+        Some(to) => {
+            let new = names.key(to)?;
+            old.check_successor(&keys, to, &new)?;
+            (new, old.hand_over(&remote, &new).await?, None)
+        }
+        None => {
+            let (successor, former) = (old.named("next"), old.named("former"));
+            let new = old.make_successor(&keys, &successor)?;
+            let taken = old.hand_over(&remote, &new).await?;
+            keys.succeed(old.name, &successor, &former).map_err(unfinished)?;
+            (new, taken, Some(former))
+        }
+    };
+    let note = rights::trust_note(&remote, &old.key).await;
+    let document = json!({
+        "old": old.key.to_string(), "key": new.to_string(), "former": former, "moved": taken, "note": note,
+    });
+    context.out.show(&document, || {
+        let moved =
+            format!("moved {} from {} to key {new}", taken.in_words(), short(&old.key.to_string()));
+        let kept = former.map(|former| {
+            format!(
+                "The new key is called {}. The old key stays in your keystore as {former}.",
+                old.name
+            )
+        });
+        Vec::from_iter([Some(moved), kept, note].into_iter().flatten()).join("\n")
+    })
+}
+
+impl<'a> Old<'a> {
+    async fn find(
+        context: &Context,
+        remote: &Remote,
+        name: &'a str,
+        key: PublicKey,
+    ) -> Result<Self> {
+        let rights = Rights::of(remote).await?;
+        if rights.recovery_key() == Some(key) {
+            return Err(Error::invalid(format!(
+                "key {name}: is the recovery key, which belongs on paper; run: althing key recovery \
+                 --replace"
+            )));
+        }
+        let founders = Founders::of(context, remote, &rights).await?;
+        founders.refuse_keys_of_nodes(name, &key)?;
+        let programs = rights::programs_of(remote, &key).await?;
+        Ok(Self { name, key, rights, founders, programs })
+    }
+
+    /// A name that belongs to this rotation only.
+    fn named(&self, part: &str) -> String {
+        let stem = String::from_iter(self.name.chars().take(STEM_CHARS_MAX));
+        format!("{stem}.{part}-{}", short(&self.key.to_string()))
+    }
+
+    fn check_has_rights(&self) -> Result<()> {
+        if self.rights.names(&self.key) || !self.programs.is_empty() {
+            return Ok(());
+        }
+        Err(Error::not_found(format!(
+            "key {}: has no grant, no role and no program in this realm; see `althing grants`",
+            self.name
+        )))
+    }
+
+    fn check_successor(&self, keys: &Keystore, name: &str, new: &PublicKey) -> Result<()> {
+        if *new == self.key {
+            return Err(Error::invalid(format!("--to {name}: is the same key; name another one")));
+        }
+        self.check_has_rights()?;
+        self.founders.refuse_keys_of_nodes(name, new)?;
+        // Nothing proves that somebody has a key that is not in the keystore.
+        let is_held = keys.list()?.iter().any(|info| info.public.as_ref() == Ok(new));
+        if is_held { Ok(()) } else { self.founders.keep_one(&self.rights, self.name, &self.key) }
+    }
+
+    /// Makes the new key, or finds the key of a rotation that was cut off.
+    fn make_successor(&self, keys: &Keystore, successor: &str) -> Result<PublicKey> {
+        if keys.show(self.name).ok() != Some(self.key) {
+            return Err(Error::not_found(format!(
+                "key {}: is no name in your keystore; make the new key on the machine that has the old \
+                 one, and name its public key with --to",
+                self.name
+            )));
+        }
+        let outbox = Outbox::of(keys, self.name)?;
+        if outbox.list()?.next().is_some() {
+            return Err(Error::conflict(format!(
+                "key {}: has signed commands that wait in its outbox; send them first with {}",
+                self.name,
+                outbox.hint("flush")
+            )));
+        }
+        match keys.show(successor) {
+            Err(error) if error.kind == Kind::NotFound => {
+                self.check_has_rights()?;
+                Ok(keys.create(successor)?.public())
+            }
+            found => found,
+        }
+    }
+
+    async fn hand_over(&self, remote: &Remote, new: &PublicKey) -> Result<Taken> {
+        let mut instructions = self.rights.copies(&self.key, new);
+        for program in &self.programs {
+            instructions.push(rights::hand_over(program, &self.key, new, true)?);
+        }
+        rights::submit(remote, &instructions).await.map_err(unfinished)?;
+        let taken = rights::take(remote, &self.key).await.map_err(unfinished)?;
+        let programs = self.programs.iter().map(|program| program.program.clone()).collect();
+        Ok(Taken { programs, ..taken })
+    }
+}
+
+fn unfinished(error: Error) -> Error {
+    let message =
+        format!("rotation: not finished, and the same command goes on with it: {}", error.message);
+    Error::new(error.kind, message)
+}

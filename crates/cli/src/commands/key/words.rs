@@ -1,0 +1,171 @@
+//! A secret key as 24 English words of BIP-39. The words spell the key's seed and a checksum.
+
+use crate::commands::credentials::secret;
+use althing_protocol::{Error, Result, SecretKey};
+use bip39::{Language, Mnemonic};
+use std::io::{IsTerminal as _, stdin};
+use zeroize::Zeroizing;
+
+const WORDS: usize = 24;
+const WORDS_PER_LINE: usize = 4;
+/// The first letters tell the words of the list apart, and metal plates have no room for more.
+const LETTERS_MIN: usize = 4;
+/// A word of the list is suggested for a word with at most so many wrong letters.
+const TYPOS_MAX: usize = 2;
+
+/// The words of `key`, in order.
+pub(super) fn of(key: &SecretKey) -> Result<Vec<&'static str>> {
+    let words = Mnemonic::from_entropy(key.seed().as_slice())
+        .map_err(|error| Error::internal(format!("words of the key: {error}")))?;
+    Ok(words.words().collect())
+}
+
+/// The words with their numbers, as a person copies them.
+pub(super) fn sheet(words: &[&str]) -> Zeroizing<String> {
+    let cells = Vec::from_iter((1..).zip(words).map(|(n, word)| format!("{n:>4}. {word:<8}")));
+    let lines = cells.chunks(WORDS_PER_LINE).map(|line| line.concat().trim_end().to_owned());
+    Zeroizing::new(Vec::from_iter(lines).join("\n"))
+}
+
+/// Reads the words from `file`. Without a file, or with `-`, asks on the terminal or reads stdin.
+///
+/// # Errors
+/// `invalid`, naming the word that is wrong; `not-found` and `denied` for the file.
+pub(crate) fn read(file: Option<&str>) -> Result<SecretKey> {
+    let file = file.filter(|file| *file != "-");
+    if file.is_some_and(|file| file.split_whitespace().count() >= WORDS) {
+        return Err(Error::invalid(
+            "recovery words: other users can read a command line; name a file, or - to type the words",
+        ));
+    }
+    let text = match file {
+        None if stdin().is_terminal() => ask()?,
+        _ => Zeroizing::new(secret::read(file.map(str::to_owned), "")?),
+    };
+    let source = file.map_or_else(String::new, |file| format!(" in {file}"));
+    parse(&text).map_err(|reason| Error::invalid(format!("recovery words{source}: {reason}")))
+}
+
+/// Takes lines until all words are there, so that the rest of a pasted sheet does not reach the shell. Two empty
+/// lines end the input.
+fn ask() -> Result<Zeroizing<String>> {
+    let (mut text, mut was_empty) = (Zeroizing::new(String::new()), false);
+    loop {
+        let count = entries(&text).len();
+        if count >= WORDS {
+            return Ok(text);
+        }
+        let prompt = format!("Recovery words {} to {WORDS}", count + 1);
+        let line = Zeroizing::new(secret::read(None, &prompt)?);
+        if line.is_empty() && was_empty {
+            return Ok(text);
+        }
+        was_empty = line.is_empty();
+        text.push_str(&line);
+        text.push('\n');
+    }
+}
+
+/// Each word of `text`, with the number that stands before it. A line that begins with `#` is a comment.
+fn entries(text: &str) -> Vec<(Option<usize>, &str)> {
+    let lines = text.split(['\n', '\r']).filter(|line| !line.trim_start().starts_with('#'));
+    let (mut entries, mut number) = (Vec::new(), None);
+    for piece in lines.flat_map(|line| line.split(|c: char| !c.is_alphanumeric())) {
+        let word = piece.trim_start_matches(|c: char| c.is_ascii_digit());
+        number = piece[..piece.len() - word.len()].parse().ok().or(number);
+        if !word.is_empty() {
+            entries.push((number.take(), word));
+        }
+    }
+    entries
+}
+
+fn parse(text: &str) -> Result<SecretKey, String> {
+    let mut entries = entries(text);
+    if entries.len() != WORDS {
+        let count = entries.len();
+        return Err(format!(
+            "found {count}, wants {WORDS}; give the words of `althing key recovery`, and no other text"
+        ));
+    }
+    // A sheet may have its words in columns.
+    if (1..=WORDS).all(|n| entries.iter().any(|(number, _)| *number == Some(n))) {
+        entries.sort_by_key(|(number, _)| *number);
+    }
+    let words = (1..).zip(entries).map(|(n, (_, word))| listed(n, &word.to_lowercase()));
+    let phrase = Zeroizing::new(words.collect::<Result<Vec<_>, _>>()?.join(" "));
+    let words = Mnemonic::parse_in_normalized(Language::English, &phrase).map_err(|_| {
+        "the checksum does not fit, so a word is wrong or in the wrong place; compare each word with \
+         your paper"
+    })?;
+    let bytes = Zeroizing::new(words.to_entropy_array().0);
+    let [seed @ .., _] = &*bytes;
+    Ok(SecretKey::from_seed(seed))
+}
+
+/// The word of the list that `typed` is or begins. `typed` is word number `n`.
+fn listed(n: usize, typed: &str) -> Result<&'static str, String> {
+    let list = Language::English.word_list().iter().copied();
+    let is_meant =
+        |word: &&str| *word == typed || (typed.len() >= LETTERS_MIN && word.starts_with(typed));
+    if let Some(word) = list.clone().find(is_meant) {
+        return Ok(word);
+    }
+    let typos = |word: &str| strsim::damerau_levenshtein(typed, word);
+    let near = list.filter(|word| word.len().abs_diff(typed.len()) <= TYPOS_MAX);
+    let near = Vec::from_iter(near.map(|word| (typos(word), word)));
+    let fewest = near.iter().map(|(typos, _)| *typos).min().filter(|typos| *typos <= TYPOS_MAX);
+    let nearest = near.iter().filter(|(typos, _)| Some(*typos) == fewest).map(|(_, word)| *word);
+    Err(match Vec::from_iter(nearest).join(" or ") {
+        none if none.is_empty() => {
+            format!("word {n} is not in the list of words; compare it with your paper")
+        }
+        nearest => format!("word {n} is not in the list of words; did you mean {nearest}?"),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    fn public(text: &str) -> Result<String, String> {
+        parse(text).map(|key| key.public().to_string())
+    }
+
+    #[test]
+    fn the_words_are_those_of_the_standard() {
+        let words = of(&SecretKey::from_seed(&[0; 32])).unwrap();
+        assert_eq!(words, [vec!["abandon"; 23], vec!["art"]].concat());
+    }
+
+    #[test]
+    fn every_way_to_write_the_words_gives_the_key() {
+        for seed in 0..20 {
+            let key = SecretKey::from_seed(blake3::hash(&[seed]).as_bytes());
+            let words = of(&key).unwrap();
+            let columns =
+                (0..12).map(|n| format!("{}) {}\t{}{}", n + 1, words[n], n + 13, words[n + 12]));
+            let short = words.iter().map(|word| word.get(..LETTERS_MIN).unwrap_or(word));
+            for text in [
+                sheet(&words).to_string(),
+                words.join(", ").to_uppercase(),
+                format!("# my 2 houses\r{}", words.join("\r")),
+                Vec::from_iter(columns).join("\r\n"),
+                Vec::from_iter(short).join("\u{a0}"),
+            ] {
+                assert_eq!(public(&text), Ok(key.public().to_string()), "{text}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_mistake_is_named() {
+        let with = |last: &str| public(&format!("{}{last}", "abandon ".repeat(23))).unwrap_err();
+        assert!(with("").starts_with("found 23, wants 24"));
+        assert!(with("art art").starts_with("found 25, wants 24"));
+        assert!(with("zoo").starts_with("the checksum does not fit"));
+        assert_eq!(with("abnadon"), "word 24 is not in the list of words; did you mean abandon?");
+        assert!(with(&"ä".repeat(5_000)).ends_with("compare it with your paper"));
+    }
+}

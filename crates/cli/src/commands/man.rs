@@ -1,0 +1,63 @@
+//! `althing man`.
+
+use crate::{cli::Cli, context::Context, exit::Outcome, output::counted, values::file_error};
+use clap::{Command, CommandFactory as _};
+use clap_mangen::Man;
+use serde_json::json;
+use std::{
+    fs,
+    io::{self, Write as _},
+    path::{Path, PathBuf},
+};
+
+/// Write a man page for each command
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Examples:
+  althing man ~/.local/share/man/man1
+  man althing-kv-put")]
+pub(crate) struct Args {
+    /// Directory for the pages; a page of the same name is replaced
+    dir: PathBuf,
+}
+
+pub(crate) fn run(context: &Context, args: &Args) -> Outcome {
+    let mut althing = Cli::command().disable_help_subcommand(true);
+    althing.build();
+    let pages = fs::create_dir_all(&args.dir).and_then(|()| write(&althing, &args.dir));
+    let pages = pages.map_err(|error| file_error(&args.dir, &error))?;
+    context.out.show(&json!({ "dir": args.dir.to_string_lossy(), "pages": pages }), || {
+        format!("{}: {}", args.dir.display(), counted(pages, "page"))
+    })
+}
+
+/// Writes the pages of `command` and of the commands below it. Gives their number.
+fn write(command: &Command, dir: &Path) -> io::Result<u64> {
+    let notes = command.get_after_long_help().or(command.get_after_help());
+    // clap_mangen would join the lines of the examples.
+    let bare = command.clone().after_help(None::<&str>).after_long_help(None::<&str>);
+    let man = Man::new(bare).source(concat!("althing ", env!("CARGO_PKG_VERSION")));
+    let mut page = Vec::new();
+    man.render(&mut page)?;
+    if let Some(notes) = notes {
+        writeln!(page, ".SH NOTES\n{}", roff(&notes.to_string()))?;
+    }
+    fs::write(dir.join(man.get_filename()), page)?;
+    let below = command.get_subcommands().filter(|below| !below.is_hide_set());
+    Ok(1 + below.map(|below| write(below, dir)).sum::<io::Result<u64>>()?)
+}
+
+/// Prose is filled to the reader's width. An indented line stays as it is.
+fn roff(text: &str) -> String {
+    let line = |line: &str| {
+        let escaped = line.replace('\\', r"\e").replace('-', r"\-");
+        let escaped = escaped.replace('\'', r"\(aq").replace('`', r"\(ga").replace('~', r"\(ti");
+        match line.chars().next() {
+            None => ".PP".to_owned(),
+            Some(' ') => format!(".nf\n{escaped}\n.fi"),
+            // A dot at the start of a line would be a request.
+            Some(_) => format!(r"\&{escaped}"),
+        }
+    };
+    text.lines().map(line).collect::<Vec<_>>().join("\n")
+}

@@ -1,0 +1,182 @@
+//! `althing status --watch`: one screen that stays current, or a line for each change.
+
+use super::{Look, look};
+use crate::{
+    commands::up::Signals,
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output::{self, number, or_blank, table},
+};
+use althing_node::outputs::house::{House, Machine, State};
+use althing_protocol::{Error, Kind, Result};
+use std::{
+    io::{self, IsTerminal as _, Write as _},
+    time::Duration,
+};
+use tokio::time::{MissedTickBehavior, interval, timeout};
+
+const EVERY: Duration = Duration::from_secs(1);
+/// If a node hangs, the screen must not go on saying that all is well.
+const ANSWER_WAIT: Duration = Duration::from_secs(5);
+
+pub(super) async fn run(context: &Context) -> Outcome {
+    let mut signals = Signals::new()?;
+    let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
+    let screen = io::stdout().is_terminal() && !is_dumb && !context.out.json();
+    let screen = screen.then(Screen::open).transpose()?;
+    tokio::select! {
+        ended = watch(context, screen.as_ref()) => ended,
+        () = signals.any() => Ok(()),
+    }
+}
+
+/// Outlasts a node that stops and starts again.
+async fn watch(context: &Context, screen: Option<&Screen>) -> Outcome {
+    let (mut remote, mut printed) = (None, String::new());
+    let mut ticks = interval(EVERY);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        ticks.tick().await;
+        let silent =
+            |_| Error::unavailable(format!("no answer within {} s", ANSWER_WAIT.as_secs()));
+        let seen = timeout(ANSWER_WAIT, ask(context, &mut remote)).await.map_err(silent).flatten();
+        let (gist, mut document) = match &seen {
+            Ok(look) => (gist(look), look.status.json.clone()),
+            Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {
+                let gist =
+                    format!("The node does not answer: {}", output::printable(&error.message));
+                (gist, crate::exit::document(error))
+            }
+            Err(error) => return Err(error.clone().into()),
+        };
+        match screen {
+            Some(screen) => screen.draw(&seen.as_ref().map_or(gist, whole))?,
+            None if gist == printed => {}
+            None => {
+                document["time"] = now().into();
+                context.out.item(&document, || format!("{}  {gist}", now()))?;
+                printed = gist;
+            }
+        }
+    }
+}
+
+/// After a failure, the next call connects anew: a node that starts again may have another port.
+async fn ask(context: &Context, kept: &mut Option<Remote>) -> Result<Look> {
+    let remote = match kept.take() {
+        Some(remote) => remote,
+        None => context.unflushed_remote().await?,
+    };
+    let seen = look(&remote).await?;
+    *kept = Some(remote);
+    Ok(seen)
+}
+
+/// The words that change only if a person would notice a difference.
+fn gist(look: &Look) -> String {
+    let member = format!("Member {}.", super::member(&look.status, None));
+    match &look.house {
+        Some(Ok(house)) if house.reads.is_some() => super::house(house),
+        Some(Ok(house)) => format!("{}\n{member}", super::house(house)),
+        _ => member,
+    }
+}
+
+/// The most important lines come first, because a small terminal cuts the rest off.
+fn whole(look: &Look) -> String {
+    let Some(Ok(house)) = &look.house else { return super::shown(&look.status, None, Vec::new()) };
+    let fields = super::shown(&look.status, house.reads.as_ref(), Vec::new());
+    // Hashes and keys change too fast to be read, or never.
+    let is_still = |line: &&str| {
+        !["id ", "founder ", "entry chain ", "result chain ", "state hash "]
+            .iter()
+            .any(|name| line.starts_with(name))
+    };
+    let fields = Vec::from_iter(fields.lines().filter(is_still)).join("\n");
+    format!("{}\n\n{}\n\n{fields}", super::house(house), machines(house))
+}
+
+fn machines(house: &House) -> String {
+    let row = |machine: &Machine| {
+        let state = match machine.state {
+            State::Well => "well",
+            State::CatchingUp => "catching up",
+            State::Away => "AWAY",
+            State::Unfit => "UNFIT",
+        };
+        let name = format!("{}{}", machine.name, if machine.here { " (here)" } else { "" });
+        let behind = or_blank(machine.behind.map(number));
+        vec![machine.id.to_string(), name, state.to_owned(), behind, machine.says.clone()]
+    };
+    table(&["ID", "MACHINE", "STATE", "BEHIND", "PART"], house.machines.iter().map(row), "")
+}
+
+fn now() -> String {
+    humantime::format_rfc3339_seconds(std::time::SystemTime::now()).to_string()
+}
+
+/// The terminal's second screen. Dropping it brings back the first screen and the cursor.
+struct Screen;
+
+impl Screen {
+    fn open() -> Result<Self, Stop> {
+        send("\x1b[?1049h\x1b[?25l").map(|()| Self)
+    }
+
+    /// Writes over the last frame, and clears only the rest of each line, so nothing flickers.
+    fn draw(&self, text: &str) -> Outcome {
+        let size = rustix::termios::tcgetwinsize(io::stdout()).ok();
+        let size = size.filter(|size| size.ws_col > 1 && size.ws_row > 0);
+        let (columns, rows) =
+            size.map_or((80, 24), |size| (size.ws_col.into(), size.ws_row.into()));
+        let text = format!("{}  Ctrl-C ends the view\n\n{text}", now());
+        // In the last column, the code that clears the rest would erase a character.
+        let lines = fit(&text, columns - 1, rows);
+        send(&format!("\x1b[H{}\x1b[J", lines.join("\x1b[K\r\n")))
+    }
+}
+
+impl Drop for Screen {
+    fn drop(&mut self) {
+        // If the terminal is gone, there is nothing to bring back.
+        let _ = send("\x1b[?25h\x1b[?1049l");
+    }
+}
+
+fn send(codes: &str) -> Outcome {
+    let mut out = io::stdout().lock();
+    out.write_all(codes.as_bytes()).and_then(|()| out.flush()).map_err(|e| Stop::of_stdout(&e))
+}
+
+/// Breaks long lines, at a blank if there is one, and leaves out the lines below the screen.
+fn fit(text: &str, columns: usize, rows: usize) -> Vec<&str> {
+    let mut lines = Vec::new();
+    for mut rest in text.lines() {
+        while let Some((limit, _)) = rest.char_indices().nth(columns) {
+            let end = rest[..limit].rfind(' ').filter(|at| *at > 0).unwrap_or(limit);
+            lines.push(&rest[..end]);
+            rest = rest[end..].trim_start();
+        }
+        lines.push(rest);
+    }
+    if lines.len() > rows {
+        lines.truncate(rows - 1);
+        lines.push("…");
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_frame_fits_its_terminal() {
+        assert_eq!(
+            fit("one two three\n\nääääääää", 7, 9),
+            ["one", "two", "three", "", "äääääää", "ä"]
+        );
+        assert_eq!(fit("a\nb\nc", 7, 2), ["a", "…"]);
+        assert_eq!(fit(" a", 1, 1), ["…"]);
+    }
+}

@@ -1,0 +1,118 @@
+//! Diagnostics on stderr: lines for people, or one JSON object a line for programs that collect logs.
+
+use althing_protocol::{Error, Result};
+use serde_json::{Map, Value, json};
+use std::{env, fmt, io, time::SystemTime};
+use tracing::{
+    Event, Subscriber,
+    field::{Field, Visit},
+};
+use tracing_subscriber::{
+    EnvFilter,
+    fmt::{FmtContext, FormatEvent, FormatFields, format::Writer},
+    registry::LookupSpan,
+};
+
+/// Not `ALTHING_LOG_FORMAT`: a node takes that for a key of the section `[log]`.
+const FORMAT: &str = "ALTHING_DIAGNOSTICS";
+
+/// How diagnostics are written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Format {
+    Text,
+    Json,
+}
+
+impl Format {
+    /// The format that the environment asks for.
+    ///
+    /// # Errors
+    /// `invalid` for an unknown format: a collector would drop every line in silence.
+    pub(crate) fn from_environment() -> Result<Self> {
+        let name = env::var_os(FORMAT).unwrap_or_default();
+        match name.to_string_lossy().trim().to_ascii_lowercase().as_str() {
+            "" | "text" => Ok(Self::Text),
+            "json" => Ok(Self::Json),
+            _ => Err(Error::invalid(format!("{FORMAT} {name:?}: is no format; use text or json"))),
+        }
+    }
+
+    /// From now on, the events that pass `filter` go to stderr.
+    pub(crate) fn start(self, filter: EnvFilter) {
+        let builder = tracing_subscriber::fmt().with_env_filter(filter).with_writer(io::stderr);
+        match self {
+            Self::Text => builder.with_ansi(io::IsTerminal::is_terminal(&io::stderr())).init(),
+            Self::Json => {
+                builder.event_format(JsonLines).init();
+                std::panic::set_hook(Box::new(|panic| {
+                    let backtrace = std::backtrace::Backtrace::capture();
+                    tracing::error!(thread = std::thread::current().name(), %backtrace, "{panic}");
+                }));
+            }
+        }
+    }
+}
+
+struct JsonLines;
+
+impl<S, N> FormatEvent<S, N> for JsonLines
+where
+    S: Subscriber + for<'a> LookupSpan<'a>,
+    N: for<'a> FormatFields<'a> + 'static,
+{
+    fn format_event(
+        &self,
+        _: &FmtContext<'_, S, N>,
+        mut writer: Writer<'_>,
+        event: &Event<'_>,
+    ) -> fmt::Result {
+        let mut fields = Fields::default();
+        event.record(&mut fields);
+        let message = fields.0.remove("message").unwrap_or_else(|| "".into());
+        // The event's own fields lie apart, so that none of them hides the time or the level.
+        let line = json!({
+            "time": humantime::format_rfc3339_micros(SystemTime::now().max(SystemTime::UNIX_EPOCH)).to_string(),
+            "level": event.metadata().level().as_str().to_ascii_lowercase(),
+            "target": event.metadata().target(),
+            "message": message,
+            "fields": fields.0,
+        });
+        writeln!(writer, "{line}")
+    }
+}
+
+/// The fields of an event. Numbers and flags keep their types.
+#[derive(Default)]
+struct Fields(Map<String, Value>);
+
+impl Fields {
+    fn add(&mut self, field: &Field, value: impl Into<Value>) {
+        self.0.insert(field.name().to_owned(), value.into());
+    }
+}
+
+impl Visit for Fields {
+    fn record_debug(&mut self, field: &Field, value: &dyn fmt::Debug) {
+        self.add(field, format!("{value:?}"));
+    }
+
+    fn record_str(&mut self, field: &Field, value: &str) {
+        self.add(field, value);
+    }
+
+    fn record_bool(&mut self, field: &Field, value: bool) {
+        self.add(field, value);
+    }
+
+    fn record_u64(&mut self, field: &Field, value: u64) {
+        self.add(field, value);
+    }
+
+    fn record_i64(&mut self, field: &Field, value: i64) {
+        self.add(field, value);
+    }
+
+    fn record_f64(&mut self, field: &Field, value: f64) {
+        self.add(field, value);
+    }
+}

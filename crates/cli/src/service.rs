@@ -1,0 +1,32 @@
+//! The node as a service of the machine: what the Debian package and systemd need of this binary.
+//!
+//! | module | job |
+//! |---|---|
+//! | `machine` | finds the machine's node, and keeps its files with the user `althing` |
+//! | `start` | `althing up` for the machine's node |
+//! | `adopt` | moves a user's data directory to the machine's node |
+//! | `share` | lets the group `althing` reach the node |
+//! | `supervision` | tells systemd that the node is ready and well |
+//! | `resolver` | keeps a static binary from loading the machine's libraries |
+
+pub(crate) mod adopt;
+pub(crate) mod machine;
+pub(crate) mod resolver;
+pub(crate) mod share;
+pub(crate) mod start;
+pub(crate) mod supervision;
+
+use althing_protocol::{Error, Result};
+use std::process::{Command, Stdio};
+
+/// Runs a program of the system to its end. The error has the program's own words.
+fn run(command: &mut Command) -> Result<String> {
+    let program = command.get_program().to_string_lossy().into_owned();
+    let ran = command.stdin(Stdio::null()).output();
+    let ran = ran.map_err(|error| Error::unavailable(format!("{program}: {error}")))?;
+    if ran.status.success() {
+        return Ok(String::from_utf8_lossy(&ran.stdout).trim_end().to_owned());
+    }
+    let said = String::from_utf8_lossy(&ran.stderr);
+    Err(Error::unavailable(format!("{program}: {}: {}", ran.status, said.trim_end())))
+}

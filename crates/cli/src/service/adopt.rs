@@ -1,0 +1,200 @@
+//! Moves a user's data directory to the machine's node.
+//!
+//! Two copies of one node would vote twice. So at no moment do both places hold a node.
+
+use super::{
+    machine::{self, NAME},
+    run, start,
+};
+use crate::{context::Context, exit::Outcome, values::file_error};
+use althing_client::Endpoint;
+use althing_protocol::{Error, Result};
+use serde_json::json;
+use std::{
+    env,
+    fs::{self, File, TryLockError},
+    io::ErrorKind,
+    os::unix::fs::MetadataExt as _,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+/// Moves `source`, gives it to the user `althing`, and starts the unit.
+pub(crate) async fn adopt(context: &Context, source: Option<PathBuf>) -> Outcome {
+    if !machine::is_installed() {
+        let text = "the machine's node: its unit is missing; install the Debian package of althing";
+        return Err(Error::not_found(text).into());
+    }
+    if !machine::is_root() {
+        let text = "the machine's node: only root can give it data; run the command with sudo";
+        return Err(Error::denied(text).into());
+    }
+    let source = source.map_or_else(data_of_caller, Ok)?;
+    let owner = fs::metadata(&source).map(|dir| dir.uid()).unwrap_or(0);
+    let left = transfer(&source, machine::data())?;
+    run(Command::new("chown").args(["-R", "-P", &format!("{NAME}:{NAME}")]).arg(machine::data()))?;
+    context.out.say(format!("Moved {} to {}.", source.display(), machine::data().display()))?;
+    if let Some(left) = &left {
+        let left = left.display();
+        context
+            .out
+            .say(format!("The old files stay in {left}. Delete them; never start that copy."))?;
+    }
+    // The owner could read the token before, so the group gives the owner no new right.
+    let user = account(&owner.to_string()).ok().filter(|_| owner != 0).map(|(name, _)| name);
+    if let Some(user) = &user {
+        run(Command::new("usermod").args(["--append", "--groups", NAME, user]))?;
+        context.out.say(format!("After the next login, the commands of {user} reach the node."))?;
+    }
+    let runs = start::has_systemd();
+    if runs {
+        start::start_unit(context).await?;
+    }
+    let document = json!({ "data": machine::data(), "left": left, "user": user, "runs": runs });
+    context.out.show(&document, || match runs {
+        true => "The machine's node runs. `sudo althing up` shows its page.".into(),
+        false => "This machine has no systemd. `sudo althing up` runs the node.".into(),
+    })
+}
+
+/// The default data directory of the user who called sudo.
+fn data_of_caller() -> Result<PathBuf> {
+    let (_, home) = account(&env::var("SUDO_USER").unwrap_or_else(|_| "root".into()))?;
+    Ok(home.join(".local/share/althing"))
+}
+
+/// The name and the home of the user with this name or number.
+fn account(user: &str) -> Result<(String, PathBuf)> {
+    let line = run(Command::new("getent").args(["passwd", user])).unwrap_or_default();
+    match line.split(':').collect::<Vec<_>>()[..] {
+        [name, _, _, _, _, home, _] => Ok((name.to_owned(), home.into())),
+        _ => Err(Error::not_found(format!("user {user}: is unknown; name the data directory"))),
+    }
+}
+
+/// Moves the stopped node of `source` to `target`. If the files had to be copied, gives the place of the old files.
+fn transfer(source: &Path, target: &Path) -> Result<Option<PathBuf>> {
+    if !machine::is_vacant(target) {
+        return Err(Error::conflict(format!(
+            "{}: holds a node already, which stays as it is; to replace that node, run `sudo systemctl \
+             stop althing` and move its directory away",
+            target.display()
+        )));
+    }
+    if !source.join("realm").is_dir() {
+        return Err(Error::not_found(format!(
+            "{}: holds no node; name the data directory: `sudo althing service adopt DIR`",
+            source.display()
+        )));
+    }
+    let source = &source.canonicalize().map_err(|error| file_error(source, &error))?;
+    let _stopped = hold(source)?;
+    let left = match fs::rename(source, target) {
+        Ok(()) => None,
+        Err(error) if error.kind() == ErrorKind::CrossesDevices => Some(copy(source, target)?),
+        Err(error) => return Err(file_error(target, &error)),
+    };
+    sync_parent(target)?;
+    sync_parent(source)?;
+    Ok(left)
+}
+
+/// Takes the node's lock, so that the node cannot start while its files move.
+fn hold(dir: &Path) -> Result<Option<File>> {
+    let path = dir.join("lock");
+    let file = match File::open(&path) {
+        Ok(file) => file,
+        // The node has never run.
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        Err(error) => return Err(file_error(&path, &error)),
+    };
+    match file.try_lock() {
+        Ok(()) => Ok(Some(file)),
+        Err(TryLockError::Error(error)) => Err(file_error(&path, &error)),
+        Err(TryLockError::WouldBlock) => {
+            let at = Endpoint::discover(dir).map(|node| format!(" at {}", node.url));
+            Err(Error::conflict(format!(
+                "node of {}: runs{}; stop it, then repeat this command",
+                dir.display(),
+                at.unwrap_or_default()
+            )))
+        }
+    }
+}
+
+/// Moves `source` to another file system. The old files get another name, and stay.
+fn copy(source: &Path, target: &Path) -> Result<PathBuf> {
+    let (coming, left) =
+        (target.with_added_extension("coming"), source.with_added_extension("moved"));
+    if left.exists() {
+        let text = format!("{}: is in the way of the old files; move it away", left.display());
+        return Err(Error::conflict(text));
+    }
+    // An interrupted command may have left a part of a copy.
+    let discard = || fs::remove_dir_all(&coming).ok();
+    discard();
+    let copied = run(Command::new("cp").arg("-aT").arg(source).arg(&coming))
+        .and_then(|_| run(Command::new("sync").arg("-f").arg(&coming)))
+        .and_then(|_| fs::rename(source, &left).map_err(|error| file_error(source, &error)));
+    if let Err(error) = copied {
+        discard();
+        let text = format!("{}; {} stays as it is", error.message, source.display());
+        return Err(Error::new(error.kind, text));
+    }
+    sync_parent(source)?;
+    if let Err(error) = fs::rename(&coming, target) {
+        fs::rename(&left, source).map_err(|error| file_error(&left, &error))?;
+        discard();
+        return Err(file_error(target, &error));
+    }
+    Ok(left)
+}
+
+fn sync_parent(path: &Path) -> Result<()> {
+    let parent = path.parent().unwrap_or(path);
+    File::open(parent).and_then(|dir| dir.sync_all()).map_err(|error| file_error(parent, &error))
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+
+    fn node_in(dir: &Path) -> PathBuf {
+        fs::create_dir_all(dir.join("realm")).unwrap();
+        fs::write(dir.join("realm/id"), "one").unwrap();
+        fs::write(dir.join("lock"), "").unwrap();
+        dir.to_owned()
+    }
+
+    #[test]
+    fn only_a_stopped_node_moves_and_only_into_a_vacant_place() {
+        let dir = tempfile::tempdir().unwrap();
+        let (source, target) = (node_in(&dir.path().join("own")), dir.path().join("machine"));
+        let refusal = |source: &Path| transfer(source, &target).unwrap_err().message;
+        assert!(refusal(dir.path()).contains("holds no node"));
+        let running = hold(&source).unwrap().unwrap();
+        assert!(refusal(&source).contains("stop it"));
+        running.unlock().unwrap();
+
+        assert_eq!(transfer(&source, &target).unwrap(), None);
+        assert!(!source.exists() && target.join("realm/id").exists());
+        assert!(refusal(&node_in(&source)).contains("holds a node already"));
+        assert!(source.join("realm/id").exists());
+    }
+
+    #[test]
+    fn a_copy_replaces_an_interrupted_copy_and_leaves_no_second_node() {
+        let dir = tempfile::tempdir().unwrap();
+        let (source, target) = (node_in(&dir.path().join("own")), dir.path().join("machine"));
+        let failed = copy(&source, &dir.path().join("missing/machine")).unwrap_err();
+        assert!(failed.message.contains("stays as it is") && source.exists(), "{failed}");
+
+        fs::create_dir_all(dir.path().join("machine.coming/stale")).unwrap();
+        let left = copy(&source, &target).unwrap();
+        assert!(!source.exists() && !target.join("stale").exists());
+        for dir in [left, target] {
+            assert_eq!(fs::read(dir.join("realm/id")).unwrap(), b"one");
+        }
+    }
+}

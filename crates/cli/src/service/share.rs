@@ -1,0 +1,106 @@
+//! `althing up --share DIR`: a folder in which the node's group finds the node.
+//!
+//! Only its owner can read a data directory. The folder has copies of the files that `Endpoint::discover` reads, under
+//! the same names, and nothing else.
+
+use crate::values::file_error;
+use althing_protocol::{Error, Result};
+use std::{
+    fs::{self, File, Permissions, TryLockError},
+    io::{self, Write as _},
+    os::unix::fs::{OpenOptionsExt as _, PermissionsExt as _},
+    path::Path,
+    time::Duration,
+};
+use tokio::task::JoinHandle;
+use zeroize::Zeroizing;
+
+const FILES: [&str; 2] = ["address", "callers/local.token"];
+const FILE_MODE: u32 = 0o640;
+const FOLDER_MODE: u32 = 0o750;
+/// The caller `local` may get a new token while the node runs.
+const REFRESH: Duration = Duration::from_secs(2);
+const LOCK_TRIES: u32 = 10;
+const LOCK_RETRY: Duration = Duration::from_millis(20);
+
+/// Clients see a running node in the folder for as long as this value lives.
+pub(crate) struct Share {
+    refresher: JoinHandle<()>,
+    _lock: File,
+}
+
+impl Share {
+    /// Shares the running node of `data` in `dir`.
+    ///
+    /// # Errors
+    /// `conflict` when `dir` is a data directory, or another node uses it; those of the file system.
+    pub(crate) async fn open(data: &Path, dir: &Path) -> Result<Self> {
+        if dir.join("realm").exists() {
+            let text = format!("--share {}: is a data directory; name another", dir.display());
+            return Err(Error::conflict(text));
+        }
+        let failed = |error| file_error(dir, &error);
+        let callers = dir.join("callers");
+        fs::create_dir_all(&callers).map_err(failed)?;
+        fs::set_permissions(&callers, Permissions::from_mode(FOLDER_MODE)).map_err(failed)?;
+        let lock = lock(dir).await?;
+        copy(data, dir).map_err(failed)?;
+        let (data, dir) = (data.to_owned(), dir.to_owned());
+        let refresher = tokio::spawn(async move {
+            loop {
+                tokio::time::sleep(REFRESH).await;
+                let (data, dir) = (data.clone(), dir.clone());
+                if let Ok(Err(error)) = tokio::task::spawn_blocking(move || copy(&data, &dir)).await
+                {
+                    tracing::debug!(%error, "cannot refresh the shared token");
+                }
+            }
+        });
+        Ok(Self { refresher, _lock: lock })
+    }
+}
+
+impl Drop for Share {
+    fn drop(&mut self) {
+        self.refresher.abort();
+    }
+}
+
+async fn lock(dir: &Path) -> Result<File> {
+    let path = dir.join("lock");
+    let file = File::options().create(true).append(true).mode(FILE_MODE).open(&path);
+    let file = file.map_err(|error| file_error(&path, &error))?;
+    let opened = file.set_permissions(Permissions::from_mode(FILE_MODE));
+    opened.map_err(|error| file_error(&path, &error))?;
+    for _ in 0..LOCK_TRIES {
+        match file.try_lock() {
+            Ok(()) => return Ok(file),
+            // A client that looks for the node holds the lock for a moment.
+            Err(TryLockError::WouldBlock) => tokio::time::sleep(LOCK_RETRY).await,
+            Err(TryLockError::Error(error)) => return Err(file_error(&path, &error)),
+        }
+    }
+    Err(Error::conflict(format!("--share {}: another node uses it; name another", dir.display())))
+}
+
+/// Writes only the files that have changed. If the owner has taken the token out of `data`, the copy goes too.
+fn copy(data: &Path, dir: &Path) -> io::Result<()> {
+    let read = |path: &Path| match fs::read(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        read => read.map(Zeroizing::new).map(Some),
+    };
+    for name in FILES {
+        let target = dir.join(name);
+        match read(&data.join(name))? {
+            source if source == read(&target)? => {}
+            None => fs::remove_file(target)?,
+            Some(bytes) => {
+                let mut file = tempfile::NamedTempFile::new_in(dir)?;
+                file.write_all(&bytes)?;
+                file.as_file().set_permissions(Permissions::from_mode(FILE_MODE))?;
+                file.persist(target)?;
+            }
+        }
+    }
+    Ok(())
+}

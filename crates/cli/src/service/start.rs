@@ -1,0 +1,93 @@
+//! `althing up` for the machine's node. The node never runs as the user who types the command.
+
+use super::{
+    machine::{self, NAME},
+    run,
+};
+use crate::{commands::page, context::Context, exit::Outcome, output::fields};
+use althing_client::Endpoint;
+use althing_protocol::{Error, Result};
+use serde_json::json;
+use std::{env, os::unix::process::CommandExt as _, path::Path, process::Command};
+
+/// Whether `althing up` must leave the node of `data` to the user `althing`.
+pub(crate) fn is_for_service(data: &Path) -> bool {
+    machine::owns(data) && (machine::is_root() || machine::is_closed(data))
+}
+
+/// Starts the machine's node unless it runs, and prints the address of its page.
+///
+/// `for_one_run` says that the command has flags which the unit would not get. Then the node runs in this
+/// terminal, as it does on a machine without systemd.
+pub(crate) async fn up(context: &Context, for_one_run: bool) -> Outcome {
+    let runs = Endpoint::discover(machine::data()).is_ok();
+    if for_one_run && (runs || !machine::is_root()) {
+        return Err(Error::conflict(
+            "the machine's node: takes flags only from root, and only while it is stopped; for a node of \
+             your own, add --data DIR; to change settings, edit config/host.toml in its data directory and \
+             run `sudo systemctl restart althing`",
+        )
+        .into());
+    }
+    if machine::is_root() && !runs {
+        machine::hand_over()?;
+        if for_one_run || !has_systemd() {
+            return Err(become_node().into());
+        }
+        start_unit(context).await?;
+    }
+    show(context)
+}
+
+pub(super) fn has_systemd() -> bool {
+    sd_notify::booted().unwrap_or(false)
+}
+
+/// Returns when the node is ready.
+pub(super) async fn start_unit(context: &Context) -> Result<()> {
+    context.out.note("starting the machine's node; `journalctl -u althing` shows its log");
+    let start = || run(Command::new("systemctl").args(["start", NAME]));
+    let started = tokio::task::spawn_blocking(start).await;
+    let started = started.map_err(|error| Error::internal(format!("systemctl: {error}")))?;
+    started.map(drop).map_err(|error| {
+        let mut journal = Command::new("journalctl");
+        journal.args(["--lines=3", "--output=cat", &format!("_SYSTEMD_UNIT={NAME}.service")]);
+        let said = run(&mut journal).ok().filter(|said| !said.is_empty());
+        Error::unavailable(format!(
+            "the machine's node: did not start; `sudo althing doctor` looks for the cause\n{}",
+            said.unwrap_or(error.message)
+        ))
+    })
+}
+
+/// Replaces this process with the same command, as the user `althing`. Returns only with an error.
+fn become_node() -> Error {
+    let mut share = Command::new("install");
+    share.args(["-d", "-m", "0750", "-o", NAME, "-g", NAME, Endpoint::MACHINE_SHARE]);
+    if let Err(error) = run(&mut share) {
+        return error;
+    }
+    let mut node = Command::new("setpriv");
+    node.args(["--reuid", NAME, "--regid", NAME, "--init-groups", "--no-new-privs"]);
+    node.arg(env::current_exe().unwrap_or_else(|_| NAME.into()));
+    node.args(env::args_os().skip(1)).args(["--share", Endpoint::MACHINE_SHARE]);
+    node.env("HOME", machine::data());
+    for variable in ["XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME"] {
+        node.env_remove(variable);
+    }
+    Error::unavailable(format!("setpriv: {}; install util-linux", node.exec()))
+}
+
+fn show(context: &Context) -> Outcome {
+    let endpoint = Endpoint::discover(machine::data())?;
+    let (url, page) = (&endpoint.url, page::address(&endpoint)?);
+    let document = json!({ "address": url, "page": page, "data": machine::data() });
+    context.out.item(&document, || {
+        let pairs = [("address", url.clone()), ("data", machine::data().display().to_string())];
+        format!(
+            "The machine's node runs, and goes on after this command.\n{}\n\n\
+             Open the page of this house. The address signs you in, so keep it to yourself:\n  {page}",
+            fields(&pairs)
+        )
+    })
+}

@@ -1,0 +1,97 @@
+//! The messages that systemd expects of a unit with `Type=notify` and `WatchdogSec=`. Without systemd, nothing
+//! here does any work.
+
+use althing_node::Node;
+use sd_notify::NotifyState;
+use std::{convert::Infallible, env, future, io, net::SocketAddr, sync::Arc, time::Duration};
+use tokio::{
+    io::{AsyncReadExt as _, AsyncWriteExt as _},
+    net::TcpStream,
+    time::{sleep, timeout},
+};
+
+/// Checks in one period of the watchdog. systemd ends the node only if all of them fail.
+const CHECKS_PER_PERIOD: u32 = 10;
+const SERVING: &str = "serving";
+
+/// Whether stdout leads into the journal, where no token belongs.
+pub(crate) fn prints_to_journal() -> bool {
+    let Ok(journal) = env::var("JOURNAL_STREAM") else { return false };
+    rustix::fs::fstat(io::stdout())
+        .is_ok_and(|out| journal == format!("{}:{}", out.st_dev, out.st_ino))
+}
+
+/// Tells systemd that the node opens its data. The watchdog begins only after [`supervise`].
+pub(crate) fn starting() {
+    tell(&[NotifyState::Status("opening the realm; a long log takes a while")]);
+}
+
+/// Tells systemd that the node finishes its work.
+pub(crate) fn stopping() {
+    tell(&[NotifyState::Stopping, NotifyState::Status("stopping")]);
+}
+
+/// Tells systemd that the node is ready. Then feeds the watchdog after each check that the node passes.
+pub(crate) async fn supervise(node: &Node) -> Infallible {
+    tell(&[NotifyState::Ready, NotifyState::Status(SERVING)]);
+    let Some(period) = sd_notify::watchdog_enabled() else { return future::pending().await };
+    let pause = period / CHECKS_PER_PERIOD;
+    let mut backlog = None;
+    loop {
+        sleep(pause).await;
+        match check(node, &mut backlog, pause).await {
+            Ok(status) => tell(&[NotifyState::Watchdog, NotifyState::Status(&status)]),
+            Err(fault) => {
+                tracing::warn!(
+                    fault,
+                    "the node fails its check; if that lasts, systemd restarts it"
+                );
+                tell(&[NotifyState::Status(&format!("not well: {fault}"))]);
+            }
+        }
+    }
+}
+
+/// Gives the node's status in words, or a fault that a restart may mend. `backlog` is the backlog at the last check.
+async fn check(node: &Node, backlog: &mut Option<u64>, wait: Duration) -> Result<String, String> {
+    match timeout(wait, knock(node.address())).await {
+        Ok(Ok(())) => {}
+        Ok(Err(error)) => return Err(format!("the port for clients is closed: {error}")),
+        Err(_) => return Err("the port for clients does not answer".into()),
+    }
+    let realm = Arc::clone(node.realm());
+    let read = tokio::task::spawn_blocking(move || -> althing_protocol::Result<_> {
+        // `althing up` ends a stopped realm. Only a realm that differs from the others stays, for its repair.
+        if let Some(reason) = realm.stopped() {
+            return Ok((format!("stopped: {reason}"), None));
+        }
+        let waits = realm.status()?.waits_for.map(|thing| format!("waiting for {thing}"));
+        Ok((waits.unwrap_or_else(|| SERVING.into()), realm.backlog_behind()?))
+    });
+    let (status, now) = match timeout(wait, read).await {
+        Ok(Ok(read)) => read.map_err(|error| format!("the state is unreadable: {error}"))?,
+        _ => return Err("the state does not answer".into()),
+    };
+    match (std::mem::replace(backlog, now), now) {
+        (Some(before), Some(now)) if before == now => {
+            Err(format!("the entries after {now} wait, and none is applied"))
+        }
+        _ => Ok(status.replace('\n', " ")),
+    }
+}
+
+/// Succeeds if the server reacts at all. A server that is full refuses the request, and is well.
+async fn knock(address: SocketAddr) -> io::Result<()> {
+    let mut stream = TcpStream::connect(address).await?;
+    let request = b"GET /healthz HTTP/1.0\r\nHost: localhost\r\n\r\n";
+    if stream.write_all(request).await.is_ok() {
+        let _ = stream.read_to_end(&mut Vec::new()).await;
+    }
+    Ok(())
+}
+
+fn tell(states: &[NotifyState<'_>]) {
+    if let Err(error) = sd_notify::notify(states) {
+        tracing::warn!(%error, "cannot reach systemd at NOTIFY_SOCKET");
+    }
+}

@@ -1,0 +1,213 @@
+//! Backups by hand: every machine is lost, the backup is damaged, the restore is killed.
+
+use crate::{
+    capsules::{alone, noise, placement::place},
+    cluster::Cluster,
+    disks::SmallDisk,
+    machine::{Machine, until},
+};
+use serde_json::{Value, json};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+const MIB: usize = 1 << 20;
+
+fn text(path: &Path) -> &str {
+    path.to_str().unwrap()
+}
+
+fn files_below(dir: &Path) -> Vec<PathBuf> {
+    let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
+    paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect()
+}
+
+/// The names in the machine's home that belong to a data directory, finished or not.
+fn data_directories(machine: &Machine) -> Vec<String> {
+    let names = fs::read_dir(machine.user.path("")).unwrap();
+    let names = names.map(|entry| entry.unwrap().file_name().into_string().unwrap());
+    names.filter(|name| name == "data" || name.starts_with(".althing-init-")).collect()
+}
+
+#[track_caller]
+fn refused(machine: &Machine, args: &[&str], words: &str) {
+    let (_, _, message) = machine.user.fails(args);
+    assert!(message.contains(words), "{args:?}: {message}");
+}
+
+#[track_caller]
+fn warns(answer: &Value, words: &str) {
+    assert!(answer["warnings"].to_string().contains(words), "{answer}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn three_voters_with_shards_come_back_on_a_new_machine_with_the_words_alone() {
+    let safe = tempfile::tempdir().unwrap();
+    let (usb, words) = (text(safe.path()).to_owned() + "/usb/", safe.path().join("words"));
+    let mut cluster = Cluster::of(3).await;
+    place(&cluster, "/films", "2+1").await;
+    let (founder, film) = (&cluster.machines[0], noise(1, 3 * MIB));
+    founder.user.says(&["key", "recovery", "--out", text(&words)]);
+    founder.user.says(&["kv", "put", "/notes/first", "a plain secret"]);
+    founder.http().put("/films/one", &film).ok();
+
+    let follower = cluster.follower().await;
+    let first = cluster.machines[follower].user.json(&["backup", &usb]);
+    assert_eq!(first["warnings"], Value::Array(Vec::new()));
+    let founder = &cluster.machines[0];
+    founder.http().put("/films/two", b"short").ok();
+    let second = founder.user.json(&["backup", &usb]);
+    let added = |taken: &Value| taken["backup"]["added_bytes"].as_u64().unwrap() as usize;
+    assert!(added(&first) > 3 * MIB && added(&second) < MIB, "{first} {second}");
+    for bytes in files_below(Path::new(&usb)).iter().map(|file| fs::read(file).unwrap()) {
+        assert!(!bytes.windows(12).any(|some| some == b"plain secret" || some == b"/notes/first"));
+    }
+    let audit = founder.user.json(&["audit", "--path", "/notes", "-n", "1"]);
+    drop(cluster);
+
+    let mut new = Machine::new(&[]);
+    let restored = new.user.json(&["restore", &usb, "--words", text(&words)]);
+    assert_eq!(restored["verified"]["from"], "genesis");
+    assert_eq!(restored["former_members"].as_array().unwrap().len(), 3);
+    new.start().await;
+    assert_eq!(new.number("voters").await, 1);
+    assert!(new.http().get("/films/one").ok() == film);
+    assert_eq!(
+        new.user.json(&["audit", "--path", "/notes", "-n", "1"])["records"],
+        audit["records"]
+    );
+    assert!(audit["under"][0].is_object(), "{audit}");
+    new.user.says(&["key", "import", "paper", "--words", text(&words)]);
+    new.user.says(&["--key", "paper", "grant", "role:guest", "sys/get"]);
+    new.user.says(&["keys", "rotate"]);
+
+    let mut cluster =
+        Cluster { machines: vec![new], key: althing_protocol::SecretKey::from_seed(&[1; 32]) };
+    let joined = cluster.add(Machine::new(&[])).await;
+    cluster.agree().await;
+    cluster.verify();
+    let http = cluster.machines[joined].http();
+    until("the new member opens capsules", async || {
+        cluster.machines[joined].user.run(&["capsule", "get", "/films/two", "-"]).out == "short"
+    })
+    .await;
+    assert!(http.get("/films/one").ok() == film);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backup_that_is_damaged_or_foreign_changes_nothing() {
+    let mut old = alone(&[]).await;
+    let [file, words, bad] = ["one.backup", "words", "bad"].map(|name| old.user.path(name));
+    let (file, words, bad) = (text(&file), text(&words), text(&bad));
+    old.user.says(&["kv", "put", "/note", "before"]);
+    old.http().put("/photo", &noise(2, 200_000)).ok();
+    warns(&old.user.json(&["backup", text(&old.user.path("open"))]), "althing key recovery");
+    old.user.says(&["key", "recovery", "--out", words]);
+    old.user.says(&["backup", file]);
+    let whole = fs::read(file).unwrap();
+    refused(&old, &["backup", file], "exists");
+    assert!(fs::read(file).unwrap() == whole);
+    // A token with all grants cannot choose a place, not even with a role that names the operator.
+    let guest = old.guest(&["--grant", "*/*", "--role", "local"]);
+    for input in [json!({ "to": bad }), json!({ "secrets": true })] {
+        guest.try_call("action:backup.take.v1", input).refused(403, "only the caller local");
+    }
+    let token = old.user.path("local.token");
+    if old.user.run(&["token", "new", "local", "--grant", "*/*", "--out", text(&token)]).code == 0 {
+        refused(&old, &["--token-file", text(&token), "backup", bad], "only the caller local");
+    }
+
+    let restore = |file| ["restore", file, "--words", words, "--yes"];
+    refused(&old, &restore(file), "stop that node");
+    old.user.says(&["kv", "put", "/note", "after"]);
+    old.terminate();
+    let mut new = Machine::new(&[]);
+    let altered = |at: usize| [&whole[..at], &[!whole[at]], &whole[at + 1..]].concat();
+    let length = whole.len();
+    for bytes in [vec![], whole[..length / 2].to_vec(), altered(length / 2), altered(length - 50)] {
+        fs::write(bad, bytes).unwrap();
+        refused(&new, &["backup", bad, "--check"], bad);
+        refused(&new, &restore(bad), bad);
+        refused(&old, &restore(bad), bad);
+    }
+    assert_eq!(data_directories(&new), [""; 0]);
+    assert!(!old.data().join("realm.restoring").exists());
+
+    new.start().await;
+    let other_words = new.user.path("words");
+    new.user.says(&["key", "recovery", "--out", text(&other_words)]);
+    new.terminate();
+    refused(&new, &restore(file), "the backup is of realm");
+    refused(&old, &["restore", file, "--words", text(&other_words), "--yes"], "these words");
+
+    // The second restore finds the realm of the first one, and the folder of capsules without its chunks.
+    let lines = [1, 2].map(|round| {
+        let restored = old.user.json(&restore(file));
+        let previous = restored["previous"].as_str().unwrap();
+        assert!(previous.ends_with(&format!("realm.before-restore-{round}")));
+        assert!(!old.files("capsules/chunks").is_empty());
+        fs::remove_dir_all(old.data().join("capsules")).unwrap();
+        restored["line"].clone()
+    });
+    assert_ne!(lines[0], lines[1], "nodes refuse each other by these names");
+    fs::remove_dir_all(old.data().join("realm")).unwrap();
+    old.user.says(&restore(file));
+    old.start().await;
+    assert_eq!(old.user.says(&["kv", "get", "/note"]), "before");
+    assert!(old.http().get("/photo").ok() == noise(2, 200_000));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore() {
+    let old = Machine::new(crate::cluster::SHORT_LOG);
+    old.user.says(&["init", "--semantics", "1"]);
+    let settings = "[http]\nlisten = \"192.0.2.1:3000\"\n[limits]\nburst = 4321\n";
+    old.user.write("data/config/host.toml", settings);
+    old.user.write("data/pages/wall/index.html", "<p>hello");
+    let mut cluster = Cluster::on(vec![old]).await;
+    cluster.cut_logs().await;
+    let old = &cluster.machines[0];
+    old.http().put("/lost", &noise(3, 1_000)).ok();
+    old.files("capsules/chunks").iter().for_each(|chunk| fs::remove_file(chunk).unwrap());
+    old.http().put("/photo", &noise(4, 4 * MIB)).ok();
+
+    let stick = Machine::new(&[]);
+    if let Some(_disk) = SmallDisk::of(&stick, MIB as u64) {
+        let usb = text(&stick.user.path("")).to_owned();
+        assert_eq!(old.user.fails(&["backup", &usb]).1, "exhausted");
+        old.user.says(&["backup", &usb, "--no-capsules"]);
+        assert_eq!(
+            old.user.json(&["backup", &usb, "--list"])["backups"].as_array().unwrap().len(),
+            1
+        );
+    }
+    let file = old.user.path("one.backup");
+    warns(&old.user.json(&["backup", text(&file), "--secrets"]), "/lost");
+
+    let mut new = Machine::new(&[]);
+    let mut killed = new.user.command(&["restore", text(&file)]).spawn().unwrap();
+    let has_begun = |name: &String| new.user.path(name).join("node.key").exists();
+    while !data_directories(&new).iter().any(has_begun) {
+        assert!(killed.try_wait().unwrap().is_none_or(|ended| ended.success()));
+        std::thread::yield_now();
+    }
+    killed.kill().unwrap();
+    killed.wait().unwrap();
+    // On a busy machine, the restore may have ended before the kill.
+    let _ = fs::remove_dir_all(new.data());
+    let restored = new.user.json(&["restore", text(&file)]);
+    assert_eq!(data_directories(&new), ["data"]);
+    assert!(restored["verified"]["from"]["checkpoint"].is_number(), "{restored}");
+    warns(&restored, "/lost");
+    warns(&restored, "http.listen");
+    let read = |machine: &Machine, name| fs::read_to_string(machine.data().join(name)).unwrap();
+    for name in ["node.key", "pages/wall/index.html", "callers/local.toml"] {
+        assert_eq!(read(&new, name), read(old, name));
+    }
+    assert_eq!(read(&new, "config/host.toml").trim(), "[limits]\nburst = 4321");
+    drop(cluster);
+    new.start().await;
+    assert_eq!(new.user.json(&["log", "verify"])["agrees"], true);
+    assert!(new.http().get("/photo").ok() == noise(4, 4 * MIB));
+}

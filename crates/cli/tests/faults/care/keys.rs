@@ -1,0 +1,209 @@
+//! The recovery key, and keys that are rotated or revoked.
+
+use crate::common::User;
+use serde_json::{Value, json};
+use std::{
+    fs,
+    io::Write as _,
+    process::{Command, Stdio},
+};
+
+/// Runs a command that must succeed. No argument has a blank.
+fn does(user: &User, line: &str) -> Value {
+    user.json(&Vec::from_iter(line.split(' ')))
+}
+
+/// Runs a command that must fail with this kind of error, and with `text` in its message.
+fn refused(user: &User, line: &str, kind: &str, text: &str) {
+    let (_, found, message) = user.fails(&Vec::from_iter(line.split(' ')));
+    assert!(found == kind && message.contains(text), "{line}: {found}: {message}");
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap()
+}
+
+/// The grants of `key`, without their ids and subjects.
+fn grants_of(user: &User, key: &str) -> Vec<Value> {
+    let all = does(user, "grants");
+    let all = all["grants"].as_array().unwrap().iter();
+    all.filter(|grant| grant["subject"] == format!("key:{key}"))
+        .map(|grant| {
+            json!(["program", "method", "prefix", "exclusive", "expires_us"].map(|f| &grant[f]))
+        })
+        .collect()
+}
+
+/// Runs `althing ARGS` on a terminal, and gives all that the terminal shows.
+fn on_terminal(user: &User, args: &str, typed: &str) -> Option<String> {
+    let plain = user.command(&[]);
+    let mut script = Command::new("script");
+    script.args(["-qec", &format!("'{}' {args}", user.binary.display()), "/dev/null"]);
+    script.envs(plain.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    let Ok(mut child) = script.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn() else {
+        eprintln!("skipped: `script` is not installed");
+        return None;
+    };
+    let mut keyboard = child.stdin.take().unwrap();
+    keyboard.write_all(typed.as_bytes()).unwrap();
+    let output = child.wait_with_output().unwrap();
+    let shown = String::from_utf8(output.stdout).unwrap();
+    assert!(output.status.success(), "{args}: {shown}");
+    Some(shown)
+}
+
+#[test]
+fn only_a_terminal_or_a_flag_gets_words_from_init() {
+    let user = User::new();
+    let data = |name: &str| user.path(name).display().to_string();
+    assert!(!user.says(&["init", "--data", &data("piped")]).contains("24."));
+    let unheard = user.run_unheard(&["init", "--recovery", "--data", &data("unheard")]);
+    assert!(unheard.code != 0 && unheard.err.contains("key recovery --replace"), "{unheard:?}");
+
+    let Some(shown) = on_terminal(&user, "init", "") else { return };
+    let sheet = shown[shown.find('#').unwrap()..].replace('\r', "");
+    // A pasted sheet has comments, an empty line, and six lines of words.
+    let typed = on_terminal(&user, "key import paper", &sheet).unwrap();
+    let key = user.says(&["key", "show", "paper"]);
+    assert!(typed.contains("words 21 to 24") && typed.contains(&key), "{typed}");
+    let _node = user.up();
+    let checked = user.run_with(&["key", "recovery", "--check"], sheet.as_bytes());
+    assert!(checked.code == 0 && checked.out.contains(&key), "{checked:?}");
+    does(&user, "--key paper kv put /.althing/note 1");
+}
+
+#[test]
+fn an_older_realm_gets_a_recovery_key_whose_words_alone_can_grant() {
+    let user = User::new();
+    does(&user, "init --semantics 1");
+    let _node = user.up();
+    refused(&user, "key recovery --check", "not-found", "althing key recovery");
+    refused(&user, "key revoke founder", "conflict", "althing key recovery");
+    assert_ne!(user.run_unheard(&["key", "recovery"]).code, 0);
+    does(&user, "key new guest");
+    does(&user, "grant guest sys/put|delete --prefix /.althing");
+    refused(&user, "--key guest key recovery", "denied", "throw them away");
+
+    // None of the attempts has left a key behind, or this one would be refused.
+    let made = does(&user, "key recovery");
+    let (key, words) = (text(&made["recovery"]), text(&made["words"]));
+    refused(&user, "key recovery", "conflict", "--replace");
+    refused(&user, "key rotate recovery", "invalid", "--replace");
+    assert!(user.says(&["grants"]).lines().any(|line| line.contains(" recovery  ")));
+
+    // The keystore is lost, and the words were typed on Windows.
+    fs::remove_dir_all(user.path("config/althing/keys")).unwrap();
+    let typed = format!("\u{feff}{}\r\n", words.to_uppercase().replace(' ', "\r\n"));
+    let file = user.path("words.txt").display().to_string();
+    fs::write(&file, Vec::from_iter(typed.encode_utf16().flat_map(u16::to_le_bytes))).unwrap();
+    for _ in 0..2 {
+        assert_eq!(user.json(&["key", "import", "paper", "--words", &file])["key"], key);
+    }
+    let (_, _, message) = user.fails(&["key", "import", "other", "--words", words]);
+    assert!(message.contains("command line") && !message.contains(words), "{message}");
+    refused(&user, "key revoke paper", "conflict", "locked out");
+    does(&user, "key new heir");
+    does(&user, "--key paper grant heir */*");
+    does(&user, "--key paper key revoke founder");
+
+    let (code, _, _) = user.fails(&["key", "recovery", "--replace", "--out", &file]);
+    assert_eq!((code, grants_of(&user, key).len()), (5, 3), "the old words are not overwritten");
+    let new_file = user.path("new.txt").display().to_string();
+    user.says(&["--key", "paper", "key", "recovery", "--replace", "--out", &new_file]);
+    let check = |file: &str| user.run(&["key", "recovery", "--check", "--words", file]).code;
+    assert_eq!((check(&file), check(&new_file)), (1, 0));
+    refused(&user, "--key paper kv put /a 1", "denied", "grant");
+}
+
+#[test]
+fn a_rotation_moves_all_rights_and_goes_on_after_a_failure() {
+    let user = User::new();
+    let _node = user.up();
+    user.deploy("counter");
+    let key = |name: &str| user.says(&["key", "show", name]);
+    for line in [
+        "key new desk",
+        "key new clerk",
+        "grant desk sys/put --prefix /desk --exclusive --expires 30d",
+        "role add editor desk",
+        "grant clerk sys/grant|role_add|program_rules",
+        "rules counter --owner desk --publisher desk --publisher clerk",
+    ] {
+        does(&user, line);
+    }
+    let (old, grants) = (key("desk"), grants_of(&user, &key("desk")));
+    does(&user, "--key desk kv put /desk/a 1");
+    does(&user, "--key desk --later kv put /desk/b 1");
+    refused(&user, "key rotate desk", "conflict", "outbox");
+    does(&user, "--key desk outbox flush");
+
+    // The clerk may give the new rights, but may not take the old ones.
+    refused(&user, "--key clerk key rotate desk", "denied", "not finished");
+    does(&user, "--key desk kv put /desk/c 1");
+    let rotated = does(&user, "key rotate desk");
+    let (new, former) = (key("desk"), text(&rotated["former"]));
+    assert_eq!((grants_of(&user, &new), grants_of(&user, &old)), (grants, Vec::new()));
+    assert_eq!((key(former), does(&user, "key list")["keys"].as_array().unwrap().len()), (old, 4));
+    let roles = does(&user, "role list");
+    assert_eq!(roles["members"][0], json!({ "role": "editor", "key": new }));
+    let rules = does(&user, "rules counter");
+    assert_eq!((&rules["owner"], &rules["publishers"]), (&json!(new), &json!([key("clerk"), new])));
+    does(&user, "--key desk kv put /desk/d 1");
+    refused(&user, &format!("--key {former} kv put /desk/e 1"), "denied", "grant");
+    refused(&user, &format!("key rotate {former}"), "not-found", "has no grant");
+
+    // The only publisher is revoked, and the program still wants signatures.
+    does(&user, "key revoke clerk");
+    assert_eq!(does(&user, "rules counter")["publishers"], json!([new]));
+    assert!(user.says(&["key", "revoke", "desk"]).contains("/desk is no longer reserved"));
+    assert_eq!(does(&user, "rules counter")["publishers"], json!([key("founder")]));
+
+    // The last founder signs its own rotation, but gives its rights to no key that may not exist.
+    let (stranger, before) =
+        (User::new().says(&["key", "new", "a"]), grants_of(&user, &key("founder")));
+    refused(&user, &format!("key rotate founder --to {stranger}"), "conflict", "locked out");
+    does(&user, "--key founder key rotate founder");
+    assert_eq!(grants_of(&user, &key("founder")), before);
+    refused(&user, "key revoke founder", "conflict", "locked out");
+    refused(&user, "key revoke local", "invalid", "token revoke");
+    does(&user, "--key founder key rotate founder --to desk");
+    does(&user, "--key desk grant clerk sys/get");
+}
+
+#[test]
+fn a_revoked_key_is_denied_and_its_changes_are_listed() {
+    let user = User::new();
+    let _node = user.up();
+    for line in
+        ["key new laptop", "key new thief", "role add operator laptop", "grant laptop sys/put"]
+    {
+        does(&user, line);
+    }
+    does(&user, "--key laptop kv put /before 1");
+    let since = does(&user, "--key laptop kv put /after 1")["modify"].clone();
+    does(&user, "kv put /by-another 1");
+    does(&user, "--key laptop grant thief sys/get");
+
+    let revoked = does(&user, &format!("key revoke laptop --since {since}"));
+    refused(&user, "--key laptop kv put /late 1", "denied", "grant");
+    assert_eq!(revoked["revoked"]["roles"], json!(["operator"]));
+    let changes = revoked["changes"]["records"].as_array().unwrap();
+    let methods = Vec::from_iter(changes.iter().map(|change| text(&change["method"])));
+    assert_eq!((methods, &changes[0]["index"]), (vec!["put", "grant"], &since));
+    assert!(text(&revoked["notes"][0]).contains("could grant"), "{revoked}");
+
+    let again = user.says(&["key", "revoke", "laptop"]);
+    assert!(again.contains("has no grant") && again.contains("/before"), "{again}");
+
+    // The key of a lost machine has no name, and lists print only its beginning.
+    let nameless = "09".repeat(32);
+    does(&user, &format!("grant key:{nameless} sys/get"));
+    assert_eq!(does(&user, &format!("key revoke {}", &nameless[..12]))["key"], nameless);
+
+    // A key can revoke itself, although each step takes a right from the signer.
+    for line in ["role add operator thief", "role add reader thief", "--key thief key revoke thief"]
+    {
+        does(&user, line);
+    }
+    assert_eq!(does(&user, "role list")["members"].as_array().unwrap().len(), 1);
+}

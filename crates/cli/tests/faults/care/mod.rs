@@ -1,0 +1,10 @@
+//! The day when something broke, and the day after.
+
+mod audit;
+mod backup;
+mod doctor;
+mod keys;
+mod metrics;
+mod package;
+mod recover;
+mod schedule;

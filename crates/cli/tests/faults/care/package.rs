@@ -1,0 +1,196 @@
+//! The binary as a package has it: under a supervisor, with a bundle, and replaced while it serves.
+//!
+//! `dist/try-debian.sh` tries the Debian package itself, under a real systemd.
+
+use crate::{
+    cluster::Cluster,
+    common::{PATIENCE, User, until},
+    load::Load,
+    machine::Machine,
+    preload,
+};
+use althing_client::{Endpoint, Options};
+use std::{
+    fs::{self, File},
+    os::unix::{
+        fs::{MetadataExt as _, symlink},
+        net::UnixDatagram,
+    },
+    path::Path,
+    sync::mpsc,
+    thread,
+    time::Instant,
+};
+
+/// While the file `HANG` exists, no flush of the log ends.
+const HANGING: &str = r"
+#include <sys/syscall.h>
+#include <unistd.h>
+int fdatasync(int fd) {
+    while (access(HANG, F_OK) == 0) usleep(10000);
+    return syscall(SYS_fdatasync, fd);
+}
+";
+const FED: &str = "WATCHDOG=1\n";
+
+/// Stands in for systemd, and hears what a node tells it.
+struct Supervisor(mpsc::Receiver<String>);
+
+impl Supervisor {
+    /// From the machine's next start on.
+    fn of(machine: &mut Machine) -> Self {
+        let path = machine.user.path("notify");
+        let socket = UnixDatagram::bind(&path).unwrap();
+        machine.set_variable("NOTIFY_SOCKET", &path);
+        machine.set_variable("WATCHDOG_USEC", Path::new("3000000"));
+        let (sender, messages) = mpsc::channel();
+        thread::spawn(move || {
+            let mut bytes = [0; 4096];
+            loop {
+                let size = socket.recv(&mut bytes).unwrap();
+                if sender.send(String::from_utf8_lossy(&bytes[..size]).into_owned()).is_err() {
+                    return;
+                }
+            }
+        });
+        Self(messages)
+    }
+
+    fn next(&self) -> String {
+        self.0.recv_timeout(PATIENCE).unwrap()
+    }
+
+    /// The next message that has `words`.
+    fn hears(&self, words: &str) -> String {
+        let begun = Instant::now();
+        loop {
+            let message = self.next();
+            if message.contains(words) {
+                return message;
+            }
+            assert!(begun.elapsed() < PATIENCE, "{words:?} did not come; the last was {message:?}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_watchdog_starves_while_the_log_hangs_but_not_while_the_leader_is_missing() {
+    let mut machine = Machine::new(&[]);
+    let hang = machine.user.path("hang");
+    let Some(library) =
+        preload::library(&machine.user.path(""), HANGING, &format!("HANG={hang:?}"))
+    else {
+        println!("skipped: a disk that hangs takes glibc and a C compiler");
+        return;
+    };
+    machine.set_variable("LD_PRELOAD", &library);
+    let systemd = Supervisor::of(&mut machine);
+    let mut cluster = Cluster::on(vec![machine]).await;
+    assert!(systemd.next().starts_with("STATUS=opening"));
+    assert!(systemd.next().starts_with("READY=1"));
+    systemd.hears(FED);
+
+    fs::write(&hang, "").unwrap();
+    let mut put = cluster.machines[0].user.command(&["kv", "put", "/a", "1"]).spawn().unwrap();
+    systemd.hears("none is applied");
+    for message in [systemd.next(), systemd.next()] {
+        assert!(!message.contains(FED), "{message}");
+    }
+    fs::remove_file(&hang).unwrap();
+    systemd.hears(FED);
+    assert!(put.wait().unwrap().success());
+
+    let other = cluster.add_as("voter", Machine::new(&[])).await;
+    cluster.machines[other].kill();
+    assert!(systemd.hears("waiting for a leader").contains(FED));
+    cluster.machines[0].terminate();
+    systemd.hears("STOPPING=1");
+}
+
+/// A folder like `target`. Only the counter is whole there, so that a bundle of it is made quickly.
+fn few_built_packages(dir: &Path) {
+    let target = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target");
+    for folder in ["extensions", "guests", "plugins", "tasks", "transforms"] {
+        fs::create_dir_all(dir.join(folder)).unwrap();
+        for file in fs::read_dir(target.join(folder)).unwrap().map(Result::unwrap) {
+            let name = file.file_name().into_string().unwrap();
+            match name.starts_with("counter.") {
+                true => symlink(file.path(), dir.join(folder).join(&name)).unwrap(),
+                false => fs::write(dir.join(folder).join(&name), &name).unwrap(),
+            }
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_upgrade_of_a_busy_node_loses_nothing_and_brings_packages_that_need_no_tools() {
+    let mut machine = Machine::new(&[]);
+    let [installed, new, built] =
+        ["althing", "althing.new", "built"].map(|it| machine.user.path(it));
+    few_built_packages(&built);
+    symlink(&machine.user.binary, &installed).unwrap();
+    // Another process writes the copy. An open file of this process could leak into a child, and keep the copy busy.
+    assert!(std::process::Command::new("cp").arg(&installed).arg(&new).status().unwrap().success());
+    let [new_text, built_text] = [&new, &built].map(|path| path.to_str().unwrap());
+    machine.user.says(&["packages", "bundle", new_text, "--from", built_text]);
+    machine.user.binary = installed.clone();
+
+    let mut cluster = Cluster::on(vec![machine]).await;
+    let mut clients = cluster.clients(Options::default()).await;
+    clients.extend(cluster.clients(Options::default()).await);
+    let mut load = Load::start(clients);
+    load.more(20).await;
+    // dpkg replaces the file, and then systemd restarts the node.
+    fs::rename(&new, &installed).unwrap();
+    load.more(20).await;
+    cluster.machines[0].terminate();
+    cluster.machines[0].start().await;
+    load.more(20).await;
+    load.stop().await.check(&mut cluster).await;
+
+    let user = &cluster.machines[0].user;
+    let without_tools = |args: &[&str]| {
+        let mut command = user.command(args);
+        let ran =
+            command.env("PATH", "").env("ALTHING_TOOLS", user.path("tools")).output().unwrap();
+        assert!(ran.status.success(), "{args:?}: {ran:?}");
+    };
+    without_tools(&["packages", "install", "counter"]);
+    user.says(&["call", "counter", "increment"]);
+    without_tools(&["plugins", "install", "gps"]);
+    assert_eq!(fs::read(user.path("data/plugins/gps.wasm")).unwrap(), b"gps.wasm");
+    without_tools(&["packages", "build", "gzip", "--out", built_text]);
+    assert_eq!(fs::read(built.join("gzip.wasm")).unwrap(), b"gzip.wasm");
+}
+
+#[test]
+fn the_group_gets_the_token_and_the_journal_does_not() {
+    let user = User::new();
+    let (share, journal) = (user.path("share"), user.path("journal"));
+    let share_text = share.to_str().unwrap();
+    let stream = File::create(&journal).unwrap();
+    let file = stream.metadata().unwrap();
+    let mut up = user.command(&["up", "--listen", "127.0.0.1:0", "--share", share_text]);
+    up.env("JOURNAL_STREAM", format!("{}:{}", file.dev(), file.ino()));
+    let mut node = up.stderr(stream.try_clone().unwrap()).stdout(stream).spawn().unwrap();
+    let read = || fs::read_to_string(&journal).ok().filter(|text| text.contains("http://"));
+    let printed = until("the node's welcome", read);
+    let put = user.run(&["--data", share_text, "kv", "put", "/a", "1"]);
+    let token = Endpoint::discover(&share).map(|endpoint| endpoint.token);
+    node.kill().and_then(|()| node.wait()).unwrap();
+
+    assert_eq!(put.code, 0, "{put:?}");
+    assert!(!printed.contains(token.unwrap().expose()), "{printed}");
+    assert_eq!(fs::metadata(share.join("callers/local.token")).unwrap().mode() & 0o777, 0o640);
+    // Another program may listen at the address of a killed node.
+    assert!(Endpoint::discover(&share).is_err());
+}
+
+#[test]
+fn each_command_has_a_man_page_that_keeps_the_lines_of_its_examples() {
+    let user = User::new();
+    let written = user.json(&["man", user.path("man").to_str().unwrap()]);
+    assert_eq!(written["pages"], fs::read_dir(user.path("man")).unwrap().count());
+    let page = fs::read_to_string(user.path("man/althing-service-adopt.1")).unwrap();
+    assert!(page.contains(".nf\n  sudo althing service adopt\n.fi"), "{page}");
+}

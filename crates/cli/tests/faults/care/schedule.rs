@@ -1,0 +1,149 @@
+//! Scheduled backups: a holder that dies, a bucket that is away, a full disk, and a realm without leases.
+
+use crate::{
+    capsules::noise,
+    cluster::Cluster,
+    disks::{MIB, SmallDisk},
+    machine::{Machine, until},
+};
+use serde_json::{Value, json};
+use std::{fs, path::Path};
+
+fn status(machine: &Machine) -> Value {
+    machine.http().call("query:backup.status.v1", json!({}))
+}
+
+/// The need of the schedule as one text; empty if it needs nobody.
+fn need(machine: &Machine) -> String {
+    let house = machine.http().call("query:house.show.v1", json!({}));
+    let mut needs = house["needs"].as_array().unwrap().iter();
+    needs.find(|need| need["id"] == "backup-schedule").map(Value::to_string).unwrap_or_default()
+}
+
+fn number(machine: &Machine) -> u64 {
+    status(machine)["last"]["id"].as_str().map_or(0, |id| id[..6].parse().unwrap())
+}
+
+fn count(folder: &Path) -> usize {
+    fs::read_dir(folder).map_or(0, Iterator::count)
+}
+
+#[tokio::test]
+async fn one_member_runs_the_schedule_and_another_goes_on_when_it_dies() {
+    let disk = tempfile::tempdir().unwrap();
+    let (to, manifests) = (disk.path().join("b"), disk.path().join("b/backups"));
+    let place = format!("backup.to={}", to.display());
+    let settings = [&place, "backup.interval=1s", "backup.keep_last=2", "backup.keep_daily=0"];
+    let scheduled = || Machine::new(&[&settings[..], &["backup.keep_weekly=0"]].concat());
+    let mut cluster = Cluster::on(vec![Machine::new(&[]), scheduled(), scheduled()]).await;
+    let bytes = noise(1, 100_000);
+    cluster.machines[0].http().put("/photo", &bytes).ok();
+
+    // The first machine has no schedule, and still knows the backups.
+    let first = number(&cluster.machines[0]);
+    until("three more backups", async || number(&cluster.machines[0]) >= first + 3).await;
+    assert!(
+        cluster.machines[0].http().call("query:house.show.v1", json!({}))["last_backup"]
+            .is_object()
+    );
+    let holder = status(&cluster.machines[0])["last"]["member"].as_u64().unwrap();
+    cluster.machines[holder as usize - 1].kill();
+    cluster.leader().await;
+    let before = number(&cluster.machines[0]);
+    until("the other member goes on", async || number(&cluster.machines[0]) > before + 1).await;
+    until("retention keeps two", async || count(&manifests) == 2).await;
+    let other = &mut cluster.machines[4 - holder as usize];
+    other.terminate();
+
+    // The oldest backups are gone, and the increments behind them are whole.
+    let new = Machine::new(&[]);
+    let to = to.to_str().unwrap();
+    assert!(new.user.fails(&["restore", to, "--id", "1"]).2.contains("retention has deleted it"));
+    let listed = new.user.json(&["backup", to, "--list"]);
+    let backups = listed["backups"].as_array().unwrap();
+    for backup in backups {
+        new.user.says(&["backup", to, "--check", "--id", backup["id"].as_str().unwrap()]);
+    }
+    let times: Vec<_> =
+        backups.iter().map(|it| it["header"]["time_us"].as_u64().unwrap()).collect();
+    assert!(times[1] - times[0] >= 1_000_000, "two members have backed up at once: {listed}");
+    assert_eq!(new.user.json(&["restore", to, "--dry-run"])["chunks"], 1);
+    until("a person is needed", async || need(&cluster.machines[0]).contains("overdue")).await;
+}
+
+#[tokio::test]
+async fn a_bucket_takes_only_encrypted_backups_and_may_be_away() {
+    let mut server = Machine::new(&[]);
+    server.set(&format!("s3.listen={}:9000", server.address));
+    server.start().await;
+    server.http().put("/safe/note", b"makes the bucket").ok();
+    let token = server.user.json(&["token", "new", "node", "--s3", "--role", "writer"]);
+    let [access, secret] = ["access_key", "secret_key"].map(|key| token[key].as_str().unwrap());
+    let endpoint = format!("http://{}:9000", server.address);
+    let mut node =
+        Machine::new(&["backup.to=s3://safe/home", "backup.interval=1s", "backup.keep_last=1"]);
+    let bucket = [("endpoint", &endpoint[..]), ("access_key", access), ("secret_key", secret)];
+    bucket.iter().for_each(|(key, value)| node.set(&format!("backup.{key}=\"{value}\"")));
+    node.start().await;
+    until("the need names the command", async || need(&node).contains("althing key recovery"))
+        .await;
+
+    let (words, bytes) = (node.user.path("words"), noise(2, 100_000));
+    node.http().put("/photo", &bytes).ok();
+    node.user.says(&["key", "recovery", "--out", words.to_str().unwrap()]);
+    until("two backups", async || number(&node) >= 2).await;
+    server.kill();
+    until("the need names the bucket", async || need(&node).contains("bucket s3://safe/home"))
+        .await;
+    server.start().await;
+    let before = number(&node);
+    until("the schedule goes on", async || {
+        number(&node) > before && status(&node)["schedule"]["trouble"].is_null()
+    })
+    .await;
+    node.terminate();
+
+    // A new machine has only the environment and the words.
+    let mut new = Machine::new(&[]);
+    let mut restore =
+        new.user.command(&["restore", "s3://safe/home", "--words", words.to_str().unwrap()]);
+    restore
+        .envs(bucket.map(|(key, value)| (format!("ALTHING_BACKUP_{}", key.to_uppercase()), value)));
+    let wrong = restore.env("ALTHING_BACKUP_SECRET_KEY", "wrong").output().unwrap();
+    assert!(String::from_utf8_lossy(&wrong.stderr).contains("credentials"), "{wrong:?}");
+    let restored = restore.env("ALTHING_BACKUP_SECRET_KEY", secret).output().unwrap();
+    assert!(restored.status.success(), "{restored:?}");
+    new.start().await;
+    assert!(new.http().get("/photo").ok() == bytes);
+}
+
+#[tokio::test]
+async fn without_leases_the_leader_backs_up_and_a_full_disk_costs_no_backup() {
+    let owner = Machine::new(&[]);
+    let (disk, to) = (SmallDisk::of(&owner, 8 * MIB), owner.user.path("b"));
+    let mut node = Machine::new(&[&format!("backup.to={}", to.display()), "backup.interval=1s"]);
+    node.user.says(&["init", "--semantics", "1"]);
+    node.start().await;
+    until("a backup", async || number(&node) >= 1).await;
+    if let Some(disk) = &disk {
+        disk.fill(MIB);
+        node.http().put("/film", &noise(3, 2 << 20)).ok();
+        until("the need names the disk", async || need(&node).contains("disk is full")).await;
+        node.user.says(&["backup", to.to_str().unwrap(), "--check"]);
+        let before = number(&node);
+        disk.empty();
+        until("the schedule goes on", async || number(&node) > before).await;
+    }
+    node.terminate();
+    node.set("backup.to=");
+    node.start().await;
+    until("the schedule has ended", async || status(&node)["schedule"].is_null()).await;
+    assert_eq!(need(&node), "");
+    node.user.says(&["backup", to.to_str().unwrap(), "--check"]);
+
+    node.terminate();
+    node.set("backup.to=backups");
+    assert!(node.refuses_to_start().await.contains("no absolute path"));
+    node.set("backup.interval=daily");
+    assert!(node.refuses_to_start().await.contains("backup.interval"));
+}

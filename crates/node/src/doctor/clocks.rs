@@ -1,0 +1,98 @@
+//! The clocks of this machine, of the members and of the log.
+
+use super::{date, diagnosis::Notes, last_run, members::Members, span};
+use althing_realm::{CLOCK_US_MIN, Lead, MemberShown};
+
+/// The difference at which a leader hands over.
+pub(super) const DIFFERENCE_US_MAX: u64 = 5_000_000;
+
+const SET: &str = "Let the machine take its time from the network.";
+const SET_COMMAND: Option<&str> = Some("timedatectl set-ntp true");
+const ACCEPT_COMMAND: Option<&str> = Some("althing doctor --accept-clock");
+
+/// The facts of the three kinds of clock.
+#[derive(Default)]
+pub(super) struct Clocks<'a> {
+    pub(super) now_us: u64,
+    /// Of a stopped node.
+    pub(super) last_run_us: Option<u64>,
+    pub(super) lead: Lead,
+    /// Of a running node.
+    pub(super) members: Option<&'a Members>,
+}
+
+pub(super) fn check(clocks: &Clocks<'_>) -> Notes {
+    let mut notes = Notes::default();
+    notes.see(format!("This machine shows {}.", date(clocks.now_us)));
+    if clocks.now_us < CLOCK_US_MIN {
+        // Each other difference follows from this one.
+        let finding = "This machine's clock is not set. The node records no readings.";
+        notes.find("clock-unset", finding, SET, SET_COMMAND);
+        return notes;
+    }
+    if let Some(leap) = last_run::leap(clocks.last_run_us, clocks.now_us) {
+        let finding = format!("This machine's clock {leap}. The node refuses to start.");
+        let remedy = "If the clock is wrong, set it. If the clock is right, accept it.";
+        notes.find("clock-leapt", finding, remedy, ACCEPT_COMMAND);
+    }
+    let is_off_here = clocks.members.is_some_and(|members| of_members(&mut notes, members));
+    if !is_off_here {
+        of_log(&mut notes, clocks.lead);
+    }
+    notes
+}
+
+/// Compares each clock with the middle one. Gives whether this machine's clock is the odd one.
+fn of_members(notes: &mut Notes, members: &Members) -> bool {
+    let clock = |member: &'_ MemberShown| member.live.as_ref()?.clock_us;
+    let mut clocks: Vec<_> =
+        members.answering().filter_map(|member| Some((clock(member)?, member.id))).collect();
+    clocks.sort_unstable();
+    let [(first_us, first), .., (last_us, last)] = clocks[..] else { return false };
+    let spread_us = last_us.abs_diff(first_us);
+    if spread_us <= DIFFERENCE_US_MAX {
+        notes.see(format!("The members' clocks are within {} ms.", spread_us.div_ceil(1_000)));
+        return false;
+    }
+    let (middle_us, _) = clocks[clocks.len() / 2];
+    let is_off = |us: i64| us.abs_diff(middle_us) > DIFFERENCE_US_MAX;
+    let off = Vec::from_iter(clocks.iter().filter(|(us, _)| is_off(*us)));
+    if off.is_empty() || off.len() * 2 >= clocks.len() {
+        let (ahead, behind) = (members.name(last), members.name(first));
+        let finding = format!(
+            "The clock of {ahead} is {} ahead of the clock of {behind}. No majority tells which clock \
+             is right, so a wrong clock may lead.",
+            span(spread_us)
+        );
+        let remedy = "Let each machine take its time from the network.";
+        notes.find("clocks-differ", finding, remedy, SET_COMMAND);
+        return false;
+    }
+    for (us, id) in &off {
+        let side = if *us > middle_us { "ahead of" } else { "behind" };
+        let (name, by) = (members.name(*id), span(us.abs_diff(middle_us)));
+        let finding =
+            format!("The clock of {name} is {by} {side} the clocks of the other members.");
+        notes.find(format!("member-{id}-clock"), finding, SET, SET_COMMAND);
+    }
+    off.iter().any(|(_, id)| *id == members.me)
+}
+
+fn of_log(notes: &mut Notes, lead: Lead) {
+    let ahead = format!("The log's clock is {} ahead of this machine's clock.", span(lead.us));
+    if lead.is_unexplained() {
+        let finding = format!(
+            "{ahead} This machine records no readings. If a clock that was ahead has led the realm, then \
+             grants, tokens, invitations and leases have ended early, timers have fired, and old readings \
+             and ended jobs may be deleted. Schedules come early for as long as the lead lasts."
+        );
+        let remedy = "If this machine's clock is behind, set it. If the clock is right, give the ended \
+                      grants and tokens again, and accept the clock. The log's clock never goes back: only \
+                      a backup from before the leap undoes the leap.";
+        notes.find("log-clock-ahead", finding, remedy, ACCEPT_COMMAND);
+    } else if lead.us > 0 {
+        notes.see(ahead);
+    } else {
+        notes.see("The log's clock is not ahead.");
+    }
+}

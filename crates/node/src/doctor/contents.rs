@@ -1,0 +1,59 @@
+//! Images and capsules.
+
+use super::{counted, diagnosis::Notes, words::size};
+use althing_capsules::{Inventory, Report};
+use althing_realm::Examined;
+
+pub(super) fn images(examined: &Examined) -> Notes {
+    let mut notes = Notes::default();
+    let Examined { programs, without_image, .. } = examined;
+    let whole = programs - without_image.len() as u64;
+    notes.see(format!("Programs whose image is here and whole: {whole} of {programs}."));
+    for program in without_image {
+        notes.find(
+            format!("image-{program}"),
+            format!(
+                "The image of the program {program} is missing on this machine, or damaged. If no other \
+                 member has the image, a call of the program may hold up all writes."
+            ),
+            "Deploy the same package again on this machine, while the node runs.",
+            Some("althing deploy FILE"),
+        );
+    }
+    notes
+}
+
+/// The needs of the house name the capsules that are degraded, damaged or lost.
+pub(super) fn capsules(report: &Report) -> Notes {
+    let mut notes = Notes::default();
+    notes.see(format!("The realm has {}.", counted(report.paths, "capsule")));
+    if report.left_bytes > 0 {
+        notes.see(format!("This machine has yet to fetch {}.", size(report.left_bytes)));
+    }
+    notes
+}
+
+/// Only the realm keys tell which member should have a capsule. But an only member should have all of them.
+pub(super) fn capsules_at_rest(found: &Inventory, is_only_place: bool) -> Notes {
+    let mut notes = Notes::default();
+    let Inventory { capsules, incomplete, examples } = found;
+    let complete = capsules - incomplete;
+    notes
+        .see(format!("Capsules with a file of each chunk on this disk: {complete} of {capsules}."));
+    match (incomplete, is_only_place) {
+        (0, _) => {}
+        (_, false) => notes.see("The rest may lie on other members or in a bucket. A running node checks that."),
+        (_, true) => notes.find(
+            "capsules-damaged",
+            format!(
+                "Chunks of {} are missing, and the realm has no other member. Among them: {}.",
+                counted(*incomplete, "capsule"),
+                examples.join(", ")
+            ),
+            "If the folder capsules lies on another disk, mount that disk. Otherwise restore a backup, \
+             or start the node and put these files again.",
+            Some("althing capsule verify"),
+        ),
+    }
+    notes
+}

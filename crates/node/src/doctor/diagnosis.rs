@@ -1,0 +1,102 @@
+//! The output of `query:doctor.check.v1` and of `althing doctor`.
+
+use crate::house::Need;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The result of all checks of one node.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Diagnosis {
+    /// Whether the node answered. If not, the command has read the node's data directory.
+    pub is_running: bool,
+    /// Each check, with or without findings.
+    pub checks: Vec<Checked>,
+    /// The problems, in the order of the checks. Empty for a healthy node.
+    pub findings: Vec<Finding>,
+}
+
+/// One check.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "DoctorCheck")]
+pub struct Checked {
+    /// `node`, `quorum`, `clocks`, `disk`, `versions`, `ports`, `certificates`, `images`, `capsules`,
+    /// `backup` or `house`.
+    pub check: String,
+    /// The facts that the check has seen, in a few sentences.
+    pub seen: String,
+}
+
+/// A problem and its remedy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "DoctorFinding")]
+pub struct Finding {
+    /// The check that found the problem.
+    pub check: String,
+    /// Stays the same for as long as the problem lasts. A need of the house keeps its id.
+    pub id: String,
+    /// The problem and its consequence, in whole sentences.
+    pub finding: String,
+    /// The remedy, in whole sentences.
+    pub remedy: String,
+    /// A command that applies the remedy or shows more.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub command: Option<String>,
+}
+
+/// The notes of one check while it runs.
+#[derive(Debug, Default)]
+pub(super) struct Notes {
+    seen: Vec<String>,
+    findings: Vec<Finding>,
+}
+
+impl Notes {
+    /// Notes a fact that needs no remedy.
+    pub(super) fn see(&mut self, fact: impl Into<String>) {
+        self.seen.push(fact.into());
+    }
+
+    /// Notes a problem.
+    pub(super) fn find(
+        &mut self,
+        id: impl Into<String>,
+        finding: impl Into<String>,
+        remedy: impl Into<String>,
+        command: Option<&str>,
+    ) {
+        self.findings.push(Finding {
+            check: String::new(),
+            id: id.into(),
+            finding: finding.into(),
+            remedy: remedy.into(),
+            command: command.map(str::to_owned),
+        });
+    }
+
+    /// Notes a need of the house as a problem.
+    pub(super) fn need(&mut self, need: &Need) {
+        let finding = format!("{}. {}", need.title, need.reason);
+        self.find(&need.id, finding, &need.remedy, need.command.as_deref());
+    }
+
+    pub(super) fn has(&self, id: &str) -> bool {
+        self.findings.iter().any(|finding| finding.id == id)
+    }
+
+    #[cfg(test)]
+    pub(super) fn ids(&self) -> Vec<&str> {
+        self.findings.iter().map(|finding| finding.id.as_str()).collect()
+    }
+}
+
+impl Diagnosis {
+    pub(super) fn new(is_running: bool) -> Self {
+        Self { is_running, checks: Vec::new(), findings: Vec::new() }
+    }
+
+    pub(super) fn add(&mut self, check: &str, notes: Notes) {
+        self.checks.push(Checked { check: check.to_owned(), seen: notes.seen.join(" ") });
+        let named = |finding| Finding { check: check.to_owned(), ..finding };
+        self.findings.extend(notes.findings.into_iter().map(named));
+    }
+}

@@ -1,0 +1,87 @@
+//! Keeps a node from starting with a clock that has leapt ahead.
+//!
+//! One such start does harm that lasts. The log's time never goes back, so grants, tokens and leases end at once.
+//! Old readings and ended jobs are deleted. A node cannot tell such a leap from a long rest, so it asks a person.
+
+use super::{DAY_US, date, span};
+use crate::data_dir;
+use althing_client::shell_word;
+use althing_protocol::{Error, Result};
+use althing_realm::{CLOCK_US_MIN, now_us};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+use tokio::task::AbortHandle;
+
+/// A wrong year is caught, and a house that is empty for a winter is not.
+pub(super) const REST_US_MAX: u64 = 270 * DAY_US;
+/// How often a running node notes the time.
+const NOTE_EVERY: Duration = Duration::from_hours(24);
+
+/// Notes the time of a running node in `DATA/last-run`, until it is dropped.
+pub(crate) struct LastRun(AbortHandle);
+
+impl LastRun {
+    /// # Errors
+    /// `conflict` when the clock has leapt ahead since the node in `dir` ran.
+    pub(crate) fn begin(dir: &Path) -> Result<Self> {
+        let (last_us, now_us) = (read(dir), now_us());
+        if let Some(leap) = leap(last_us, now_us) {
+            return Err(Error::conflict(format!(
+                "clock of this machine: {leap}; if the clock is wrong, set it, because a start would end \
+                 grants, tokens and leases early and delete old readings; if the clock is right, run \
+                 `althing --data {} doctor --accept-clock`",
+                shell_word(&dir.to_string_lossy())
+            )));
+        }
+        // A board without a battery starts in the past. Its next start must not look like a leap.
+        if last_us < Some(now_us) {
+            note(dir);
+        }
+        let dir = dir.to_owned();
+        let daily = tokio::spawn(async move {
+            loop {
+                tokio::time::sleep(NOTE_EVERY).await;
+                let dir = dir.clone();
+                drop(tokio::task::spawn_blocking(move || note(&dir)).await);
+            }
+        });
+        Ok(Self(daily.abort_handle()))
+    }
+}
+
+impl Drop for LastRun {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
+
+/// The leap in words, if the clock has leapt.
+pub(super) fn leap(last_us: Option<u64>, now_us: u64) -> Option<String> {
+    let rest_us = now_us.saturating_sub(last_us.filter(|us| *us >= CLOCK_US_MIN)?);
+    (rest_us > REST_US_MAX)
+        .then(|| format!("shows {}, {} after the node's last run", date(now_us), span(rest_us)))
+}
+
+/// None if the file is missing or has no number: the guard must not keep a node down by its own damage.
+pub(super) fn read(dir: &Path) -> Option<u64> {
+    fs::read_to_string(path(dir)).ok()?.trim().parse().ok()
+}
+
+/// The next start takes any clock.
+pub(super) fn forget(dir: &Path) -> Result<()> {
+    data_dir::remove(&path(dir))
+}
+
+/// A node with a full disk must start, so a failure is only logged.
+fn note(dir: &Path) {
+    if let Err(error) = data_dir::write_private(&path(dir), format!("{}\n", now_us()).as_bytes()) {
+        tracing::warn!(%error, "the time of this run is not noted");
+    }
+}
+
+fn path(dir: &Path) -> PathBuf {
+    dir.join("last-run")
+}

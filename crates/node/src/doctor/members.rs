@@ -1,0 +1,112 @@
+//! The margin of the quorum, and the versions of the members.
+
+use super::{counted, diagnosis::Notes};
+use crate::{house::House, names};
+use althing_protocol::SEMANTICS;
+use althing_realm::MemberShown;
+use std::collections::{BTreeMap, BTreeSet};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+/// The members, with their names for people. A stopped node does not know how they are.
+pub(super) struct Members {
+    /// This node's number. 0 for an observer and for a stopped node.
+    pub(super) me: u64,
+    pub(super) all: Vec<MemberShown>,
+    names: BTreeMap<u64, String>,
+}
+
+impl Members {
+    pub(super) fn new(me: u64, all: Vec<MemberShown>) -> Self {
+        Self { me, names: names::of_machines(&all), all }
+    }
+
+    pub(super) fn name(&self, id: u64) -> &str {
+        self.names.get(&id).map_or("a former member", String::as_str)
+    }
+
+    /// The last words of a silent member may be old.
+    pub(super) fn answering(&self) -> impl Iterator<Item = &MemberShown> {
+        self.all.iter().filter(|it| it.live.as_ref().is_some_and(|live| live.silent_ms.is_none()))
+    }
+}
+
+/// The needs of the house name the members that are away.
+pub(super) fn quorum(house: &House) -> Notes {
+    let mut notes = Notes::default();
+    let House { voters, answering, spare, .. } = *house;
+    notes.see(format!(
+        "Voters that answer: {answering} of {voters}. Voters that may fail: {spare}."
+    ));
+    two_voters(&mut notes, voters);
+    notes
+}
+
+pub(super) fn quorum_at_rest(members: &Members) -> Notes {
+    let mut notes = Notes::default();
+    let voters = members.all.iter().filter(|member| member.role == "voter").count() as u64;
+    notes.see(format!(
+        "The realm has {}, and writes need {}.",
+        counted(voters, "voter"),
+        voters / 2 + 1
+    ));
+    if voters > 1 {
+        notes.see("A stopped node does not ask the other members.");
+    }
+    two_voters(&mut notes, voters);
+    notes
+}
+
+/// One voter is a choice. Two voters stop twice as often as one.
+fn two_voters(notes: &mut Notes, voters: u64) {
+    if voters == 2 {
+        notes.find(
+            "two-voters",
+            "The realm has two voters. If either of them fails, nothing can be written.",
+            "Let a third machine join, or make one of the two a learner with `althing demote`.",
+            Some("althing invite"),
+        );
+    }
+}
+
+pub(super) fn versions(semantics: u32, members: &Members) -> Notes {
+    let mut notes = Notes::default();
+    notes.see(format!("This binary is version {VERSION}. The realm runs semantics {semantics}."));
+    let remedy = "Start each node with the newest binary.";
+    if semantics > SEMANTICS {
+        let finding = format!("This binary runs only semantics {SEMANTICS}.");
+        notes.find("binary-too-old", finding, remedy, None);
+    }
+    let binary = |member: &MemberShown| {
+        let live = member.live.as_ref()?;
+        Some((member.id, live.version.clone()?, live.semantics?))
+    };
+    let binaries = Vec::from_iter(members.answering().filter_map(binary));
+    let kinds = BTreeSet::from_iter(binaries.iter().map(|(_, version, runs)| (version, runs)));
+    if kinds.len() > 1 {
+        let each = binaries.iter().map(|(id, version, runs)| {
+            format!("{} has version {version} with semantics {runs}", members.name(*id))
+        });
+        let finding = format!(
+            "The members run different binaries: {}. An older binary lacks features, and stops at a \
+             switch of the semantics.",
+            Vec::from_iter(each).join(", ")
+        );
+        notes.find("binaries-differ", finding, remedy, Some("althing semantics"));
+    } else if semantics < SEMANTICS {
+        notes.see(format!("`althing semantics {SEMANTICS}` switches to the newest number."));
+    }
+    notes
+}
+
+/// A realm of the first release lacks the grants that capsules need.
+pub(super) fn grants(notes: &mut Notes, commands: &[String]) {
+    if !commands.is_empty() {
+        notes.find(
+            "grants-missing",
+            "The realm is older than capsules, and lacks their grants.",
+            "Give the grants once, on the machine that made the realm.",
+            Some(&commands.join(" && ")),
+        );
+    }
+}

@@ -1,0 +1,64 @@
+//! The checks of `althing doctor`.
+//!
+//! ```text
+//!   running, stopped    collect the facts: of a node that answers, of a data directory
+//!   clocks, disk, ports, members, contents, backup    turn facts into findings
+//!   last_run            keeps a node from starting with a clock that has leapt ahead
+//! ```
+//!
+//! A finding is a problem, and has a remedy. A check only notes all other facts as seen.
+
+mod backup;
+mod clocks;
+mod contents;
+mod diagnosis;
+mod disk;
+mod last_run;
+mod members;
+mod ports;
+mod running;
+mod stopped;
+
+pub use diagnosis::{Checked, Diagnosis, Finding};
+pub(crate) use last_run::LastRun;
+pub use running::ClockAccepted;
+pub(crate) use running::operations;
+pub use stopped::{accept_clock, diagnose};
+
+use crate::house::words;
+
+const SECOND_US: u64 = 1_000_000;
+const DAY_US: u64 = 86_400 * SECOND_US;
+
+/// A length of time, rounded to a unit of which it has at least two.
+fn span(us: u64) -> String {
+    let units = [(DAY_US, "day"), (3_600 * SECOND_US, "hour"), (60 * SECOND_US, "minute")];
+    let fitting = units.into_iter().find(|(unit_us, _)| us / unit_us >= 2);
+    let (unit_us, name) = fitting.unwrap_or((SECOND_US, "second"));
+    counted(us.saturating_add(unit_us / 2) / unit_us, name)
+}
+
+/// Date and time of day.
+fn date(us: u64) -> String {
+    // The format ends with the year 9999.
+    const LATEST_US: u64 = 253_402_300_799 * SECOND_US;
+    words::time(us.min(LATEST_US), u64::MAX)
+}
+
+/// So many of a thing whose plural ends in an s.
+fn counted(count: u64, thing: &str) -> String {
+    format!("{count} {thing}{}", if count == 1 { "" } else { "s" })
+}
+
+/// An error as a sentence. Its first word may be a path or a setting, so it keeps its case.
+fn told(error: &althing_protocol::Error) -> String {
+    // An error of TOML draws the faulty line, which would be unreadable on one line.
+    let is_drawing = |line: &&str| {
+        line.trim_start_matches(|c: char| c == ' ' || c.is_ascii_digit()).starts_with('|')
+    };
+    let lines = Vec::from_iter(error.message.lines().filter(|line| !is_drawing(line)));
+    format!("{}.", lines.join(": ").trim_end_matches('.'))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,149 @@
+//! Ports and certificates.
+
+use super::{DAY_US, SECOND_US, date, diagnosis::Notes, members::Members, span, told};
+use crate::{config::Settings, reach::Validity};
+use althing_protocol::Result;
+use futures::future::join_all;
+use std::{net::TcpListener, time::Duration};
+use tokio::{net::TcpStream, time::timeout};
+
+/// How long a member's port may take to accept a connection.
+const DIAL_WAIT: Duration = Duration::from_secs(5);
+/// Let's Encrypt renews 30 days before the end, and so does the node. Less time shows that a renewal has failed.
+pub(super) const LEFT_US_MIN: u64 = 14 * DAY_US;
+
+/// Whether a stopped node could listen where its configuration says.
+pub(super) fn at_rest(settings: &Settings) -> Notes {
+    let mut notes = Notes::default();
+    let wanted = [
+        ("http.listen", Some(settings.http.listen)),
+        ("peers.listen", settings.peers.listen.0),
+        ("s3.listen", settings.s3.listen.0),
+    ];
+    // All stay bound to the end, so two settings with one port are found.
+    let mut bound = Vec::new();
+    for (setting, address) in wanted {
+        let Some(address) = address else { continue };
+        match TcpListener::bind(address) {
+            Ok(listener) => {
+                bound.push(listener);
+                notes.see(format!("{address} ({setting}) is free."));
+            }
+            Err(error) => notes.find(
+                format!("port-{setting}"),
+                format!("The node cannot listen on {address}: {error}."),
+                format!(
+                    "Stop the program that listens there, or set {setting} in config/host.toml."
+                ),
+                None,
+            ),
+        }
+    }
+    notes
+}
+
+/// Dials each member that answers, this one too. A member with a closed port still answers over the connections
+/// that it has made itself, so nothing else shows the closed port.
+pub(super) async fn running(port: u16, members: &Members) -> Notes {
+    let mut notes = Notes::default();
+    notes.see(format!("The node listens for clients on port {port}."));
+    let dials = members.answering().filter_map(|member| {
+        let address = member.address.as_deref()?;
+        Some(async move { (member.id, address, dial(address).await) })
+    });
+    for (id, address, dialled) in join_all(dials).await {
+        let name = members.name(id);
+        match dialled {
+            Ok(()) => notes.see(format!("{name} listens for members at {address}.")),
+            Err(why) => notes.find(
+                format!("member-{id}-port"),
+                format!("This machine cannot reach {name} at {address}: {why}."),
+                "Open the port in the firewall. If the address has changed, set peers.advertise on that machine.",
+                None,
+            ),
+        }
+    }
+    let hidden = members.all.iter().filter(|it| it.role == "voter" && it.address.is_none());
+    if let [first, second, ..] = Vec::from_iter(hidden)[..] {
+        let (first, second) = (members.name(first.id), members.name(second.id));
+        notes.find(
+            "voters-without-port",
+            format!(
+                "The voters {first} and {second} have no port, so neither can follow the other."
+            ),
+            "Set peers.listen on these machines.",
+            None,
+        );
+    }
+    notes
+}
+
+async fn dial(address: &str) -> Result<(), String> {
+    match timeout(DIAL_WAIT, TcpStream::connect(address)).await {
+        Ok(connected) => connected.map(drop).map_err(|error| error.to_string()),
+        Err(_) => Err(format!("no answer within {} seconds", DIAL_WAIT.as_secs())),
+    }
+}
+
+/// The origin of a certificate, which decides the remedy.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Maker {
+    Owner,
+    RunningNode,
+    StoppedNode,
+}
+
+impl Maker {
+    pub(super) fn of(settings: &Settings, node: Self) -> Self {
+        if settings.http.certificate.as_os_str().is_empty() { node } else { Self::Owner }
+    }
+
+    fn remedy(self) -> &'static str {
+        match self {
+            Self::Owner => {
+                "Put a valid certificate and its key into the files of http.certificate and \
+                 http.certificate_key. A running node takes them within an hour."
+            }
+            Self::RunningNode => {
+                "Check this machine's clock. Then start the node again: it renews its certificate."
+            }
+            Self::StoppedNode => {
+                "Remove tls.toml from the data directory: the node makes a new certificate."
+            }
+        }
+    }
+}
+
+pub(super) fn certificate(found: Result<Option<Validity>>, maker: Maker, now_us: u64) -> Notes {
+    let mut notes = Notes::default();
+    match found {
+        Ok(Some(validity)) => dates(&mut notes, validity, maker, now_us),
+        Ok(None) => notes.see("The node has no certificate. It needs none on loopback."),
+        Err(error) => {
+            let finding = format!("The certificate cannot be used: {}", told(&error));
+            notes.find("certificate-unreadable", finding, maker.remedy(), None);
+        }
+    }
+    notes
+}
+
+fn dates(notes: &mut Notes, validity: Validity, maker: Maker, now_us: u64) {
+    let [from_us, until_us] =
+        [validity.from_s, validity.until_s].map(|s| s.saturating_mul(SECOND_US));
+    notes.see(format!("The certificate is valid from {} until {}.", date(from_us), date(until_us)));
+    let (id, finding) = if now_us < from_us {
+        let wait = span(from_us - now_us);
+        ("certificate-early", format!("The certificate begins only in {wait}. Browsers refuse it."))
+    } else if until_us < now_us {
+        let age = span(now_us - until_us);
+        ("certificate-ended", format!("The certificate ended {age} ago. Browsers refuse it."))
+    } else if until_us - now_us < LEFT_US_MIN {
+        ("certificate-ends", format!("The certificate ends in {}.", span(until_us - now_us)))
+    } else {
+        return;
+    };
+    match maker {
+        Maker::StoppedNode => notes.see("The next start renews it."),
+        _ => notes.find(id, finding, maker.remedy(), None),
+    }
+}

@@ -1,0 +1,191 @@
+//! The checks of a running node, as operations.
+
+use super::{
+    Diagnosis, backup,
+    clocks::{self, Clocks},
+    contents,
+    diagnosis::Notes,
+    disk::{self, Probe},
+    members::{self, Members},
+    ports::{self, Maker},
+};
+use crate::{
+    config::Settings,
+    house::{self, House, Reader},
+    names,
+    reach::{Reach, Tls},
+    tokens::PROGRAM,
+};
+use althing_capsules::Capsules;
+use althing_operations::{GrantNeeded, Need, Operation};
+use althing_protocol::{PublicKey, Result, SYS};
+use althing_realm::{Examined, Freshness, Realm, blocking, now_us};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+use tokio::sync::Mutex;
+
+const ACCEPT: &str = "clock_accept";
+/// A probe of the disk serves all callers for so long. A caller that may only read must not wear the disk out.
+const PROBE_SHARED: Duration = Duration::from_secs(10);
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Nothing {}
+
+/// A clock that a person has accepted.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct ClockAccepted {
+    /// How far the log's clock is ahead of this machine's clock, in microseconds.
+    pub lead_us: u64,
+}
+
+struct Doctor {
+    realm: Arc<Realm>,
+    capsules: Arc<Capsules>,
+    house: Arc<Reader>,
+    settings: Settings,
+    node: PublicKey,
+    port: u16,
+    tls: Option<Arc<Tls>>,
+    /// The last probe. Its lock lets one examination read the disk at a time.
+    probed: Arc<Mutex<Option<(Instant, Probe)>>>,
+}
+
+pub(crate) fn operations(
+    realm: &Arc<Realm>,
+    capsules: &Arc<Capsules>,
+    house: &Arc<Reader>,
+    settings: &Settings,
+    (node, reach): (PublicKey, &Reach),
+) -> Vec<Operation> {
+    let doctor = Arc::new(Doctor {
+        realm: Arc::clone(realm),
+        capsules: Arc::clone(capsules),
+        house: Arc::clone(house),
+        settings: settings.clone(),
+        node,
+        port: reach.port(),
+        tls: reach.tls().cloned(),
+        probed: Arc::default(),
+    });
+    let realm = Arc::clone(realm);
+    vec![
+        Operation::query(
+            "query:doctor.check.v1",
+            "Checks quorum, clocks, disk, versions, ports, certificates, images, capsules and backup.",
+            GrantNeeded::new(SYS, names::METHOD),
+            |_: &Nothing| Ok(house::need()),
+            move |_, _: Nothing| Arc::clone(&doctor).diagnose(),
+        ),
+        Operation::local_action(
+            "action:node.accept_clock.v1",
+            "Notes that this machine's clock is right, though the log's clock is ahead of it.",
+            GrantNeeded::new(PROGRAM, ACCEPT),
+            |_: &Nothing| Ok(Need::new(PROGRAM, ACCEPT)),
+            move |_, _: Nothing| {
+                let realm = Arc::clone(&realm);
+                blocking(move || Ok(ClockAccepted { lead_us: realm.accept_clock()? }))
+            },
+        ),
+    ]
+}
+
+impl Doctor {
+    async fn diagnose(self: Arc<Self>) -> Result<Diagnosis> {
+        let house = self.house.now().await?;
+        let mut node = Notes::default();
+        node.see("The node runs.");
+        let mut checks = vec![("node", node)];
+        // All else that a stopped realm could say is a consequence, or old.
+        if self.realm.stopped().is_none() {
+            checks.extend(self.checks(&house).await?);
+        }
+        Ok(with_needs(checks, &house))
+    }
+
+    async fn checks(&self, house: &House) -> Result<Vec<(&'static str, Notes)>> {
+        let members = Members::new(self.realm.me(), self.realm.members_now().await?.members);
+        let (found, ports) = tokio::join!(self.examine(), ports::running(self.port, &members));
+        let ((examined, probe), now_us) = (found?, now_us());
+        let clocks =
+            Clocks { now_us, last_run_us: None, lead: examined.lead, members: Some(&members) };
+        let low_water_bytes = self.settings.data.disk_low_water_bytes;
+        let validity = self.tls.as_deref().map(Tls::validity).transpose();
+        let maker = Maker::of(&self.settings, Maker::RunningNode);
+        let mut versions = members::versions(examined.semantics, &members);
+        let mut of_member = Vec::new();
+        if !self.realm.observes() {
+            members::grants(
+                &mut versions,
+                &althing_capsules::missing_grants(&self.realm, &self.node),
+            );
+            let view = self.realm.view(Freshness::Local).await?;
+            of_member = vec![
+                ("images", contents::images(&examined)),
+                ("capsules", contents::capsules(&self.capsules.report().await?)),
+                ("backup", blocking(move || Ok(backup::check(&view, true, now_us))).await?),
+            ];
+        }
+        let of_each_node = [
+            ("quorum", members::quorum(house)),
+            ("clocks", clocks::check(&clocks)),
+            ("disk", disk::check(examined.free_bytes, low_water_bytes, &probe)),
+            ("versions", versions),
+            ("ports", ports),
+            ("certificates", ports::certificate(validity, maker, now_us)),
+        ];
+        Ok(of_each_node.into_iter().chain(of_member).collect())
+    }
+
+    async fn examine(&self) -> Result<(Examined, Probe)> {
+        // The thread holds the lock, so a caller that goes away starts no second thread beside it.
+        let mut probed = Arc::clone(&self.probed).lock_owned().await;
+        let realm = Arc::clone(&self.realm);
+        blocking(move || {
+            let examined = realm.examine()?;
+            probed.take_if(|(at, _)| at.elapsed() >= PROBE_SHARED);
+            let (_, probe) = probed.get_or_insert_with(|| {
+                let probe = disk::probe(&examined.dir);
+                (Instant::now(), probe)
+            });
+            Ok((examined, probe.clone()))
+        })
+        .await
+    }
+}
+
+/// Adds each need of the house to its check, unless that check has said the same.
+pub(super) fn with_needs(mut checks: Vec<(&'static str, Notes)>, house: &House) -> Diagnosis {
+    let mut rest = Notes::default();
+    rest.see(format!("{} {}", house.sentence, house.rest));
+    let own_disk = format!("member-{}-disk", house.member);
+    for need in &house.needs {
+        let check = checks.iter_mut().find(|(name, _)| *name == check_of(&need.id));
+        let notes = check.map_or(&mut rest, |(_, notes)| notes);
+        if !notes.has(if need.id == own_disk { "disk-full" } else { &need.id }) {
+            notes.need(need);
+        }
+    }
+    let mut diagnosis = Diagnosis::new(true);
+    for (name, notes) in checks.into_iter().chain([("house", rest)]) {
+        diagnosis.add(name, notes);
+    }
+    diagnosis
+}
+
+/// The check to which a need belongs.
+fn check_of(id: &str) -> &'static str {
+    match Vec::from_iter(id.split('-'))[..] {
+        ["stopped"] => "node",
+        ["member", _, "disk"] => "disk",
+        ["member", _, "clock"] => "clocks",
+        ["member", ..] | ["no", "leader"] => "quorum",
+        ["capsules" | "keys", ..] => "capsules",
+        ["backup", ..] => "backup",
+        _ => "house",
+    }
+}

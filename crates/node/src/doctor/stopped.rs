@@ -1,0 +1,140 @@
+//! The checks of a data directory whose node is stopped.
+
+use super::{
+    ClockAccepted, Diagnosis, backup,
+    clocks::{self, Clocks},
+    contents,
+    diagnosis::Notes,
+    disk, last_run,
+    members::{self, Members},
+    ports::{self, Maker},
+    told,
+};
+use crate::{
+    config::{Config, Overrides, Settings},
+    data_dir::{self, Lock},
+    reach::Validity,
+};
+use althing_client::Keystore;
+use althing_protocol::{Error, Result};
+use althing_realm::{AtRest, Examined, now_us};
+use std::path::Path;
+
+/// The realm in a data directory, if its state can be read.
+struct Found {
+    realm: AtRest,
+    examined: Examined,
+    members: Members,
+}
+
+/// Checks the stopped node in `dir`. Reads all of its state and all of its log. Blocks.
+///
+/// # Errors
+/// `not-found` when `dir` has no realm, `unavailable` while the node runs.
+pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
+    let _lock = Lock::take(dir)?;
+    let mut node = Notes::default();
+    node.see("The node is stopped.");
+    let settings = settings(&mut node, dir, overrides);
+    let found = open(&mut node, dir);
+    let (examined, now_us) = (found.as_ref().map(|found| &found.examined), now_us());
+    let mut diagnosis = Diagnosis::new(false);
+    diagnosis.add("node", node);
+    if let Some(found) = &found {
+        diagnosis.add("quorum", members::quorum_at_rest(&found.members));
+    }
+    let lead = examined.map(|examined| examined.lead).unwrap_or_default();
+    let clocks = Clocks { now_us, last_run_us: last_run::read(dir), lead, members: None };
+    diagnosis.add("clocks", clocks::check(&clocks));
+    let low_water_bytes = settings.as_ref().map_or(0, |it| it.data.disk_low_water_bytes);
+    let (free_bytes, probe) =
+        (examined.and_then(|it| it.free_bytes), disk::probe(&data_dir::realm(dir)));
+    diagnosis.add("disk", disk::check(free_bytes, low_water_bytes, &probe));
+    if let Some(found) = &found {
+        diagnosis.add("versions", members::versions(found.examined.semantics, &found.members));
+    }
+    let Some(settings) = settings else { return Ok(diagnosis) };
+    diagnosis.add("ports", ports::at_rest(&settings));
+    let maker = Maker::of(&settings, Maker::StoppedNode);
+    let validity = Validity::stored(dir, &settings.http);
+    diagnosis.add("certificates", ports::certificate(validity, maker, now_us));
+    if let Some(found) = found.filter(|_| !data_dir::observed(dir).exists()) {
+        diagnosis.add("images", contents::images(&found.examined));
+        diagnosis.add("capsules", capsules(dir, &settings, &found));
+        diagnosis.add("backup", backup::check(&found.realm.view(), false, now_us));
+    }
+    Ok(diagnosis)
+}
+
+/// Notes that the clock of the stopped node's machine is right. Blocks.
+///
+/// # Errors
+/// As [`diagnose`]; `conflict` when the clock is not set.
+pub fn accept_clock(dir: &Path) -> Result<ClockAccepted> {
+    let _lock = Lock::take(dir)?;
+    let lead_us = AtRest::open(&data_dir::realm(dir))?.accept_clock()?;
+    last_run::forget(dir)?;
+    Ok(ClockAccepted { lead_us })
+}
+
+fn settings(notes: &mut Notes, dir: &Path, overrides: &Overrides) -> Option<Settings> {
+    let loaded = Config::load(dir, overrides);
+    let checked =
+        loaded.and_then(|config| config.settings.peers.address().map(|_| config.settings));
+    let refused = |error: &Error| {
+        let finding = format!("The node refuses its configuration: {}", told(error));
+        notes.find("configuration", finding, "Correct the configuration, then check again.", None);
+    };
+    checked.inspect_err(refused).ok()
+}
+
+fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {
+    const RESTORE: &str = "If the realm has other members, remove this member there, and let the machine \
+                           join anew. Otherwise restore a backup.";
+    if let Err(error) = Keystore::open(dir).and_then(|keys| keys.load(data_dir::NODE_KEY)) {
+        notes.find(
+            "key",
+            format!("The node's key cannot be read: {}", told(&error)),
+            RESTORE,
+            None,
+        );
+    }
+    let read = AtRest::open(&data_dir::realm(dir)).and_then(|realm| {
+        Ok(Found { examined: realm.examine()?, members: Members::new(0, realm.members()?), realm })
+    });
+    let unreadable = |error: &Error| {
+        let finding = format!("The state cannot be read: {}", told(error));
+        let remedy = "If the realm has other members, take the state from one of them. Otherwise restore a backup.";
+        notes.find("state", finding, remedy, Some("althing repair"));
+    };
+    let found = read.inspect_err(unreadable).ok()?;
+    match found.realm.check_start() {
+        Ok(()) => notes.see("Its state and its log are whole."),
+        Err(error) => {
+            let remedy = "If the realm has other members, `althing repair` mends this node or says how it \
+                          joins anew. Otherwise restore a backup.";
+            let finding = format!("The node cannot start: {}", told(&error));
+            notes.find("start", finding, remedy, Some("althing repair --dry-run"));
+        }
+    }
+    Some(found)
+}
+
+fn capsules(dir: &Path, settings: &Settings, found: &Found) -> Notes {
+    let counted = settings.for_capsules(dir).and_then(|options| {
+        let is_only_place = found.members.all.len() == 1 && options.bucket.is_none();
+        let inventory = althing_capsules::inventory(&options, &found.realm.view())?;
+        Ok(contents::capsules_at_rest(&inventory, is_only_place))
+    });
+    counted.unwrap_or_else(|error| {
+        let mut notes = Notes::default();
+        let finding = format!("The capsules cannot be read: {}", told(&error));
+        notes.find(
+            "capsules-unreadable",
+            finding,
+            "Check the disk and the rights of the folder.",
+            None,
+        );
+        notes
+    })
+}

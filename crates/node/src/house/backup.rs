@@ -1,0 +1,76 @@
+//! A schedule of backups that needs a person.
+
+use super::{Need, words};
+use althing_backup::schedule::{SCHEDULE, Scheduled, Status};
+use std::time::Duration;
+
+/// The end of the year 9999. A later time has no text.
+const TIME_US_MAX: u64 = 253_402_300_799_000_000;
+
+/// A fault that may pass needs nobody until the last backup is two intervals old.
+pub(crate) fn need(status: &Status, now_us: u64) -> Option<Need> {
+    let schedule = status.schedule.as_ref()?;
+    let Scheduled { to, trouble, .. } = schedule;
+    let is_overdue = schedule.is_overdue(now_us);
+    if !is_overdue && (trouble.is_none() || schedule.may_pass) {
+        return None;
+    }
+    let interval = humantime::format_duration(Duration::from_secs(schedule.interval_seconds));
+    let mut reason = match schedule.last_us.map(|us| words::time(us.min(TIME_US_MAX), now_us)) {
+        Some(time) => {
+            format!("The last one to {to} is from {time}, and the interval is {interval}.")
+        }
+        None => format!("The schedule has written no backup to {to} yet."),
+    };
+    let (remedy, command) = match trouble {
+        Some(trouble) => {
+            let (fault, remedy) = trouble.rsplit_once("; ").unwrap_or((trouble, "fix the cause"));
+            reason = format!("{reason} {}", words::said(fault));
+            match remedy.strip_prefix("run `").and_then(|it| it.strip_suffix('`')) {
+                Some(command) => ("Run the command.".into(), Some(command.into())),
+                None => (words::said(remedy), None),
+            }
+        }
+        None => (
+            format!(
+                "Start a machine that has the section [backup]. Without leases, that machine must lead. If the \
+                 schedule has ended, run `althing kv del {SCHEDULE}`."
+            ),
+            None,
+        ),
+    };
+    Some(Need {
+        id: "backup-schedule".into(),
+        title: if is_overdue { "The backup is overdue" } else { "The backup schedule has a fault" }
+            .into(),
+        reason,
+        since_us: None,
+        remedy,
+        command,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_passing_fault_needs_a_person_after_two_intervals_and_another_fault_at_once() {
+        let title = |trouble: Option<&str>, may_pass, now_us| {
+            let trouble = trouble.map(str::to_owned);
+            let schedule = Scheduled {
+                interval_seconds: 10,
+                last_us: Some(5),
+                trouble,
+                may_pass,
+                ..Scheduled::default()
+            };
+            need(&Status { last: None, schedule: Some(schedule) }, now_us).map(|need| need.title)
+        };
+        assert_eq!(title(None, false, 20_000_005), None);
+        assert_eq!(title(Some("away; wait"), true, 20_000_005), None);
+        assert_eq!(title(None, false, 20_000_006).as_deref(), Some("The backup is overdue"));
+        assert!(title(Some("full; free"), false, 6).is_some());
+        assert!(need(&Status::default(), u64::MAX).is_none());
+    }
+}

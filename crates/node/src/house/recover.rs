@@ -1,0 +1,24 @@
+//! A machine that goes on with another history of the realm, since a recovery or a restore.
+
+use super::{Need, words};
+use althing_realm::OtherHistory;
+
+pub(super) fn need(other: &OtherHistory) -> Need {
+    let OtherHistory { member, address, says, is_former } = other;
+    let former = if *is_former { "Former member" } else { "Member" };
+    let place = if address.is_empty() { String::new() } else { format!(" at {address}") };
+    let refusal = says.as_ref().map(|says| format!(" It says: {}", words::said(says)));
+    Need {
+        id: format!("history-{member}"),
+        title: format!("{former} {member}{place} has another history"),
+        reason: format!(
+            "Since a recovery or a restore, the two machines share no writes.{}",
+            refusal.unwrap_or_default()
+        ),
+        since_us: None,
+        remedy: "Choose the history that you keep. Stop the machines of the other history, and let them \
+                 join with empty data directories."
+            .into(),
+        command: Some("althing recover --help".into()),
+    }
+}

@@ -1,0 +1,114 @@
+//! Making a stopped member the whole realm. The new realm is built beside the old one, so a person sees the exact
+//! losses before anything changes, and a crash changes nothing.
+
+use crate::callers::LOCAL;
+use crate::config::Config;
+use crate::data_dir::{self, Lock};
+use crate::node::realm_options;
+use crate::restore::{remove_leftover, swap};
+use althing_capsules::Supplier;
+use althing_client::Keystore;
+use althing_protocol::{Error, Result};
+use althing_realm::{Opening, Options, Survived, blocking};
+use futures::future::BoxFuture;
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+/// Folders of a realm whose files never change. The new realm shares these files with the old one.
+const SHARED: [&str; 3] = ["blobs", "cache", "snapshots"];
+/// Folders of a realm that hold only work in progress.
+const LEFT_OUT: [&str; 2] = ["transfer", "explain"];
+
+/// A recovered realm that has not replaced the old one yet. If it is dropped, nothing has changed.
+#[derive(Debug)]
+pub struct Recovery {
+    /// The new realm, and the entries that it lacks.
+    pub survived: Survived,
+    /// Paths of the capsules of which this node lacks chunks.
+    pub incomplete: Vec<String>,
+    building: Building,
+}
+
+/// The folder of the new realm. It goes unless it has got another name.
+#[derive(Debug)]
+struct Building {
+    data: PathBuf,
+    realm: PathBuf,
+    _lock: Lock,
+}
+
+impl Drop for Building {
+    fn drop(&mut self) {
+        if let Err(error) = remove_leftover(&self.realm) {
+            tracing::warn!(%error, "removing an unused recovery failed");
+        }
+    }
+}
+
+impl Recovery {
+    /// Builds a realm whose only member is the node of `config`. The caller `local` may do everything there.
+    ///
+    /// # Errors
+    /// `unavailable` while the node runs; as [`Opening::recover`].
+    pub fn prepare(config: Config) -> BoxFuture<'static, Result<Self>> {
+        Box::pin(prepare(config))
+    }
+
+    /// Puts the new realm in the place of the old one. Gives the folder in which the old realm lies now.
+    ///
+    /// # Errors
+    /// When the disk fails. The old realm is then still in its place.
+    pub fn commit(&self) -> Result<PathBuf> {
+        swap(&self.building.data, &self.building.realm, "recover")
+    }
+}
+
+async fn prepare(Config { dir, settings, .. }: Config) -> Result<Recovery> {
+    let lock = Lock::take(&dir)?;
+    if data_dir::observed(&dir).exists() {
+        return Err(Error::conflict(format!(
+            "data directory {}: belongs to an observer, which is no member; recover on a member, or run \
+             `althing restore`",
+            dir.display()
+        )));
+    }
+    let building = Building { data: dir.clone(), realm: dir.join("realm.recovering"), _lock: lock };
+    remove_leftover(&building.realm)?;
+    let (from, to) = (data_dir::realm(&dir), building.realm.clone());
+    let copying = move || copy(&from, &to, false).map_err(data_dir::failed("copy", &from));
+    blocking(copying).await?;
+
+    let options = Options { dir: building.realm.clone(), ..realm_options(&dir, &settings, None)? };
+    let capsules = settings.for_capsules(&dir)?;
+    let operator = Keystore::open(data_dir::callers(&dir))?.show(LOCAL)?;
+    let node = Keystore::open(&dir)?.load(data_dir::NODE_KEY)?;
+    let opening = Opening::begin(options).await?;
+    // The last entries may call contracts that read capsules.
+    Supplier::open(&opening, node, &capsules, None);
+    let snapshot = building.realm.join("recovered.snapshot");
+    let survived = opening.recover(operator, &snapshot).await?;
+    let member = survived.recovered.member;
+    let incomplete = althing_capsules::incomplete(&capsules, &snapshot, member).await?;
+    data_dir::remove(&snapshot)?;
+    Ok(Recovery { survived, incomplete, building })
+}
+
+/// Copies a folder of a realm durably. If `is_shared`, its files get second names where the disk allows that.
+fn copy(from: &Path, to: &Path, is_shared: bool) -> io::Result<()> {
+    fs::create_dir(to)?;
+    for entry in fs::read_dir(from)? {
+        let name = entry?.file_name();
+        let (from, to) = (from.join(&name), to.join(&name));
+        let is_one_of = |names: &[&str]| names.iter().any(|one| name == *one);
+        if from.is_dir() {
+            if !is_one_of(&LEFT_OUT) {
+                copy(&from, &to, is_shared || is_one_of(&SHARED))?;
+            }
+        } else if !is_shared || fs::hard_link(&from, &to).is_err() {
+            fs::copy(&from, &to)?;
+            File::open(&to)?.sync_all()?;
+        }
+    }
+    File::open(to)?.sync_all()
+}

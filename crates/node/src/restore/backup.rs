@@ -1,0 +1,110 @@
+//! Making a data directory of a backup, or putting a backup in the place of a node's realm. All functions block.
+
+use super::{RESTORING, for_a_try, remove_leftover, settings, swap};
+use crate::callers::LOCAL;
+use crate::data_dir::{self, Lock, NODE_KEY};
+use crate::init::{build_machine, is_vacant, make_directory, remove_abandoned, sync};
+use althing_backup::{Source, Unpacked, files::SETTINGS};
+use althing_client::Keystore;
+use althing_protocol::{Error, Result};
+use althing_realm::{Owner, Realm};
+use std::path::{Path, PathBuf};
+
+/// What the restore of a backup did, or would do.
+#[derive(Clone, Debug)]
+pub struct RestoredBackup {
+    /// The realm that the backup gave.
+    pub unpacked: Unpacked,
+    /// The new place of the realm that was there before. None for a dry run, and if there was none.
+    pub previous: Option<PathBuf>,
+    /// Whether the data directory is new, and has the settings of the backup.
+    pub is_new: bool,
+    /// Sentences about the settings that were left out.
+    pub notes: Vec<String>,
+}
+
+/// Makes the node in `dir` the only member of the realm in `source`. An existing data directory keeps its settings,
+/// keys and callers, and its realm is moved aside. A dry run reads and verifies everything in a temporary directory.
+///
+/// # Errors
+/// `unavailable` while the node runs, `conflict` for a directory of another realm, `invalid` for a damaged backup.
+/// The realm in `dir` is untouched then.
+pub fn restore_backup(dir: &Path, source: Source, is_dry_run: bool) -> Result<RestoredBackup> {
+    let is_new = is_vacant(dir)?;
+    if !is_new {
+        check_fits(dir, &source.backup.header.realm)?;
+    }
+    if is_dry_run {
+        let tried = build(for_a_try(dir)?.path(), source, false)?;
+        let notes = if is_new { tried.notes } else { Vec::new() };
+        return Ok(RestoredBackup { is_new, notes, ..tried });
+    }
+    if !is_new {
+        return replace(dir, source);
+    }
+    remove_abandoned(dir);
+    make_directory(dir, |building| build(building, source, true)).map(|(_, restored)| restored)
+}
+
+/// A realm that was used is never replaced by another realm.
+fn check_fits(dir: &Path, realm: &str) -> Result<()> {
+    let refused = |reason: String| {
+        Err(Error::conflict(format!(
+            "data directory {}: {reason}; name an empty directory with --data DIR",
+            dir.display()
+        )))
+    };
+    if !dir.join(format!("{NODE_KEY}.key")).exists() {
+        return refused("is not empty, and belongs to no node".into());
+    }
+    if data_dir::observed(dir).exists() {
+        return refused("belongs to an observer".into());
+    }
+    let folder = data_dir::realm(dir);
+    // A realm that no longer says its id is damaged, and a restore is the remedy.
+    match Realm::found_in(&folder) {
+        Ok(Some(found)) if found.to_string() != realm && folder.join("log").exists() => {
+            refused(format!("holds realm {found}, but the backup is of realm {realm}"))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Fills the empty directory `dir`. The keys in the backup, if there are any, take the place of the new ones.
+fn build(dir: &Path, mut source: Source, keeps_chunks: bool) -> Result<RestoredBackup> {
+    build_machine(dir, &[])?;
+    let mut notes = Vec::new();
+    while let Some((path, bytes)) = source.next_file()? {
+        match path.as_str() {
+            SETTINGS => notes.extend(settings::restore(dir, bytes)?),
+            _ => write_below(dir, Path::new(&path), &bytes)?,
+        }
+    }
+    let capsules = keeps_chunks.then(|| data_dir::capsules(dir));
+    let unpacked = source.unpack(&data_dir::realm(dir), capsules.as_deref(), owner(dir)?)?;
+    Ok(RestoredBackup { unpacked, previous: None, is_new: true, notes })
+}
+
+fn write_below(dir: &Path, path: &Path, bytes: &[u8]) -> Result<()> {
+    let folders = || path.ancestors().skip(1).map(|folder| dir.join(folder));
+    folders().take(1).try_for_each(|folder| data_dir::make_private(&folder))?;
+    data_dir::write_private(&dir.join(path), bytes)?;
+    folders().skip(1).try_for_each(|folder| sync(&folder))
+}
+
+fn replace(dir: &Path, source: Source) -> Result<RestoredBackup> {
+    // The realm's folder may be the thing that was lost.
+    data_dir::make_private(&data_dir::realm(dir))?;
+    let _lock = Lock::take(dir)?;
+    let building = dir.join(RESTORING);
+    remove_leftover(&building)?;
+    let unpacked = source.unpack(&building, Some(&data_dir::capsules(dir)), owner(dir)?);
+    let unpacked = unpacked.inspect_err(|_| drop(remove_leftover(&building)))?;
+    let previous = Some(swap(dir, &building, "restore")?);
+    Ok(RestoredBackup { unpacked, previous, is_new: false, notes: Vec::new() })
+}
+
+fn owner(dir: &Path) -> Result<Owner> {
+    let operator = Keystore::open(data_dir::callers(dir))?.show(LOCAL)?;
+    Ok(Owner { node: Keystore::open(dir)?.show(NODE_KEY)?, operator })
+}

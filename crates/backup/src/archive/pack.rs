@@ -19,8 +19,9 @@ use zeroize::Zeroizing;
 
 pub(super) const PACK_BYTES_MAX: usize = 8 << 20;
 pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
-/// Packs that are encrypted and written while the next one fills.
-const PACKS_UNDER_WAY_MAX: usize = 3;
+/// Packs that are encrypted and written while the next one fills. The allocator keeps freed buffers for a while,
+/// so each pack costs about twice its size.
+const PACKS_UNDER_WAY_MAX: usize = 2;
 const TAG_BYTES: usize = 16;
 
 pub(super) type Key = Zeroizing<[u8; 32]>;

@@ -20,7 +20,7 @@ use std::{
 };
 
 /// Pieces that are opened before the caller asks for them.
-const PIECES_AHEAD_MAX: usize = 16;
+const PIECES_AHEAD_MAX: usize = 8;
 
 enum Item {
     Stream(String),
@@ -102,16 +102,18 @@ impl Reader {
     /// # Errors
     /// `invalid` if the backup is damaged, or the stream has more than `bytes_max` bytes.
     pub fn bytes(&mut self, bytes_max: usize) -> Result<Vec<u8>> {
-        let mut bytes = Vec::new();
+        let (mut pieces, mut bytes) = (Vec::new(), 0);
         while let Some(piece) = self.piece()? {
-            if bytes.len() + piece.len() > bytes_max {
+            bytes += piece.len();
+            if bytes > bytes_max {
                 return Err(Error::invalid(format!(
                     "backup: a part has more than {bytes_max} bytes; use another backup, or a newer althing"
                 )));
             }
-            if bytes.is_empty() { bytes = piece } else { bytes.extend_from_slice(&piece) }
+            pieces.push(piece);
         }
-        Ok(bytes)
+        // A buffer that grows piece by piece would end with up to twice the size.
+        Ok(<[_; 1]>::try_from(pieces).map_or_else(|several| several.concat(), |[only]| only))
     }
 }
 
@@ -171,6 +173,7 @@ fn send_all(
                 Record::Piece(piece) => {
                     let range = piece.range();
                     if taken == fetched.len() {
+                        drop(fetched);
                         let end = end_of_row(piece, &records[at + 1..]);
                         (fetched, taken) = (source.fetch(piece, range.start..end)?, 0);
                     }

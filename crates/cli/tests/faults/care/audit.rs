@@ -15,8 +15,9 @@ fn summaries(user: &User, filters: &[&str]) -> Vec<String> {
 
 /// The key `camera` gets a grant, puts two photos, and loses the grant. Gives the grant's id.
 fn camera_puts_photos(user: &User) -> u64 {
-    user.says(&["key", "new", "camera"]);
-    let grant = user.json(&["grant", "camera", "sys/put", "--prefix", "/photos"])["id"].clone();
+    // The released binary takes no name of a key in a grant.
+    let camera = format!("key:{}", user.json(&["key", "new", "camera"])["key"].as_str().unwrap());
+    let grant = user.json(&["grant", &camera, "sys/put", "--prefix", "/photos"])["id"].clone();
     for path in ["/photos/a", "/photos/b"] {
         user.says(&["kv", "put", path, "x", "--key", "camera"]);
     }

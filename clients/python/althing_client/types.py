@@ -8105,7 +8105,7 @@ class QueryAuditListV1Input(TypedDict):
     since_us: NotRequired[int | None]
     """Only entries of this time or later, in microseconds since the Unix epoch."""
     upkeep: NotRequired[bool | None]
-    """Includes what only keeps the realm going: sessions, reports of members, renewals, readings."""
+    """Includes the upkeep of the realm: sessions, reports of members, renewals, readings."""
 
 
 class QueryAuditListV1OutputGrant(TypedDict):
@@ -8154,7 +8154,7 @@ class QueryAuditListV1OutputRecord(TypedDict):
     program: str
     """The program."""
     summary: str
-    """What it did, in a few words: `put /notes/first`."""
+    """Its effect, in a few words: `put /notes/first`."""
     timestamp_us: int
     """When the entry was proposed, in microseconds since the Unix epoch."""
 

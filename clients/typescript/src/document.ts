@@ -10735,7 +10735,7 @@ export interface components {
              * @description Only entries of this time or later, in microseconds since the Unix epoch.
              */
             since_us?: number | null;
-            /** @description Includes what only keeps the realm going: sessions, reports of members, renewals, readings. */
+            /** @description Includes the upkeep of the realm: sessions, reports of members, renewals, readings. */
             upkeep?: boolean | null;
         };
         /**
@@ -10815,7 +10815,7 @@ export interface components {
                 position: number;
                 /** @description The program. */
                 program: string;
-                /** @description What it did, in a few words: `put /notes/first`. */
+                /** @description Its effect, in a few words: `put /notes/first`. */
                 summary: string;
                 /**
                  * Format: uint64

@@ -1,4 +1,4 @@
-//! The node as a service of the machine: what the Debian package and systemd need of this binary.
+//! The node as a service of the machine: the parts of this binary that the Debian package and systemd need.
 //!
 //! | module | job |
 //! |---|---|

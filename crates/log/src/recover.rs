@@ -83,7 +83,7 @@ pub fn owner(dir: &Path) -> Result<u64> {
 /// The log is copied, because no log gives up entries that it knows to be decided.
 ///
 /// # Errors
-/// `conflict` when the log contradicts the state; what keeps the logs from being read or written.
+/// `conflict` when the log contradicts the state; the error of a disk that fails.
 pub fn go_on_alone(from: Option<&Path>, to: &Path, node: u64, at: &Position) -> Result<Position> {
     let end = Id { term: at.term, node: at.node, index: at.index };
     let mut new = Box::new(Segments::open(Dir::create(to, node)?, &LogConfig::new(to, node))?);

@@ -69,7 +69,7 @@ impl Realm {
     /// `dir` is of no use.
     ///
     /// # Errors
-    /// `conflict` when the log contradicts the state, or the node was removed; what the disk says.
+    /// `conflict` when the log contradicts the state, or the node was removed; the errors of the disk.
     pub fn recover(dir: &Path, owner: Owner) -> Result<Recovered> {
         let state = state_path(dir);
         let store =

@@ -6,7 +6,7 @@ use crate::{
     tables::{NOTES, RESULTS, seal, write},
 };
 
-/// What a store keeps of one entry.
+/// A store's record of one entry.
 #[derive(Clone, Debug)]
 pub struct Past {
     /// Index of the entry.

@@ -15,7 +15,7 @@ use std::{cell::RefCell, fmt, ops::Bound, sync::Arc};
 /// Results by index, not on disk yet.
 pub(crate) type Results = OrdMap<u64, Arc<Kept>>;
 
-/// What a node keeps of one entry, outside the state hash.
+/// A node's record of one entry, outside the state hash.
 pub(crate) struct Kept {
     /// The chains, then the result.
     pub(crate) row: Vec<u8>,

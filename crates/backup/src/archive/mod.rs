@@ -11,7 +11,7 @@
 //!
 //! Start at [`Archive`]. All calls block. `docs/internals/backups.md` has the bytes and the reasons.
 //!
-//! Does not know: what the streams hold.
+//! Does not know: the contents of the streams.
 
 mod catalog;
 mod known;

@@ -14,8 +14,8 @@ use serde_json::json;
 use std::path::{Path, PathBuf};
 
 const EXPORT_BYTES_MAX: usize = 1 << 20;
-const EXPORT_IS_DUE: &str =
-    "Earlier exports lack the new key, so a new export is due: althing keys export FILE";
+const EXPORT_IS_DUE: &str = "The next backup will have the new key. If you keep an export of the keys, a new export is \
+                             due: althing keys export FILE";
 
 /// Manage the realm keys, which encrypt capsules; for your signing keys, see `key`
 #[derive(Debug, clap::Subcommand)]

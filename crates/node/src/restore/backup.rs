@@ -10,7 +10,7 @@ use althing_protocol::{Error, Result};
 use althing_realm::{Owner, Realm};
 use std::path::{Path, PathBuf};
 
-/// What the restore of a backup did, or would do.
+/// The result of the restore of a backup, or of its dry run.
 #[derive(Clone, Debug)]
 pub struct RestoredBackup {
     /// The realm that the backup gave.

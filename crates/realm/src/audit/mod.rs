@@ -30,7 +30,7 @@ const LOOKED_BYTES_MAX: usize = 64 << 20;
 /// A page ends once the texts of its records have so many bytes.
 const PAGE_BYTES_MAX: usize = 1 << 20;
 
-/// What to look for. The fields are those of `query:audit.list.v1`.
+/// The conditions of a search. The fields are those of `query:audit.list.v1`.
 #[derive(Clone, Debug)]
 pub(crate) struct Search {
     pub(crate) key: Option<PublicKey>,
@@ -116,7 +116,7 @@ impl Default for Search {
 }
 
 impl Search {
-    /// An instruction with unknown grants passes: an audit must not hide what it cannot rule out.
+    /// An instruction with unknown grants passes: an audit must show each instruction that it cannot rule out.
     fn may_have_grant(&self, grants: Option<&[u64]>) -> bool {
         self.grant.zip(grants).is_none_or(|(wanted, grants)| grants.contains(&wanted))
     }

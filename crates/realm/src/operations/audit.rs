@@ -44,7 +44,7 @@ struct AuditInput {
     since_us: Option<u64>,
     /// Only entries before this time.
     before_us: Option<u64>,
-    /// Includes what only keeps the realm going: sessions, reports of members, renewals, readings.
+    /// Includes the upkeep of the realm: sessions, reports of members, renewals, readings.
     upkeep: Option<bool>,
     /// Begins with the newest entries. Without it, the search begins with the oldest.
     backwards: Option<bool>,
@@ -86,7 +86,7 @@ pub struct AuditRecord {
     pub program: String,
     /// The method.
     pub method: String,
-    /// What it did, in a few words: `put /notes/first`.
+    /// Its effect, in a few words: `put /notes/first`.
     pub summary: String,
     /// The paths for which it needed grants. Bytes that are no UTF-8 show as U+FFFD.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

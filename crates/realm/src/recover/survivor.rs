@@ -58,7 +58,7 @@ impl Opening {
     /// a copy: after an error, it is of no use. The new state is also saved in the file `snapshot`.
     ///
     /// # Errors
-    /// `conflict` when the realm can go on without a recovery, or this node is unfit for one; what the disk says.
+    /// `conflict` when the realm can go on without a recovery, or this node is unfit for one; the errors of the disk.
     pub async fn recover(self, operator: PublicKey, snapshot: &Path) -> Result<Survived> {
         let core = Arc::new(self.0.core);
         let identity = core.cluster.identity.as_ref();

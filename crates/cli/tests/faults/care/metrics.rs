@@ -1,4 +1,4 @@
-//! What a node tells the programs that watch it: metrics as the docs list them, and diagnostics as JSON.
+//! A node's output for the programs that watch it: metrics as the docs list them, and diagnostics as JSON.
 
 use crate::{capsules::alone, common::User};
 use serde_json::{Value, json};

@@ -33,7 +33,7 @@ int fdatasync(int fd) {
 ";
 const FED: &str = "WATCHDOG=1\n";
 
-/// Stands in for systemd, and hears what a node tells it.
+/// Stands in for systemd, and hears a node's messages.
 struct Supervisor(mpsc::Receiver<String>);
 
 impl Supervisor {

@@ -113,9 +113,11 @@ impl Soak {
                 self.house.cluster.machines[place].resume();
             }
             Fault::Absence => {
-                machines[place].kill();
-                self.linger(lots).await;
+                self.house.end_offers_of_snapshots().await;
+                self.house.cluster.machines[place].kill();
+                // The first cut behind the dead node makes a snapshot, which stops later cuts. So the cut comes first.
                 self.house.cluster.cut_logs().await;
+                self.linger(lots).await;
                 self.house.start(place).await;
             }
             Fault::FullDisk => self.fill_disk(place, lots).await,

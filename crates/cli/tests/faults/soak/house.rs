@@ -150,12 +150,26 @@ impl House {
     /// As the manual's upgrade says: the next node stops only after the last one has caught up.
     pub(super) async fn restart_in_turn(&mut self) {
         for place in 0..NODES {
-            self.cluster.machines[place].terminate();
-            self.start(place).await;
-            let leader = self.cluster.leader().await;
-            let index = self.cluster.machines[leader].number("index").await;
-            let machine = &mut self.cluster.machines[place];
-            until("the node catches up", async || machine.number("index").await >= index).await;
+            self.restart(place).await;
+        }
+    }
+
+    async fn restart(&mut self, place: usize) {
+        self.cluster.machines[place].terminate();
+        self.start(place).await;
+        let leader = self.cluster.leader().await;
+        let index = self.cluster.machines[leader].number("index").await;
+        let machine = &mut self.cluster.machines[place];
+        until("the node catches up", async || machine.number("index").await >= index).await;
+    }
+
+    /// A node that has sent a snapshot keeps its log from there on for ten minutes, or until it restarts.
+    pub(super) async fn end_offers_of_snapshots(&mut self) {
+        for place in 0..NODES {
+            let offers = self.cluster.machines[place].data().join("realm/transfer/out");
+            if fs::read_dir(offers).unwrap().next().is_some() {
+                self.restart(place).await;
+            }
         }
     }
 

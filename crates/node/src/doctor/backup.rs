@@ -23,6 +23,8 @@ pub(super) fn check(view: &View, is_running: bool, now_us: u64) -> Notes {
     if let Some(schedule) = &status.schedule {
         let interval = span(schedule.interval_seconds.saturating_mul(super::SECOND_US));
         notes.see(format!("A schedule writes to {} every {interval}.", schedule.to));
+    } else {
+        notes.see("No schedule takes backups. The setting backup.to starts one.");
     }
     // The house of a running node has this need, and knows faults that the state lacks.
     if let Some(need) = house::backup::need(&status, now_us).filter(|_| !is_running) {

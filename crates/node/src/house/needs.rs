@@ -103,13 +103,18 @@ fn away(facts: &Facts, quorum: Quorum, member: &MemberFacts) -> Option<Need> {
     if member.is_voter() && quorum.is_there() && quorum.spare() == 0 {
         reason.push_str(" If one more machine fails, nothing can be written.");
     }
+    let (remedy, command) = match quorum.is_there() {
+        true => ("end its membership.", Some(format!("althing remove {}", member.shown.id))),
+        // A removal is a write.
+        false => ("first make writes possible again.", None),
+    };
     Some(Need {
         id: format!("member-{}-away", member.shown.id),
         title: format!("{} is away", member.name),
         reason,
         since_us: Some(since_us),
-        remedy: "Start the machine. If it is gone for good, end its membership.".into(),
-        command: Some(format!("althing remove {}", member.shown.id)),
+        remedy: format!("Start the machine. If it is gone for good, {remedy}"),
+        command,
     })
 }
 

@@ -139,6 +139,7 @@ fn without_a_quorum_that_comes_first() {
     assert!(
         told[3].starts_with("member-2-away: desktop is away. ") && !told[3].contains("one more")
     );
+    assert!(told[3].ends_with("first make writes possible again. [-]"), "no removal is decided");
 }
 
 #[test]

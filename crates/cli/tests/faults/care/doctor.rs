@@ -63,6 +63,7 @@ async fn each_fault_of_one_machine_is_named() {
     machine.user.deploy("counter");
     machine.http().put("/photo", &noise(1, 10_000)).ok();
     assert_eq!(checks(&machine), format!("{CHECKS} house"));
+    assert!(machine.user.run(&["doctor"]).out.contains("No schedule takes backups."));
     let data = machine.data();
     let images = walkdir::WalkDir::new(data.join("realm/blobs/whole")).into_iter().flatten();
     let image = images.into_iter().find(|entry| entry.file_type().is_file()).unwrap().into_path();

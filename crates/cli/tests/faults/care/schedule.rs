@@ -93,8 +93,9 @@ async fn a_bucket_takes_only_encrypted_backups_and_may_be_away() {
     node.user.says(&["key", "recovery", "--out", words.to_str().unwrap()]);
     until("two backups", async || number(&node) >= 2).await;
     server.kill();
-    until("the need names the bucket", async || need(&node).contains("bucket s3://safe/home"))
-        .await;
+    // The kill may hit a backup or the deletion of old ones, and only one of the two faults begins with the bucket.
+    let names_bucket = async || need(&node).to_lowercase().contains("bucket s3://safe/home");
+    until("the need names the bucket", names_bucket).await;
     server.start().await;
     let before = number(&node);
     until("the schedule goes on", async || {

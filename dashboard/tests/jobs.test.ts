@@ -49,6 +49,11 @@ test("the keyboard cancels and retries a job that runs", async (t) => {
   const id = await shop.submit({ arguments: { steps: 900, sleep_ms: 500 } });
   const page = await shop.open(t, "#/jobs");
   await shows(page, "Workers", /is busy: 1 of 2 slots.* of 900/);
+  await goTo(page, "#/");
+  for (const card of [/^Jobs run1\b/, /^Jobs wait1\b/, /^Capsules[1-9]/, /^Extensions0 run$/]) {
+    await page.locator(".cards > div").filter({ hasText: card }).waitFor();
+  }
+  await goTo(page, "#/jobs");
   await page.getByRole("link", { name: `probe, job ${id}` }).press("Enter");
   await page.getByRole("button", { name: "Cancel", exact: true }).press("Enter");
   await shows(page, "State", "Cancelled.");

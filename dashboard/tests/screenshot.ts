@@ -62,6 +62,7 @@ async function live(home: Machine): Promise<void> {
   const temperature = "/sensors/living/temperature";
   await home.run("actor", "spawn", actor, "thermostat");
   await home.run("actor", "subscribe", actor, "--keys", "/sensors/living");
+  await home.run("capsule", "put", resolve("../LICENSE-MIT"), "/papers/licence.txt");
   await sensors("action:kv.put.v1", { key: temperature, value: "20.4" });
   await phone("action:kv.put.v1", { key: "/notes/shopping", value: "flour, light bulbs" });
   await phone("action:actor.request.v1", { actor, message });

@@ -1,19 +1,18 @@
 import { useEffect, useId, useState } from "preact/hooks";
-import { useAnswer } from "../answer.ts";
 import { Away, isDenied } from "../api.ts";
 import { useCell } from "../cell.ts";
-import { StoreLine } from "../components/capsules/store-line.tsx";
 import { BackupLine } from "../components/care/backup.tsx";
 import { ChosenSensors } from "../components/chosen-sensors.tsx";
 import { Command } from "../components/command.tsx";
+import { MemberNumbers, Numbers } from "../components/numbers.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Ago, Time } from "../components/time.tsx";
 import { Title } from "../components/title.tsx";
-import { applied, house, link } from "../live.ts";
+import { house, link } from "../live.ts";
 import { followLog, isChange, log, readAll, readBack } from "../log.ts";
 import { to } from "../route.ts";
-import type { House, Machine, Need, Programs } from "../types.ts";
-import { number, onThisClock, plain } from "../words.ts";
+import type { House, Machine, Need } from "../types.ts";
+import { onThisClock, plain } from "../words.ts";
 import { Rows } from "./log-rows.tsx";
 
 const CHANGES_SHOWN = 6;
@@ -25,6 +24,7 @@ export function HousePage() {
   const isAway = useCell(link).state === "away";
   if (now === null) return isAway ? <Unheard /> : <Title tab="House">Asking the node…</Title>;
   const { name, needs, machines } = now;
+  const isMember = now.reads === undefined;
   const tab = needs.length > 0 ? `(${needs.length}) ${plain(name)}` : plain(name);
   return (
     <>
@@ -38,11 +38,10 @@ export function HousePage() {
         </ul>
       )}
       <ChosenSensors />
-      <Numbers now={now} />
+      {isMember ? <MemberNumbers now={now} /> : <Numbers now={now} />}
       <h2>Machines</h2>
       <Machines machines={machines} />
-      {now.reads === undefined && <StoreLine />}
-      {now.reads === undefined && <BackupLine />}
+      {isMember && <BackupLine />}
       <Lately />
     </>
   );
@@ -111,44 +110,6 @@ function pageOf(need: Need): string | null {
   if (need.id.startsWith("alarms-")) return to.alarms;
   if (need.id.startsWith("jobs-")) return to.jobs;
   return need.id === "dead-letters" ? to.programs : null;
-}
-
-function Numbers({ now }: { now: House }) {
-  const last = useCell(applied);
-  const isAway = useCell(link).state === "away";
-  const programs = useAnswer<Programs>("query:program.list.v1").value?.programs;
-  return (
-    <>
-      <h2>{isAway ? "Before" : "Now"}</h2>
-      <dl class="cards">
-        <Card name="Machines answer" value={now.answering} unit={`of ${number(now.voters)}`} />
-        <Card
-          name="May still fail"
-          value={now.spare}
-          unit={now.spare === 1 ? "machine" : "machines"}
-        />
-        {programs && (
-          <Card
-            name="Programs"
-            value={programs.filter((program) => program.active && !program.disabled).length}
-            unit="run"
-          />
-        )}
-        <Card name="Entries in the log" value={last} />
-      </dl>
-    </>
-  );
-}
-
-function Card(props: { name: string; value: number; unit?: string }) {
-  return (
-    <div>
-      <dt>{props.name}</dt>
-      <dd>
-        {number(props.value)} {props.unit && <small>{props.unit}</small>}
-      </dd>
-    </div>
-  );
 }
 
 function Machines({ machines }: { machines: Machine[] }) {

@@ -1,11 +1,11 @@
 import type { ComponentChildren } from "preact";
+import { useHealth, useStore } from "../capsules/ask.ts";
 import { summaryOf } from "../capsules/health.ts";
 import { copyOf } from "../capsules/store.ts";
 import type { Answers, Checked, Collected, Report } from "../capsules/types.ts";
 import { Frame, Paths } from "../components/capsules/frame.tsx";
 import { HealthCard } from "../components/capsules/health.tsx";
 import { Name } from "../components/capsules/member.tsx";
-import { useHealth, useStore } from "../components/capsules/store-line.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Unanswered, useSender } from "../send.ts";

@@ -119,7 +119,11 @@ export class MadeUpNode {
       case "query:program.list.v1":
         return { programs: [] };
       case "query:capsule.health.v1":
-        return { capsules: 0 };
+        return { capsules: 0, bytes: 0 };
+      case "query:jobs.overview.v1":
+        return { counts: { running: 0, queued: 0, delayed: 0, blocked: 0 } };
+      case "query:extension.list.v1":
+        return { extensions: [] };
       case "query:backup.status.v1":
         return {};
       case "query:log.list.v1":

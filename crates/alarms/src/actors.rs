@@ -203,11 +203,7 @@ impl Actors {
     async fn submit(&self, instructions: Vec<v1::Instruction>) -> Result<Vec<u8>> {
         let mut last = Vec::new();
         for outcome in self.realm.submit_as(&self.secret, instructions).await? {
-            match outcome.result {
-                Some(v1::outcome::Result::Failure(failure)) => return Err((&failure).into()),
-                Some(v1::outcome::Result::Output(output)) => last = output,
-                None => {}
-            }
+            last = outcome.into_output()?;
         }
         Ok(last)
     }

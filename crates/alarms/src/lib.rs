@@ -40,7 +40,8 @@ pub use shown::{
 use actors::Actors;
 use althing_protocol::{Result, SecretKey};
 use althing_realm::{Freshness, Realm};
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
@@ -65,14 +66,14 @@ impl Alarms {
             watch: Mutex::default(),
         });
         let watch = tokio::spawn(watch::run(Arc::clone(&alarms)));
-        *alarms.watch.lock().unwrap_or_else(PoisonError::into_inner) = Some(watch);
+        *alarms.watch.lock() = Some(watch);
         alarms
     }
 
     /// Stops at once. The future ends when no task holds the realm any more.
     pub fn stop(&self) -> impl Future<Output = ()> + use<> {
         self.stopping.cancel();
-        let watch = self.watch.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let watch = self.watch.lock().take();
         async move {
             if let Some(watch) = watch {
                 // A panic was logged when it happened.

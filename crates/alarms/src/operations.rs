@@ -9,7 +9,7 @@ use crate::shown::{
     DeliveryState, is_finished,
 };
 use crate::{Alarms, receivers, words};
-use althing_operations::{Context, GrantNeeded, Need, Operation, text::on_one_line, with};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, text::on_one_line, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Series;
 use althing_realm::{Freshness, blocking};
@@ -25,10 +25,6 @@ const SEE: &str = "status";
 const NEAR_MAX: usize = 3;
 /// A series is near if it shares this part of its letters.
 const NEAR_SHARE: f64 = 0.5;
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 /// Names an alarm.
 #[derive(Deserialize, JsonSchema)]

@@ -12,7 +12,7 @@ pub use linux::Linux;
 use machine::Machine;
 pub use machine::Memory;
 pub use simulated::Simulated;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// One step of a conversation with a device on the I²C bus.
@@ -151,9 +151,4 @@ pub trait Board: Send + Sync {
     fn is_simulated(&self) -> bool {
         false
     }
-}
-
-/// No code that holds these locks leaves a state behind that others could not go on with.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -54,7 +54,7 @@ impl Capsules {
     /// When this node lacks the realm keys; `conflict` if `from` has attached keys and `to` lies in a mount.
     pub fn reattach(&self, view: &View, from: &str, to: &str) -> Result<Change> {
         let head = key(from, HEAD);
-        let revision = kv::get(view, &head)?.map_or(0, |head| head.modify);
+        let revision = kv::revision(view, &head)?;
         let mut change = removal(view, from)?.and(removal(view, to)?).expect(&head, Some(revision));
         let (Some(keys), Some(owner)) = (self.keyring.get(view)?, kv::get(view, from)?) else {
             return Ok(change);

@@ -134,7 +134,7 @@ impl Refill {
     /// When the keys are damaged, or the disk fails.
     pub fn keys(&self, exposed: &[u8], realm: &RealmId, node: &PublicKey) -> Result<()> {
         let spare = carried::spare(exposed, realm, node)?;
-        write_whole(&self.dir.join("keys.json"), &spare).map_err(|error| self.disk.failed(&error))
+        write_whole(&self.dir.join("keys.json"), &spare)
     }
 
     /// Whether the disk has a whole copy of the chunk.

@@ -12,7 +12,7 @@ use crate::{
     uploads::Uploads,
 };
 use althing_protocol::{Result, SecretKey};
-use althing_realm::{Freshness, Realm, View, blocking};
+use althing_realm::{Freshness, Realm, View, blocking_with};
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 /// The settings of one node.
@@ -69,13 +69,10 @@ impl Capsules {
     pub fn start(realm: &Arc<Realm>, node: SecretKey, options: Options) -> Result<Arc<Self>> {
         let tasks = Tasks::default();
         let store = Arc::new(Store::open(Arc::clone(realm), tasks.clone(), &options)?);
+        let spare = options.dir.join("keys.json");
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
-            keyring: Arc::new(Keyring::new(
-                Arc::clone(realm),
-                node.clone(),
-                options.dir.join("keys.json"),
-            )),
+            keyring: Arc::new(Keyring::new(Arc::clone(realm), node.clone(), spare)),
             catalog: Catalog::default(),
             care: care::Care::new(&options),
             chains: Chains::new(options.chains_max),
@@ -117,7 +114,7 @@ impl Capsules {
         read: Freshness,
         look: impl FnOnce(&Self, &View) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        let (this, view) = (Arc::clone(self), self.realm.view(read).await?);
-        blocking(move || look(&this, &view)).await
+        let view = self.realm.view(read).await?;
+        blocking_with(self, move |this| look(this, &view)).await
     }
 }

@@ -4,19 +4,20 @@
 
 use crate::{
     Capsules, Rule,
-    care::{Census, Name, Row, each_held, halted},
+    care::{Census, Name, Row, each_held},
+    halted,
     keys::Keys,
     path,
     record::Record,
-    tasks::lock,
 };
 use althing_machine::capsules as holds;
-use althing_protocol::{Hash, Kind, Result};
-use althing_realm::{Freshness, LogEntry, View, blocking, changed_keys, kv};
+use althing_protocol::{Hash, Kind, Result, is_prefix};
+use althing_realm::{Freshness, LogEntry, View, blocking_with, changed_keys, kv};
+use parking_lot::{Mutex, MutexGuard};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
     ops::{Bound, ControlFlow},
-    sync::{Arc, Mutex, MutexGuard},
+    sync::Arc,
 };
 use uuid::Uuid;
 
@@ -35,7 +36,7 @@ pub(crate) struct Catalog {
 
 impl Catalog {
     pub(crate) fn index(&self) -> MutexGuard<'_, Index> {
-        lock(&self.index)
+        self.index.lock()
     }
 }
 
@@ -58,13 +59,12 @@ impl Index {
     fn note(&mut self, keys: &Keys, key: &[u8], value: Option<&[u8]>) {
         let Ok(path) = str::from_utf8(key) else { return };
         if let Some(prefix) = path.strip_prefix(path::POLICIES) {
-            self.to_measure
-                .extend(self.under(prefix).into_iter().filter(|path| Rule::applies_to(path)));
+            let paths = self.under(prefix).into_iter();
+            self.to_measure.extend(paths.filter(|path| Rule::applies_to(path)));
         }
         if let Some(id) = Row::id(path) {
-            return self
-                .census
-                .set_row(id, value.and_then(|value| Row::open(keys, path, value)).as_ref());
+            let row = value.and_then(|value| Row::open(keys, path, value));
+            return self.census.set_row(id, row.as_ref());
         }
         let weight = u64::from(!path::is_reserved(path));
         if let Some((id, size)) = self.paths.remove(path) {
@@ -107,19 +107,13 @@ impl Index {
     /// The path `prefix`, and all paths below it.
     pub(crate) fn under(&self, prefix: &str) -> Vec<Path> {
         let alike = self.from(Bound::Included(prefix)).take_while(|path| path.starts_with(prefix));
-        alike
-            .filter(|path| althing_protocol::is_prefix(prefix.as_bytes(), path.as_bytes()))
-            .cloned()
-            .collect()
+        alike.filter(|path| is_prefix(prefix.as_bytes(), path.as_bytes())).cloned().collect()
     }
 
     /// The paths of the capsule `id`.
     pub(crate) fn paths_of(&self, id: Uuid) -> Vec<Path> {
-        self.paths
-            .iter()
-            .filter(|(_, (found, _))| *found == id)
-            .map(|(path, _)| Arc::clone(path))
-            .collect()
+        let paths = self.paths.iter().filter(|(_, (found, _))| *found == id);
+        paths.map(|(path, _)| Arc::clone(path)).collect()
     }
 }
 
@@ -194,8 +188,8 @@ impl Capsules {
         count: u64,
     ) -> Result<Option<u64>> {
         let entries: Vec<LogEntry> = self.realm.entries(from, count, ENTRIES_BYTES_MAX).await?;
-        let (this, keys) = (Arc::clone(self), Arc::clone(keys));
-        blocking(move || {
+        let keys = Arc::clone(keys);
+        blocking_with(self, move |this| {
             for entry in &entries {
                 let (changes, mut index) = (changed_keys(entry)?, this.catalog.index());
                 changes

@@ -5,17 +5,17 @@ use crate::{
     limits::{IDLE_MAX, UNSIGNED_MAX},
     mount,
     store::Hold,
-    tasks::lock,
 };
 use althing_operations::{Context, text::encode_base64};
 use althing_protocol::{Error, Hash, Kind, Result, SecretKey, capsules, decode, sys, v1};
 use althing_realm::{Freshness, Realm};
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::Instant,
 };
 
@@ -68,11 +68,11 @@ impl Change {
             comparison: v1::condition::Comparison::Equal.into(),
             target: Some(v1::condition::Target::Modify(*revision)),
         });
-        let ops = self.writes.clone().into_iter().map(|(key, value)| match value {
-            Some(value) => v1::op::Op::Put(v1::Put { key: key.into(), value }),
-            None => v1::op::Op::Delete(v1::Delete { key: key.into() }),
-        });
-        let success = ops.map(|op| v1::Op { op: Some(op) }).collect();
+        let op = |(key, value): (String, _)| match value {
+            Some(value) => v1::Op::put(key, value),
+            None => v1::Op::delete(key),
+        };
+        let success = self.writes.clone().into_iter().map(op).collect();
         let txn = v1::Txn { conditions: conditions.collect(), success, failure: Vec::new() };
         vec![if is_mounted { capsules::write(&txn) } else { sys::txn(&txn) }]
     }
@@ -91,19 +91,15 @@ impl Change {
     /// The entry that made the change.
     fn entry(&self, mut outcomes: Vec<v1::Outcome>) -> Result<u64> {
         let outcome = outcomes.pop().unwrap_or_default();
-        let result: v1::TxnResult = match &outcome.result {
-            Some(v1::outcome::Result::Failure(failure)) => return Err(failure.into()),
-            Some(v1::outcome::Result::Output(output)) => decode("output of sys/txn", output)?,
-            None => return Err(Error::internal("transaction: has no outcome")),
-        };
+        let index = outcome.index;
+        if decode::<v1::TxnResult>("output of sys/txn", &outcome.into_output()?)?.succeeded {
+            return Ok(index);
+        }
         let paths =
-            || self.expected.iter().map(|(path, _)| path.as_str()).collect::<Vec<_>>().join(" or ");
-        result.succeeded.then_some(outcome.index).ok_or_else(|| {
-            Error::conflict(format!(
-                "{}: does not have the expected revision; look at it, and try again",
-                paths()
-            ))
-        })
+            Vec::from_iter(self.expected.iter().map(|(path, _)| path.as_str())).join(" or ");
+        Err(Error::conflict(format!(
+            "{paths}: does not have the expected revision; look at it, and try again"
+        )))
     }
 
     /// Makes the change in the name of this node.
@@ -141,7 +137,7 @@ pub(crate) struct Pending(Mutex<HashMap<String, (Instant, Change)>>);
 
 impl Pending {
     fn add(&self, change: Change) -> Result<String> {
-        let mut all = lock(&self.0);
+        let mut all = self.0.lock();
         if all.len() >= UNSIGNED_MAX {
             return Err(Error::exhausted(format!(
                 "transactions: {UNSIGNED_MAX} wait for a signature; confirm them, or try again later"
@@ -154,13 +150,13 @@ impl Pending {
 
     /// Ends the hold of a change. Success proves that no collection took the chunks before the record was written.
     pub(crate) fn confirm(&self, ticket: &str) -> Result<()> {
-        lock(&self.0).remove(ticket).map(drop).ok_or_else(|| {
+        self.0.lock().remove(ticket).map(drop).ok_or_else(|| {
             Error::not_found("ticket: has expired, or the node started anew, so chunks may be gone; repeat the command")
         })
     }
 
     pub(crate) fn expire(&self) {
-        lock(&self.0).retain(|_, (since, _)| since.elapsed() < IDLE_MAX);
+        self.0.lock().retain(|_, (since, _)| since.elapsed() < IDLE_MAX);
     }
 }
 
@@ -175,13 +171,12 @@ impl Capsules {
         // A task, because the holds must outlast a client that hangs up.
         let commit = async move {
             match context.authority.submit(&context.caller, instructions).await {
-                Ok(outcomes) => change.entry(outcomes),
                 // The entry may be committed yet.
                 Err(error) if error.kind == Kind::Unavailable => {
                     drop(this.pending.add(change));
                     Err(error)
                 }
-                Err(error) => Err(error),
+                outcomes => change.entry(outcomes?),
             }
         };
         self.tasks.spawn(commit).await
@@ -206,10 +201,8 @@ impl Capsules {
         client_signs: bool,
     ) -> Result<Concluded> {
         if !client_signs {
-            return Ok(Concluded {
-                index: Some(self.commit(context, change).await?),
-                unsigned: None,
-            });
+            let index = Some(self.commit(context, change).await?);
+            return Ok(Concluded { index, unsigned: None });
         }
         let action = self.is_for_mount(&change).await?.then(|| "action:capsule.write.v1".into());
         let unsigned = Unsigned { txn: change.input(), action, ticket: self.pending.add(change)? };

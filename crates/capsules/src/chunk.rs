@@ -40,13 +40,13 @@ pub(crate) struct Packing {
 }
 
 impl Packing {
-    pub(crate) fn of(policy: &Policy) -> Self {
-        Self {
-            compression: policy.compression,
-            encryption: policy.encryption,
-            dedupe: policy.dedupe,
-            is_exact: false,
-        }
+    pub(crate) fn of(&Policy { compression, encryption, dedupe, .. }: &Policy) -> Self {
+        Self { compression, encryption, dedupe, is_exact: false }
+    }
+
+    /// Without compression and without dedupe.
+    pub(crate) const fn plainly(encryption: Encryption) -> Self {
+        Self { compression: Compression::None, encryption, dedupe: false, is_exact: false }
     }
 
     pub(crate) fn encrypts(self) -> bool {
@@ -108,10 +108,8 @@ fn salted(head: [u8; HEAD_BYTES], payload: &[u8]) -> Vec<u8> {
 /// The `size` bytes of plaintext in a stored chunk.
 pub(crate) fn unpack(keys: &Keys, mut stored: Vec<u8>, size: u64) -> Result<Bytes> {
     let unreadable = || Error::internal("chunk: is damaged, or a newer Althing wrote it");
-    let size = usize::try_from(size)
-        .ok()
-        .filter(|size| *size <= CHUNK_BYTES_MAX)
-        .ok_or_else(unreadable)?;
+    let size = usize::try_from(size).ok().filter(|size| *size <= CHUNK_BYTES_MAX);
+    let size = size.ok_or_else(unreadable)?;
     let (&mut head, rest) = stored.split_first_chunk_mut::<HEAD_BYTES>().ok_or_else(unreadable)?;
     let [VERSION, DATA, compression, encryption] = head else {
         return Err(unreadable());

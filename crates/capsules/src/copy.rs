@@ -32,22 +32,17 @@ impl Capsules {
         }
         let details = record.details.clone();
         target.is_raw = target.rule.writer() == details.written_by;
-        let change =
-            if target.transforms() || (target.packing().encrypts() && !details.is_encrypted) {
-                target.announced.size = Some(record.size());
-                target.announced.attributes.content_type = Some(details.content_type.clone());
-                target.announced.attributes.metadata.clone_from(&details.metadata);
-                let received = self.store_for(target, self.original(&source, WHOLE)).await?;
-                let (content_type, etag) = (Some(details.content_type), Some(details.etag));
-                self.seal(
-                    context,
-                    &received,
-                    Attributes { content_type, metadata: details.metadata, etag },
-                )
-                .await?
-            } else {
-                target.write(&record)?.holding(self.store.ledger.hold(&record.links))
-            };
+        let is_too_plain = target.packing().encrypts() && !details.is_encrypted;
+        let change = if target.transforms() || is_too_plain {
+            let (content_type, etag) = (Some(details.content_type), Some(details.etag));
+            let attributes = Attributes { content_type, metadata: details.metadata, etag };
+            target.announced.size = Some(record.size());
+            target.announced.attributes = attributes.clone();
+            let received = self.store_for(target, self.original(&source, WHOLE)).await?;
+            self.seal(context, &received, attributes).await?
+        } else {
+            target.write(&record)?.holding(self.store.ledger.hold(&record.links))
+        };
         // The source proves that the chunks are still there.
         Ok(change.expect(&source.path, Some(source.revision)))
     }

@@ -11,12 +11,13 @@ use crate::{
 };
 use althing_operations::Context;
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{View, kv};
+use althing_realm::{Freshness, View, blocking_with, kv};
 use althing_transforms::Trigger;
 use futures::{StreamExt, TryStreamExt, stream};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
+use uuid::Uuid;
 
 /// The range of all bytes.
 pub const WHOLE: Range<u64> = 0..u64::MAX;
@@ -187,6 +188,27 @@ impl Capsules {
         if raw { found.raw(context).await } else { Ok(found) }
     }
 
+    /// `text` itself, or a path of the capsule whose UUID `text` is.
+    pub(crate) async fn locate(self: &Arc<Self>, context: &Context, text: &str) -> Result<String> {
+        let Some(id) = Uuid::try_parse(text).ok().filter(|_| text.contains('-')) else {
+            return Ok(text.to_owned());
+        };
+        let paths = self.paths_of(context, id).await?;
+        Ok(paths.into_iter().next().unwrap_or_else(|| text.to_owned()))
+    }
+
+    /// The paths of a capsule that the caller may read.
+    pub(crate) async fn paths_of(
+        self: &Arc<Self>,
+        context: &Context,
+        id: Uuid,
+    ) -> Result<Vec<String>> {
+        self.catch_up(context.read).await?;
+        let find = move |this: &Self| Ok(this.catalog.index().paths_of(id));
+        let paths = blocking_with(self, find).await?.into_iter().map(|path| path.to_string());
+        Ok(paths.filter(|it| !path::is_reserved(it) && access::may(context, "get", it)).collect())
+    }
+
     /// The bytes in `range`, after the transforms. Returns once the first bytes are there. A later failure is the
     /// last item of the body.
     ///
@@ -204,10 +226,7 @@ impl Capsules {
             context.allow(need).await?;
         }
         self.note_read(&found.record);
-        let named = move |error: Error| Error {
-            message: format!("capsule {path}: {}", error.message),
-            ..error
-        };
+        let named = move |error: Error| error.at(format_args!("capsule {path}"));
         let body = self.bytes(found, range).await.map_err(&named)?.map_err(named);
         // A token that is revoked ends its downloads.
         let allowed = body.map(move |piece| {
@@ -234,17 +253,24 @@ impl Capsules {
         Found::new(view, keys, path, record, stored.modify, Rule::of(view, path)?).map(Some)
     }
 
+    /// The capsule at `path` in a state that is as fresh as `read`, if there is one. No grant is checked.
+    pub(crate) async fn fetch(
+        self: &Arc<Self>,
+        read: Freshness,
+        path: &str,
+    ) -> Result<Option<Found>> {
+        let path = path.to_owned();
+        self.look(read, move |this, view| this.find(view, &path)).await
+    }
+
     /// The capsule at `path`, or `not-found`. Blocks.
     pub(crate) fn require(&self, view: &View, path: &str) -> Result<Found> {
         self.find(view, path)?.ok_or_else(|| {
-            Error::not_found(match kv::get(view, path) {
-                Ok(Some(_)) => {
-                    format!("capsule {path}: the key holds plain bytes; use `althing kv` for it")
-                }
-                _ => format!(
-                    "capsule {path}: does not exist; `althing capsule list` shows the capsules"
-                ),
-            })
+            let fault = match kv::get(view, path) {
+                Ok(Some(_)) => "the key holds plain bytes; use `althing kv` for it",
+                _ => "does not exist; `althing capsule list` shows the capsules",
+            };
+            Error::not_found(format!("capsule {path}: {fault}"))
         })
     }
 }

@@ -1,6 +1,6 @@
 //! Capsules that other features keep at reserved paths: sidecars, components, models. No policy applies there.
 
-use crate::{Attributes, Body, Capsules, Change, Found, Received, UploadId, WHOLE};
+use crate::{Attributes, Body, Capsules, Change, Received, UploadId, WHOLE};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::Freshness;
@@ -76,8 +76,6 @@ impl Capsules {
     /// # Errors
     /// When this node lacks the realm keys.
     pub async fn kept(self: &Arc<Self>, path: &str, read: Freshness) -> Result<Option<Body>> {
-        let path = path.to_owned();
-        let found = self.look(read, move |this, view| this.find(view, &path)).await?;
-        Ok(found.map(|found: Found| self.original(&found, WHOLE)))
+        Ok(self.fetch(read, path).await?.map(|found| self.original(&found, WHOLE)))
     }
 }

@@ -55,10 +55,9 @@ pub use access::{grants, missing_grants, write_need};
 pub use althing_transforms::Body;
 pub use capsules::{Capsules, Options};
 pub use care::{
-    Affected, Checked, Collected, Drained, Health, MemberHealth, Presence, Report, State, Warning,
-    incomplete,
+    Affected, Checked, Collected, Drained, Health, Inventory, MemberHealth, Presence, Report,
+    State, Warning, incomplete, inventory,
 };
-pub use care::{Inventory, inventory};
 pub use change::{Change, Concluded, Unsigned};
 pub use contents::{GET_KEYS, Outside, Supplier};
 pub use decide::{Announced, CapsuleFacts, Decision, Facts, Labels, NodeFacts, Scheme};
@@ -73,3 +72,8 @@ pub use record::claimed_size;
 pub use rule::Rule;
 pub use store::{BucketOptions, Content, KEEPS, LABEL, PASSES};
 pub use uploads::UploadId;
+
+/// The error for holds and mounts that this node's state cannot give.
+fn halted(halt: impl std::fmt::Display) -> althing_protocol::Error {
+    althing_protocol::Error::internal(format!("held capsules: {halt}"))
+}

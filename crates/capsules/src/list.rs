@@ -9,9 +9,11 @@ use crate::{
     path::{self, RESERVED},
 };
 use althing_operations::Context;
-use althing_protocol::Result;
+use althing_protocol::{Result, limits::within};
 use althing_realm::{Freshness, View};
 use std::{ops::Bound, sync::Arc};
+
+const PAGE_ITEMS_DEFAULT: usize = 100;
 
 /// Chooses one page of a list.
 #[derive(Clone, Debug, Default)]
@@ -29,6 +31,11 @@ pub struct Selection {
 }
 
 impl Selection {
+    /// The size of a page for which a client has asked.
+    pub(crate) fn limit(asked: Option<usize>) -> Result<usize> {
+        within("limit", asked.unwrap_or(PAGE_ITEMS_DEFAULT), 1..=PAGE_ITEMS_MAX)
+    }
+
     /// The folder that stands for `path` in the list, if one does.
     pub(crate) fn folder<'a>(&self, path: &'a str) -> Option<&'a str> {
         let delimiter = self.delimiter.as_deref().filter(|text| !text.is_empty())?;
@@ -62,9 +69,8 @@ impl Capsules {
         context.allow(&need("list", &selection.prefix)).await?;
         self.catch_up(context.read).await?;
         let (is_raw, caller) = (selection.raw, context.clone());
-        let mut listing = self
-            .look(Freshness::Local, move |this, view| this.page(&caller, view, &selection))
-            .await?;
+        let page = move |this: &Self, view: &_| this.page(&caller, view, &selection);
+        let mut listing = self.look(Freshness::Local, page).await?;
         if is_raw {
             for found in std::mem::take(&mut listing.capsules) {
                 listing.capsules.push(found.raw(context).await?);
@@ -81,18 +87,14 @@ impl Capsules {
         self.catch_up(context.read).await?;
         let context = context.clone();
         let all = self.look(Freshness::Local, move |this, view| {
-            let (mut folders, mut after) = (Vec::new(), Some(String::new()));
-            while after.is_some() {
-                let selection = Selection {
-                    prefix: "/".into(),
-                    delimiter: Some("/".into()),
-                    after,
-                    limit: PAGE_ITEMS_MAX,
-                    raw: false,
-                };
+            let (prefix, delimiter, limit) = ("/".into(), Some("/".into()), PAGE_ITEMS_MAX);
+            let mut selection =
+                Selection { prefix, delimiter, after: Some(String::new()), limit, raw: false };
+            let mut folders = Vec::new();
+            while selection.after.is_some() {
                 let page = this.page(&context, view, &selection)?;
                 folders.extend(page.folders);
-                after = page.next;
+                selection.after = page.next;
             }
             Ok(folders)
         });

@@ -34,9 +34,9 @@ pub fn rooted(text: &str) -> String {
 pub fn parse(text: &str) -> Result<String> {
     let path = rooted(text);
     if path.len() > PATH_BYTES_MAX {
+        let bytes = path.len();
         return Err(Error::invalid(format!(
-            "path: has {} bytes; use at most {PATH_BYTES_MAX}",
-            path.len()
+            "path: has {bytes} bytes; use at most {PATH_BYTES_MAX}"
         )));
     }
     match fault(&path) {

@@ -3,7 +3,7 @@
 //! The rule gets its own record of each module. So a module that is later replaced or removed changes no policy.
 
 use crate::{
-    Attributes, Capsules, Change, Rule, UploadId, access, json,
+    Attributes, Capsules, Change, Rule, UploadId, json,
     keys::Keys,
     operations::trust,
     path::{self, IMAGES},
@@ -11,15 +11,13 @@ use crate::{
 };
 use althing_operations::Context;
 use althing_protocol::{Error, PublicKey, Result};
-use althing_realm::{Freshness, View, blocking, kv};
+use althing_realm::{Freshness, View, blocking, blocking_with, kv};
 use althing_transforms::{Chain, Policy, Transform, Trigger, sha256};
 use std::{
     collections::{BTreeMap, HashMap},
     mem,
-    ops::ControlFlow,
     sync::Arc,
 };
-use uuid::Uuid;
 
 /// A rule that can run, and the change that sets it.
 pub(crate) struct Pinned {
@@ -58,18 +56,10 @@ impl Capsules {
         let ((view, keys), old) = (self.keyring.provide().await?, prefix.clone());
         let (change, trusted) =
             blocking(move || Ok((removal(&view, &old)?, trust::keys(&view)?))).await?;
-        let transforms = mem::take(&mut policy.transform);
+        let (transforms, modules) = (mem::take(&mut policy.transform), HashMap::new());
         let rule = Rule { prefix, policy, ..Rule::default() };
-        let mut pinning = Pinning {
-            capsules: self,
-            context,
-            uploads,
-            keys,
-            trusted,
-            rule,
-            change,
-            modules: HashMap::new(),
-        };
+        let mut pinning =
+            Pinning { capsules: self, context, uploads, keys, trusted, rule, change, modules };
         for transform in transforms {
             pinning.add(transform).await?;
         }
@@ -78,57 +68,23 @@ impl Capsules {
         self.compile(rule.transforms(Trigger::OnWrite), Arc::clone(&modules)).await?;
         let on_read = self.compile(rule.transforms(Trigger::OnRead), modules).await?;
         rule.seekable = on_read.is_seekable();
-        Ok(Pinned {
-            change: change.put(&Rule::key(&rule.prefix), json::encode(&rule)),
-            rule,
-            on_read,
-        })
+        let change = change.put(&Rule::key(&rule.prefix), json::encode(&rule));
+        Ok(Pinned { rule, change, on_read })
     }
 
     /// Refuses a program that could not decide now. The rule pins no image: the program's active image decides.
     async fn check_placement(self: &Arc<Self>, program: String) -> Result<()> {
         let view = self.realm.view(Freshness::Linearizable).await?;
         self.realm.check_switched("placement", &view).await?;
-        let this = Arc::clone(self);
-        blocking(move || this.placement_image(&view, &program))
-            .await
-            .map(drop)
-            .map_err(|error| Error { message: format!("placement: {}", error.message), ..error })
-    }
-
-    /// `text` itself, or a path of the capsule whose UUID `text` is.
-    pub(crate) async fn locate(self: &Arc<Self>, context: &Context, text: &str) -> Result<String> {
-        let Some(id) = Uuid::try_parse(text).ok().filter(|_| text.contains('-')) else {
-            return Ok(text.to_owned());
-        };
-        let paths = self.paths_of(context, id).await?;
-        Ok(paths.into_iter().next().unwrap_or_else(|| text.to_owned()))
-    }
-
-    /// The paths of a capsule that the caller may read.
-    pub(crate) async fn paths_of(
-        self: &Arc<Self>,
-        context: &Context,
-        id: Uuid,
-    ) -> Result<Vec<String>> {
-        self.catch_up(context.read).await?;
-        let paths = self
-            .look(Freshness::Local, move |this, _| Ok(this.catalog.index().paths_of(id)))
-            .await?;
-        let shown = paths
-            .iter()
-            .filter(|path| !path::is_reserved(path) && access::may(context, "get", path));
-        Ok(shown.map(ToString::to_string).collect())
+        let image = blocking_with(self, move |this| this.placement_image(&view, &program)).await;
+        image.map(drop).map_err(|error| error.at("placement"))
     }
 }
 
 impl Pinning<'_> {
     async fn add(&mut self, mut transform: Transform) -> Result<()> {
         let name = transform.name.clone();
-        let named = |error: Error| Error {
-            message: format!("transform {name}: {}", error.message),
-            ..error
-        };
+        let named = |error: Error| error.at(format_args!("transform {name}"));
         let record = self.record(&transform).await.map_err(named)?;
         let hold = self.capsules.store.ledger.hold(&record.links);
         let module = self.capsules.module(&self.keys, &record.links).await.map_err(named)?;
@@ -163,10 +119,8 @@ impl Pinning<'_> {
             return Ok(received.record(Attributes::default()));
         }
         // A policy that was read from the realm and edited still names its pinned modules by their hashes.
-        let found = match (
-            capsules.current(&self.rule.image(transform).into()).await?,
-            image.strip_prefix("capsule://"),
-        ) {
+        let pinned = capsules.fetch(Freshness::Local, &self.rule.image(transform)).await?;
+        let found = match (pinned, image.strip_prefix("capsule://")) {
             (Some(pinned), _) => pinned,
             (None, Some(place)) => {
                 capsules.open(context, &capsules.locate(context, place).await?, true).await?
@@ -185,12 +139,8 @@ impl Pinning<'_> {
 
 /// The change that removes the rule at `prefix` with its modules. Blocks.
 pub(crate) fn removal(view: &View, prefix: &str) -> Result<Change> {
-    let key = Rule::key(prefix);
-    let revision = kv::get(view, &key)?.map_or(0, |stored| stored.modify);
-    let mut change = Change::default().expect(&key, Some(revision)).delete(&key);
-    kv::each(view, &Rule::images(prefix), None, |image, _| {
-        change = mem::take(&mut change).delete(&String::from_utf8_lossy(&image));
-        Ok(ControlFlow::Continue(()))
-    })?;
-    Ok(change)
+    let (key, images) = (Rule::key(prefix), Rule::images(prefix));
+    let change = Change::default().expect(&key, Some(kv::revision(view, &key)?)).delete(&key);
+    let names = kv::below(view, &images)?.into_iter();
+    Ok(names.fold(change, |change, (name, _)| change.delete(&format!("{images}{name}"))))
 }

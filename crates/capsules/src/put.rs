@@ -142,22 +142,9 @@ impl Capsules {
     /// Stores `body` as the policy of `path` says. With `raw`, the `on-write` transforms do not run.
     ///
     /// # Errors
-    /// Those of `body`; `denied`, `guest-failed`; `exhausted` for a full disk; `unavailable` for too few keepers.
+    /// Those of `body`; `denied`, `guest-failed`; `invalid` for the attributes; `exhausted` for a full disk; `unavailable`
+    /// for too few keepers.
     pub async fn receive(
-        self: &Arc<Self>,
-        context: &Context,
-        path: &str,
-        raw: bool,
-        body: Body,
-    ) -> Result<Received> {
-        self.receive_announced(context, path, raw, Announced::default(), body).await
-    }
-
-    /// As [`receive`](Self::receive), for a sender that has described the bytes in advance.
-    ///
-    /// # Errors
-    /// As [`receive`](Self::receive); `invalid` for the attributes.
-    pub async fn receive_announced(
         self: &Arc<Self>,
         context: &Context,
         path: &str,
@@ -253,11 +240,7 @@ impl Capsules {
             body = made.watch(self.run(&chain, Trigger::OnWrite, sent.watch(body)).await?);
         }
         let (content, plan) = self.store_placed(&target, body).await?;
-        Ok(Received {
-            target,
-            content,
-            plan,
-            transformed: digests.map(|(sent, made)| (sent.hex(), made.hex())),
-        })
+        let transformed = digests.map(|(sent, made)| (sent.hex(), made.hex()));
+        Ok(Received { target, content, transformed, plan })
     }
 }

@@ -49,12 +49,7 @@ impl Rule {
     }
 
     pub(crate) fn transforms(&self, trigger: Trigger) -> Vec<Transform> {
-        self.policy
-            .transform
-            .iter()
-            .filter(|transform| transform.trigger == trigger)
-            .cloned()
-            .collect()
+        self.policy.transform.iter().filter(|it| it.trigger == trigger).cloned().collect()
     }
 
     pub(crate) fn has(&self, trigger: Trigger) -> bool {

@@ -35,13 +35,10 @@ impl Capsules {
         match line.hear().await? {
             Request::Parts(request) => self.store.serve(line, request).await,
             Request::Run { path, index, result, range } => {
-                self.serve_run(line, path, index, &result, range).await
+                self.serve_run(line, &path, index, &result, range).await
             }
-            Request::Care(question) => self.serve_care(line, question).await,
+            Request::Care(question) => line.send(self.reply(question).await?.into()).await,
             Request::Witness => self.serve_witness(line).await,
-            Request::Collect => line.say(&self.collect().await?).await,
-            Request::Verify { prefix } => line.say(&self.verify(&prefix, None).await?).await,
-            Request::Report { index } => line.say(&self.report_at(index).await?).await,
         }
     }
 }

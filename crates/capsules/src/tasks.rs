@@ -3,7 +3,7 @@
 use crate::{Body, limits::STALL_MAX};
 use althing_protocol::{Error, Result};
 use futures::{FutureExt, StreamExt, TryStreamExt, future::BoxFuture, stream};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
     time::timeout,
@@ -28,10 +28,9 @@ impl Tasks {
         let task =
             self.tracker.spawn(self.stopping.clone().run_until_cancelled_owned(work.boxed()));
         async move {
-            let ended =
-                task.await.map_err(|error| Error::internal(format!("capsules: {error}")))?;
-            ended
-                .ok_or_else(|| Error::unavailable("node: is stopping; try again once it is back"))?
+            let stopping = || Error::unavailable("node: is stopping; try again once it is back");
+            let ended = task.await.map_err(|error| Error::internal(format!("capsules: {error}")));
+            ended?.ok_or_else(stopping)?
         }
         .boxed()
     }
@@ -70,9 +69,4 @@ pub(crate) fn timed(body: Body) -> Body {
         Ok(in_time("sender", body.try_next()).await?.map(|piece| (piece, body)))
     };
     stream::try_unfold(body, next).boxed()
-}
-
-/// No code panics under these locks, so poison says nothing about the value.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -8,17 +8,14 @@ use crate::{
     limits::{IDLE_MAX, SCRATCH_BYTES_MAX, STALL_MAX, UPLOADS_EACH_MAX, UPLOADS_MAX},
     path,
     put::Target,
-    tasks::{Task, lock, timed},
+    tasks::{Task, timed},
 };
 use althing_operations::Context;
 use althing_protocol::{Error, PublicKey, Result};
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt, TryStreamExt, future::Shared, stream};
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex},
-    time::Instant,
-};
+use parking_lot::Mutex;
+use std::{collections::HashMap, sync::Arc, time::Instant};
 use tokio::sync::mpsc;
 
 const NAME_BYTES_MAX: usize = 128;
@@ -75,16 +72,16 @@ pub(crate) struct Uploads(Mutex<HashMap<UploadId, Upload>>);
 impl Uploads {
     /// The number of bytes that have come; 0 for an upload that this node does not know.
     pub(crate) fn offset(&self, id: &UploadId) -> u64 {
-        lock(&self.0).get(id).map_or(0, |upload| upload.offset)
+        self.0.lock().get(id).map_or(0, |upload| upload.offset)
     }
 
     pub(crate) fn count(&self) -> usize {
-        lock(&self.0).len()
+        self.0.lock().len()
     }
 
     /// An extension must not take all places of the node.
     pub(crate) fn check_share(&self, new: &UploadId) -> Result<()> {
-        let all = lock(&self.0);
+        let all = self.0.lock();
         let others = all.iter().filter(|(id, _)| id.caller == new.caller && *id != new);
         if others.filter(|(_, upload)| upload.touched.elapsed() < STALL_MAX).count()
             < UPLOADS_EACH_MAX
@@ -98,15 +95,15 @@ impl Uploads {
     }
 
     pub(crate) fn forget(&self, id: &UploadId) {
-        lock(&self.0).remove(id);
+        self.0.lock().remove(id);
     }
 
     pub(crate) fn expire(&self) {
-        lock(&self.0).retain(|_, upload| upload.touched.elapsed() < IDLE_MAX);
+        self.0.lock().retain(|_, upload| upload.touched.elapsed() < IDLE_MAX);
     }
 
     fn with<T>(&self, id: &UploadId, work: impl FnOnce(&mut Upload) -> Result<T>) -> Result<T> {
-        let mut all = lock(&self.0);
+        let mut all = self.0.lock();
         let upload = all.get_mut(id).ok_or_else(|| {
             Error::conflict(format!(
                 "upload for {}: is not on this node; send it again from offset 0",
@@ -180,11 +177,10 @@ impl Capsules {
         body: Body,
     ) -> Result<u64> {
         announced.attributes.check()?;
-        match offset {
-            0 => {
-                self.begin(id, Target { announced, ..self.target(context, &id.path, raw).await? })?
-            }
-            _ => access::allow_preparing(context, "put", &id.path).await?,
+        if offset == 0 {
+            self.begin(id, Target { announced, ..self.target(context, &id.path, raw).await? })?;
+        } else {
+            access::allow_preparing(context, "put", &id.path).await?;
         }
         let ((pieces, put), mut body) = (self.uploads.at(id, offset)?, timed(body));
         while let Some(piece) = body.try_next().await? {
@@ -207,7 +203,7 @@ impl Capsules {
     }
 
     fn begin(self: &Arc<Self>, id: &UploadId, target: Target) -> Result<()> {
-        let mut all = lock(&self.uploads.0);
+        let mut all = self.uploads.0.lock();
         all.remove(id);
         if all.len() >= UPLOADS_MAX {
             // Uploads that were given up must not lock out those that run.
@@ -218,23 +214,14 @@ impl Capsules {
             return Err(Error::exhausted(full).retry_after_ms(1_000));
         }
         let (pieces, received) = mpsc::channel(PIECES_MAX);
-        let body = stream::try_unfold(
-            received,
-            |mut received: mpsc::Receiver<Option<Bytes>>| async move {
-                let piece = received
-                    .recv()
-                    .await
-                    .ok_or_else(|| Error::unavailable("upload: was given up"))?;
-                Ok(piece.map(|piece| (piece, received)))
-            },
-        );
-        let this = Arc::clone(self);
-        let put =
-            self.tasks.spawn(async move { this.store_for(target, body.boxed()).await }).shared();
-        all.insert(
-            id.clone(),
-            Upload { pieces, put, offset: 0, is_complete: false, touched: Instant::now() },
-        );
+        let next = |mut received: mpsc::Receiver<Option<Bytes>>| async move {
+            let given_up = || Error::unavailable("upload: was given up");
+            Ok(received.recv().await.ok_or_else(given_up)?.map(|piece| (piece, received)))
+        };
+        let (this, body) = (Arc::clone(self), stream::try_unfold(received, next).boxed());
+        let put = self.tasks.spawn(async move { this.store_for(target, body).await }).shared();
+        let touched = Instant::now();
+        all.insert(id.clone(), Upload { pieces, put, offset: 0, is_complete: false, touched });
         Ok(())
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::{counters::Counters, json, tasks::in_time};
 use althing_peers::Pipe;
-use althing_protocol::{Error, Hash, Result};
+use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{ops::Range, sync::Arc};
@@ -21,16 +21,10 @@ pub(crate) enum Request {
     Parts(crate::store::PartRequest),
     /// Send a range of the result of a capsule's transforms, as the state at entry `index` has them.
     Run { path: String, index: u64, result: String, range: Range<u64> },
-    /// Take part in the sender's collection.
+    /// Note your holds, and send them when the sender asks.
     Witness,
-    /// Answer a question about repairs.
+    /// Answer a question about your store.
     Care(crate::care::Question),
-    /// Delete your unused chunks.
-    Collect,
-    /// Read your chunks of the capsules under a prefix.
-    Verify { prefix: String },
-    /// Say how your store is, as of entry `index` or later.
-    Report { index: u64 },
 }
 
 /// A pipe that counts its bytes, and does not wait for a stalled node.
@@ -55,7 +49,8 @@ impl Line {
         Ok(frame.inspect(|frame| self.counters.peer_received_bytes.add(frame.len() as u64)))
     }
 
-    async fn awaited(&mut self) -> Result<Bytes> {
+    /// The next frame of work that may take hours.
+    pub(crate) async fn awaited(&mut self) -> Result<Bytes> {
         self.next().await?.ok_or_else(|| Error::unavailable(format!("{PEER}: hung up; try again")))
     }
 
@@ -97,15 +92,6 @@ impl Line {
         Err(Error::invalid(format!("list of chunks: has more than {LIST_BYTES_MAX} bytes")))
     }
 
-    pub(crate) async fn send_names(&mut self, names: &[Hash]) -> Result<()> {
-        let list = names.iter().flat_map(|name| name.0).collect();
-        self.send_list(list).await
-    }
-
-    pub(crate) async fn names(&mut self) -> Result<Vec<Hash>> {
-        self.list().await?.chunks(size_of::<Hash>()).map(Hash::try_from).collect()
-    }
-
     /// Tells the other node how its request has ended, and waits until that node hangs up.
     pub(crate) async fn end(mut self, outcome: Result<()>) -> Result<()> {
         let end = async {
@@ -122,5 +108,5 @@ impl Line {
 
 /// Names the member in an error that came from it, or from the way to it.
 pub(crate) fn of_member(member: u64) -> impl Fn(Error) -> Error {
-    move |error| Error { message: format!("member {member}: {}", error.message), ..error }
+    move |error| error.at(format_args!("member {member}"))
 }

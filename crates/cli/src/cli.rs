@@ -13,9 +13,10 @@ use crate::{
     diagnostics::Format,
     exit::{self, Outcome, Stop},
     mistake::explained,
+    synonyms,
 };
 use althing_protocol::Error;
-use clap::{CommandFactory as _, Parser, Subcommand, error::ErrorKind};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand, error::ErrorKind};
 use std::process::ExitCode;
 use tracing_subscriber::EnvFilter;
 
@@ -165,7 +166,7 @@ enum Command {
 
 /// Parses, runs, reports.
 pub(crate) fn main() -> ExitCode {
-    let cli = match Cli::try_parse() {
+    let cli = match command().try_get_matches().and_then(|it| Cli::from_arg_matches(&it)) {
         Ok(cli) => cli,
         Err(e) => return refuse(e),
     };
@@ -282,10 +283,15 @@ async fn run(cli: Cli) -> Outcome {
     context.conclude(outcome)
 }
 
+/// The command line as users may type it.
+pub(crate) fn command() -> clap::Command {
+    synonyms::added(Cli::command())
+}
+
 /// Help and version go to stdout; a mistake goes to stderr, as JSON when JSON was asked for.
 fn refuse(error: clap::Error) -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let error = &explained(error, Cli::command(), &arguments);
+    let error = &explained(error, command(), &arguments);
     let json = std::env::args_os().any(|argument| argument == "--json");
     let told = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
     if told || !json {
@@ -323,7 +329,7 @@ mod tests {
 
     #[test]
     fn the_command_line_is_well_formed() {
-        Cli::command().debug_assert();
+        command().debug_assert();
     }
 
     #[test]

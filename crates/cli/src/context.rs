@@ -136,7 +136,7 @@ impl Context {
         }
         Err(Error::invalid(format!(
             "--key: cannot sign {things}, because the node signs them for the caller of your token; \
-             leave out --key and ALTHING_KEY"
+             leave out --key and ALTHING_KEY, and name another caller with --token-file"
         )))
     }
 

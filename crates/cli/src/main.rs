@@ -20,6 +20,7 @@ mod schema;
 mod service;
 mod shipped;
 mod signature;
+mod synonyms;
 mod template;
 mod values;
 

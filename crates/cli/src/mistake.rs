@@ -7,6 +7,8 @@ use clap::{
 
 /// So many letters of a name may be wrong, missing, added or in another order.
 const SLIPS_MAX: usize = 2;
+/// If more groups have a command of the given name, a tip would be a guess.
+const GROUPS_MAX: usize = 2;
 
 /// Adds the command that was probably meant. Takes global flags that have a value
 /// out of the usage line: clap puts them there, although the user need not give them.
@@ -33,11 +35,24 @@ pub(crate) fn explained(
             error.insert(ContextKind::SuggestedSubcommand, ContextValue::Strings(near));
         }
     }
+    if let Some(ContextValue::String(given)) = error.get(ContextKind::InvalidSubcommand)
+        && let deeper = one_level_down(&command, given)
+        && (1..=GROUPS_MAX).contains(&deeper.len())
+    {
+        error.insert(ContextKind::SuggestedSubcommand, ContextValue::Strings(deeper));
+    }
     if error.get(ContextKind::Usage).is_some() {
         let usage = command.render_usage();
         error.insert(ContextKind::Usage, ContextValue::StyledStr(usage));
     }
     error
+}
+
+/// The commands called `given` in the groups of `command`, like `job schedule` for `schedule`.
+fn one_level_down(command: &Command, given: &str) -> Vec<String> {
+    let groups = command.get_subcommands().filter(|group| group.get_name() != "help");
+    let groups = groups.filter(|group| group.find_subcommand(given).is_some());
+    groups.map(|group| format!("{} {given}", group.get_name())).collect()
 }
 
 #[cfg(test)]
@@ -66,6 +81,12 @@ mod tests {
             told(&["althing", "kv", "gte"])
         );
         assert!(!told(&["althing", "kv", "restart"]).contains("tip"));
+    }
+
+    #[test]
+    fn a_command_without_its_group_is_recognised() {
+        let told = told(&["althing", "get"]);
+        assert!(told.contains("'kv get'"), "{told}");
     }
 
     #[test]

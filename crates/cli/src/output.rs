@@ -3,6 +3,7 @@
 use crate::exit::{Outcome, Stop};
 use althing_operations::text::steers;
 use comfy_table::{ContentArrangement, Table, presets};
+use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
 use serde::Serialize;
 use std::{
     borrow::Cow,
@@ -53,6 +54,12 @@ impl Output {
         if !self.json() {
             let _ = writeln!(std::io::stderr(), "note: {}", printable(text));
         }
+    }
+
+    /// A progress bar on stderr, hidden for `--json` and where stderr is no terminal. It leaves no line behind.
+    pub(crate) fn bar(self, template: &str) -> ProgressBar {
+        let bar = if self.json() { ProgressBar::hidden() } else { ProgressBar::no_length() };
+        bar.with_style(bar_style(template)).with_finish(ProgressFinish::AndClear)
     }
 
     /// Bytes as they are. A terminal gets a line end after them.
@@ -198,6 +205,11 @@ pub(crate) fn counted(n: u64, what: &str) -> String {
 /// A size in the unit that fits it.
 pub(crate) fn size(bytes: u64) -> String {
     indicatif::BinaryBytes(bytes).to_string()
+}
+
+/// The look of a progress bar, in the notation of indicatif.
+pub(crate) fn bar_style(template: &str) -> ProgressStyle {
+    ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
 }
 
 #[cfg(test)]

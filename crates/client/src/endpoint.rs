@@ -194,8 +194,14 @@ fn check_running(data_dir: &Path) -> Result<()> {
     if is_held {
         return Ok(());
     }
+    // After a slip in the name, the remedy would found a second realm.
+    let caution = if data_dir.exists() {
+        ""
+    } else {
+        ". That directory does not exist, so `up` would make a new realm"
+    };
     Err(Error::unavailable(format!(
-        "node of {}: does not run; start it with `{}`, or name another data directory with --data",
+        "node of {}: does not run; start it with `{}`, or name another data directory with --data{caution}",
         data_dir.display(),
         start_command(data_dir)
     )))

@@ -3,7 +3,8 @@
 use crate::drivers::Drivers;
 use althing_board::{Board, Colour, Fault};
 use althing_protocol::{Error, Result};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 
 /// An order to the board of this machine.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -83,13 +84,13 @@ impl Fan {
     /// Takes a plugin's speed. While a command holds the fan, the speed waits.
     pub(crate) fn wish(&self, speed: f64) -> Result<(), Fault> {
         althing_board::check::fan(speed)?;
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.wish = Some(speed);
         if state.is_held { Ok(()) } else { self.board.fan(speed) }
     }
 
     fn hold(&self, speed: f64) -> Result<(), Fault> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         self.board.fan(speed)?;
         state.is_held = true;
         Ok(())
@@ -97,15 +98,11 @@ impl Fan {
 
     /// If no plugin has asked for a speed, the fan keeps the commanded one.
     fn release(&self) -> Result<(), Fault> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if let Some(speed) = state.wish {
             self.board.fan(speed)?;
         }
         state.is_held = false;
         Ok(())
-    }
-
-    fn lock(&self) -> MutexGuard<'_, FanState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -54,7 +54,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
     pub(crate) fn new(shared: Arc<Shared>, record: R, leds: SyncSender<()>) -> Self {
         let now = Instant::now();
         Self {
-            roster: Roster::new(Arc::clone(&shared)),
+            roster: Roster::default(),
             shared,
             record,
             leds,
@@ -87,7 +87,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
     fn step(&mut self, now: Instant) {
         let looks = now >= self.next_look;
         if looks {
-            self.roster.look();
+            self.roster.look(&self.shared);
             self.next_look = Instant::now() + limits::LOOK_EVERY;
         }
         // A reload may have brought a shorter interval.
@@ -124,7 +124,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         self.is_in_cycle |= end_of(common, epoch, ticked) <= now;
         self.next_tick = end_of(common, epoch, now);
         for seat in self.roster.seats.values_mut() {
-            let status = seat.card.status();
+            let status = seat.card.status.lock();
             self.next_tick = self.next_tick.min(end_of(status.interval, epoch, now));
             if end_of(status.interval, epoch, ticked) <= now {
                 seat.poll.is_due |= !seat.poll.is_under_way && seat.rests_until <= now;
@@ -165,32 +165,26 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
 
     fn take(&mut self, event: Event) {
         match event {
-            Event::Started(name) => self.with(&name, |seat| {
-                let status = seat.card.status();
+            Event::Started(name) => self.roster.with_seat(&name, |seat| {
+                let status = seat.card.status.lock();
                 seat.poll.is_due = true;
                 seat.update.is_due = status.is_display;
                 seat.rests_until = Instant::now() + status.interval / 2;
             }),
-            Event::Due(name) => self.with(&name, |seat| seat.poll.is_due = true),
+            Event::Due(name) => self.roster.with_seat(&name, |seat| seat.poll.is_due = true),
             Event::Polled(name, readings) => {
-                self.with(&name, |seat| seat.poll.end());
+                self.roster.with_seat(&name, |seat| seat.poll.end());
                 // The recorder takes one reading of a series at a time.
                 self.hand_on_those_of(&name);
                 self.readings.extend(readings);
             }
-            Event::Updated(name) => self.with(&name, |seat| seat.update.end()),
+            Event::Updated(name) => self.roster.with_seat(&name, |seat| seat.update.end()),
             Event::Ended(name) => {
                 // `althing plugins remove` deletes the readings once the plugin has left the list.
                 self.hand_on_those_of(&name);
                 self.roster.ended(&name);
             }
             Event::Stop => {}
-        }
-    }
-
-    fn with(&mut self, name: &str, change: impl FnOnce(&mut Seat)) {
-        if let Some(seat) = self.roster.seat(name) {
-            change(seat);
         }
     }
 
@@ -208,7 +202,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         }
         self.hand_on();
         // The cards refer to what holds them.
-        *self.shared.told() = Default::default();
+        *self.shared.told.lock() = Default::default();
     }
 }
 
@@ -216,7 +210,7 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
 fn begin(call: &mut Call, card: &Card, order: Order) -> bool {
     let begins = call.is_due && !call.is_under_way;
     if begins {
-        *call = Call { is_due: false, is_under_way: true, is_awaited: !card.status().is_slow };
+        *call = Call { is_due: false, is_under_way: true, is_awaited: !card.status.lock().is_slow };
         card.order(order);
     }
     begins

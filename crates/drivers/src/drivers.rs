@@ -16,11 +16,12 @@ use althing_board::{Board, simulated::Simulated};
 use althing_plugins::Engine;
 use althing_protocol::{Error, Result};
 use althing_readings::Measurement;
+use parking_lot::Mutex;
 use std::{
     collections::BTreeMap,
     path::PathBuf,
     sync::{
-        Arc, Mutex, MutexGuard, PoisonError,
+        Arc,
         mpsc::{self, Sender},
     },
     thread::{self, JoinHandle},
@@ -65,7 +66,7 @@ pub(crate) struct Shared {
     pub(crate) lights: Lights,
     pub(crate) fan: Fan,
     events: Sender<Event>,
-    told: Mutex<Told>,
+    pub(crate) told: Mutex<Told>,
 }
 
 /// What the last look into the folder found.
@@ -101,7 +102,7 @@ impl Drivers {
     /// Lets the plugins save their state, and ends them.
     pub fn stop(&self) {
         self.shared.tell(Event::Stop);
-        let thread = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let thread = self.thread.lock().take();
         if let Some(Err(_)) = thread.map(JoinHandle::join) {
             tracing::error!("the thread of the plugins panicked");
         }
@@ -148,9 +149,5 @@ impl Shared {
     /// After the last cycle, nobody listens.
     pub(crate) fn tell(&self, event: Event) {
         let _ = self.events.send(event);
-    }
-
-    pub(crate) fn told(&self) -> MutexGuard<'_, Told> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -3,11 +3,8 @@
 use crate::{cycle::Event, limits::EDGE_PAUSE, loader::Version, permit::Access};
 use althing_board::Slope;
 use althing_plugins::Stop;
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    thread,
-    time::Duration,
-};
+use parking_lot::Mutex;
+use std::{sync::Arc, thread, time::Duration};
 
 /// After this time without an edge, the thread asks whether it must end, and whether it still may watch.
 const WAIT: Duration = Duration::from_millis(250);
@@ -36,7 +33,7 @@ impl Watch {
 
     /// Tells the owner why no edge can come.
     pub(crate) fn notice(&self) -> Option<String> {
-        self.0.fault.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.fault.lock().clone()
     }
 }
 
@@ -62,7 +59,7 @@ impl Watched {
                 Some(Err(_)) | None => WAIT,
             };
             let fault = waited.and_then(Result::err);
-            *self.fault.lock().unwrap_or_else(PoisonError::into_inner) =
+            *self.fault.lock() =
                 fault.map(|fault| format!("{name} gets no edges of pin {pin}: {fault}"));
         }
     }

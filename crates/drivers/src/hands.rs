@@ -107,11 +107,12 @@ impl Hands {
         Ok(self.version.plan.settings.address.map_or(asked, |address| address.0))
     }
 
-    /// The real pin for the one that the plugin `asked` for.
-    pub(crate) fn pin(&mut self, asked: u8) -> Answer<u8> {
-        let Some(pin) = self.version.plan.settings.pin else { return Ok(asked) };
-        match *self.replaced_pin.get_or_insert(asked) {
-            first if first == asked => Ok(pin),
+    /// Begins each call of `gpio`. Gives the real pin for the one that the plugin `asked` for.
+    pub(crate) fn at_pin(state: &mut State<Self>, asked: u8) -> Answer<(&mut Self, u8)> {
+        let hands = Self::of(state, "gpio")?;
+        let Some(pin) = hands.version.plan.settings.pin else { return Ok((hands, asked)) };
+        match *hands.replaced_pin.get_or_insert(asked) {
+            first if first == asked => Ok((hands, pin)),
             // An output must never land on the line of an input.
             first => Err(Fault::Invalid(format!(
                 "the plugin uses the pins {first} and {asked}, but the setting `pin` replaces one pin; \

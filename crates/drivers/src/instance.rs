@@ -8,7 +8,7 @@ use crate::{
     loader::Version,
     world::{Measured, Reading, exports::althing::driver as exports},
 };
-use althing_plugins::{Bounds, Ended, Guest, Level, Line, State, limits::LINES_MAX};
+use althing_plugins::{Bounds, Ended, Guest, Level, Line, Run, limits::LINES_MAX};
 use exports::{
     display::GuestIndices as Display,
     driver::GuestIndices as Driver,
@@ -20,7 +20,6 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use wasmtime::{Store, component};
 
 /// What a call gave, beside the answer.
 pub(crate) struct Done<T> {
@@ -67,7 +66,7 @@ impl Instance {
             bounds.memory_bytes_max = usize::try_from(bytes).unwrap_or(bounds.memory_bytes_max);
         }
         let hands = Hands::new(Arc::clone(version));
-        let guest = Guest::start_within(bounds, &reach.name, program, &reach.lines, hands);
+        let guest = Guest::start(bounds, &reach.name, program, &reach.lines, hands);
         let linked = program.linked();
         let mut instance = Self {
             version: Arc::clone(version),
@@ -165,12 +164,7 @@ impl Instance {
         }))
     }
 
-    fn call<R: Send + 'static>(
-        &self,
-        run: impl FnOnce(&mut Store<State<Hands>>, &component::Instance) -> wasmtime::Result<R>
-        + Send
-        + 'static,
-    ) -> Result<Done<R>, Failure> {
+    fn call<R: Send + 'static>(&self, run: impl Run<Hands, R>) -> Result<Done<R>, Failure> {
         let begun_us = now_us();
         let done =
             self.guest.call(self.version.plan.settings.call_max(), move |store, instance| {

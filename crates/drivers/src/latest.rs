@@ -5,9 +5,9 @@ use crate::{
     world::{Measured, Quality, Reading},
 };
 use althing_readings::Measurement;
+use parking_lot::Mutex;
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
@@ -29,7 +29,7 @@ impl Latest {
 
     /// Takes the readings of one poll of `plugin`. If it has too many series, the oldest go.
     pub(crate) fn add(&self, plugin: &str, poll: &[Measurement]) {
-        let mut readings = self.lock();
+        let mut readings = self.readings.lock();
         let series = readings.entry(plugin.into()).or_default();
         series.extend(poll.iter().map(|reading| (reading.name.clone(), reading.clone())));
         while series.len() > READINGS_MAX {
@@ -41,15 +41,11 @@ impl Latest {
 
     /// The newest readings of `plugin`.
     pub(crate) fn of(&self, plugin: &str) -> Vec<Measurement> {
-        self.lock().get(plugin).into_iter().flat_map(BTreeMap::values).cloned().collect()
+        self.readings.lock().get(plugin).into_iter().flat_map(BTreeMap::values).cloned().collect()
     }
 
     pub(crate) fn forget(&self, plugin: &str) {
-        self.lock().remove(plugin);
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<String, BTreeMap<String, Measurement>>> {
-        self.readings.lock().unwrap_or_else(PoisonError::into_inner)
+        self.readings.lock().remove(plugin);
     }
 
     /// All of them, by plugin and name.
@@ -72,7 +68,7 @@ impl Latest {
                 time_us: Some(reading.time_us),
             },
         };
-        self.lock().values().flat_map(BTreeMap::values).map(measured).collect()
+        self.readings.lock().values().flat_map(BTreeMap::values).map(measured).collect()
     }
 }
 

@@ -10,7 +10,7 @@
 //!   roster                   starts and ends those threads as the folder changes
 //!   cycle, edge              when plugins are polled; hands their readings on together
 //!   lights, command          the LEDs and the fan, which plugins share with commands
-//!   Drivers                  what others may ask of all this
+//!   Drivers, page            what others may ask of all this
 //! ```
 
 mod command;
@@ -25,6 +25,7 @@ mod lights;
 mod loader;
 mod machine;
 mod operations;
+mod page;
 mod permissions;
 mod permit;
 mod plan;

@@ -2,10 +2,8 @@
 
 use crate::plan::{Rank, rank};
 use althing_board::{Board, Colour, Fault};
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::Mutex;
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Colours by the numbers of their LEDs.
 pub(crate) type Colours = BTreeMap<usize, Colour>;
@@ -36,13 +34,13 @@ impl Lights {
     /// Adds colours to those of `plugin`.
     pub(crate) fn wish(&self, plugin: &str, colours: Colours) {
         if !colours.is_empty() {
-            self.row().wishes.entry(rank(plugin)).or_default().extend(colours);
+            self.row.lock().wishes.entry(rank(plugin)).or_default().extend(colours);
         }
     }
 
     /// Leaves `plugin` only the LEDs that `keeps` names.
     pub(crate) fn retain(&self, plugin: &str, keeps: impl Fn(usize) -> bool) {
-        let (mut row, rank) = (self.row(), rank(plugin));
+        let (mut row, rank) = (self.row.lock(), rank(plugin));
         let mut colours = row.wishes.remove(&rank).unwrap_or_default();
         colours.retain(|at, _| keeps(*at));
         if !colours.is_empty() {
@@ -53,14 +51,14 @@ impl Lights {
     /// Holds an LED at `colour`, or gives it back to the plugins, and shows that at once.
     pub(crate) fn hold(&self, at: usize, colour: Option<Colour>) -> Result<(), Fault> {
         self.check(at)?;
-        let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut commanded = self.row().commanded.clone();
+        let _writing = self.writing.lock();
+        let mut commanded = self.row.lock().commanded.clone();
         match colour {
             Some(colour) => commanded.insert(at, colour),
             None => commanded.remove(&at),
         };
         self.write(&commanded)?;
-        self.row().commanded = commanded;
+        self.row.lock().commanded = commanded;
         Ok(())
     }
 
@@ -75,14 +73,14 @@ impl Lights {
 
     /// Writes the row, if it has changed.
     pub(crate) fn show(&self) {
-        let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
-        let commanded = self.row().commanded.clone();
+        let _writing = self.writing.lock();
+        let commanded = self.row.lock().commanded.clone();
         let fault = self.write(&commanded).err();
-        self.row().fault = fault;
+        self.row.lock().fault = fault;
     }
 
     fn write(&self, commanded: &Colours) -> Result<(), Fault> {
-        let row = self.row();
+        let row = self.row.lock();
         let colour = |at| {
             let wished = || row.wishes.values().rev().find_map(|colours| colours.get(&at));
             commanded.get(&at).or_else(wished).copied().unwrap_or_default()
@@ -93,20 +91,20 @@ impl Lights {
         }
         drop(row);
         self.board.show_leds(&colours)?;
-        self.row().shown = Some(colours);
+        self.row.lock().shown = Some(colours);
         Ok(())
     }
 
     /// The colours as `#rrggbb`.
     pub(crate) fn shown(&self) -> Vec<String> {
         let dark = || vec![Colour::default(); self.board.led_count()];
-        let colours = self.row().shown.clone().unwrap_or_else(dark);
+        let colours = self.row.lock().shown.clone().unwrap_or_else(dark);
         colours.iter().map(|c| format!("#{:02x}{:02x}{:02x}", c.red, c.green, c.blue)).collect()
     }
 
     /// Tells the owner of a row that fails, and of each plugin that loses an LED to another.
     pub(crate) fn notices(&self) -> Vec<String> {
-        let row = self.row();
+        let row = self.row.lock();
         let failed = |fault| format!("the LEDs do not show their colours: {fault}");
         let mut notices: Vec<_> = row.fault.iter().map(failed).collect();
         let mut winners = BTreeMap::new();
@@ -124,9 +122,5 @@ impl Lights {
             }));
         }
         notices
-    }
-
-    fn row(&self) -> MutexGuard<'_, Row> {
-        self.row.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

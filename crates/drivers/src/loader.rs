@@ -10,7 +10,8 @@ use crate::{
 };
 use althing_board::Board;
 use althing_plugins::{Engine, Program, State};
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use wasmtime::component::Linker;
 
 /// A plugin's file as it was loaded. Instances start from it, whatever becomes of the file.
@@ -62,7 +63,7 @@ impl Loader {
     }
 
     fn python(&self, file: &File) -> Result<Program<Hands>, String> {
-        let mut python = self.python.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut python = self.python.lock();
         if let Some((_, program)) = python.as_ref().filter(|(loaded, _)| loaded == file) {
             return Ok(program.clone());
         }
@@ -74,13 +75,10 @@ impl Loader {
         self.engine.load(&bytes, &self.linker).map_err(|error| {
             let path = file.path.display();
             // The parser has two ways to say so: at the head of a section, and within a module.
-            let is_cut = ["unexpected end", "is out of bounds (bound"];
-            match bytes.is_empty() || is_cut.iter().any(|words| error.message.contains(words)) {
-                true => {
-                    format!("{path}: ends too early, after {} bytes; copy it again", bytes.len())
-                }
-                false => format!("{path}: {}", error.message),
-            }
+            let cut = ["unexpected end", "is out of bounds (bound"];
+            let is_cut = bytes.is_empty() || cut.iter().any(|words| error.message.contains(words));
+            let early = format!("ends too early, after {} bytes; copy it again", bytes.len());
+            format!("{path}: {}", if is_cut { early } else { error.message })
         })
     }
 }

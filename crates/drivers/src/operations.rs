@@ -2,35 +2,19 @@
 
 use crate::{
     drivers::{Drivers, Shared, Told},
-    latest::{micros, now_us},
-    limits,
-    plan::rank,
-    plugin::Order,
+    latest::micros,
     shown::PluginShown,
-    world::{Measured, Quality},
 };
 use althing_board::simulated::DeviceFault;
-use althing_operations::{GrantNeeded, Need, Operation};
+use althing_operations::{GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
-use std::{
-    sync::{
-        Arc,
-        mpsc::{self, RecvTimeoutError},
-    },
-    time::{Duration, Instant},
-};
+use serde_json::json;
+use std::{future::ready, sync::Arc};
 
 /// What grants name as the program of a node's own operations.
 const PROGRAM: &str = "node";
-/// A reader waits this long for a page, which waits for a poll of its plugin.
-const RENDER_MAX: Duration = Duration::from_secs(5);
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 /// The board of a machine, and its plugins.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -71,21 +55,24 @@ pub struct Device {
 
 /// The operations on `drivers`. A machine without plugins has them too, and says that it has none.
 pub fn operations(drivers: Option<&Arc<Drivers>>) -> Vec<Operation> {
-    let shared = drivers.map(|drivers| Arc::clone(&drivers.shared));
-    let list = Operation::query(
-        "query:device.list.v1",
-        "Shows the board of the machine that answers, its devices and its plugins.",
-        GrantNeeded::new(SYS, "status"),
-        |_: &Nothing| Ok(Need::new(SYS, "status")),
-        {
-            let shared = shared.clone();
-            move |_, _: Nothing| {
-                let devices = shared.as_deref().map(devices).unwrap_or_default();
-                async move { Ok(devices) }
-            }
-        },
-    );
-    vec![list, fault(shared)]
+    let shared = Arc::new(drivers.map(|drivers| Arc::clone(&drivers.shared)));
+    vec![
+        Operation::query(
+            "query:device.list.v1",
+            "Shows the board of the machine that answers, its devices and its plugins.",
+            GrantNeeded::new(SYS, "status"),
+            |_: &Nothing| Ok(Need::new(SYS, "status")),
+            with(&shared, |it, _, _| ready(Ok(it.as_deref().map(devices).unwrap_or_default()))),
+        ),
+        Operation::local_action(
+            "action:board.fault.v1",
+            "Makes a device of the simulated board fail, or mends it.",
+            GrantNeeded::new(PROGRAM, "board_fault"),
+            |_: &FaultInput| Ok(Need::new(PROGRAM, "board_fault")),
+            with(&shared, |shared, _, input| ready(fault(shared.as_deref(), input))),
+        )
+        .example(json!({"device": "bme680", "fault": "unplugged"})),
+    ]
 }
 
 fn devices(shared: &Shared) -> Devices {
@@ -97,7 +84,7 @@ fn devices(shared: &Shared) -> Devices {
         fault: device.fault.map(|fault| fault.to_string()),
     };
     // Copied: the cycle waits for this lock.
-    let Told { cards, off: mut plugins, notices } = shared.told().clone();
+    let Told { cards, off: mut plugins, notices } = shared.told.lock().clone();
     plugins.extend(cards.into_iter().map(|(rank, card)| (rank, card.shown())));
     Devices {
         node: options.node.clone(),
@@ -132,83 +119,12 @@ pub struct FaultOutput {
     pub fault: Option<String>,
 }
 
-fn fault(shared: Option<Arc<Shared>>) -> Operation {
-    Operation::local_action(
-        "action:board.fault.v1",
-        "Makes a device of the simulated board fail, or mends it.",
-        GrantNeeded::new(PROGRAM, "board_fault"),
-        |_: &FaultInput| Ok(Need::new(PROGRAM, "board_fault")),
-        move |_, input: FaultInput| {
-            let shared = shared.clone();
-            async move {
-                let board = shared.as_ref().and_then(|shared| shared.options.simulated.as_ref());
-                let board = board.ok_or_else(|| {
-                    Error::not_found(
-                        "board: this machine has no simulated one; set board.kind = \"simulated\"",
-                    )
-                })?;
-                let fault = input.fault.as_deref().map(str::parse::<DeviceFault>).transpose();
-                let fault = fault.map_err(|error| Error::invalid(error.to_string()))?;
-                board
-                    .set_fault(&input.device, fault)
-                    .map_err(|error| Error::invalid(error.to_string()))?;
-                Ok(FaultOutput { device: input.device, fault: input.fault })
-            }
-        },
-    )
-    .example(json!({"device": "bme680", "fault": "unplugged"}))
-}
-
-impl Drivers {
-    /// HTML of the page plugin `name`. It waits for the plugin, so it is not for an async task.
-    ///
-    /// # Errors
-    /// `not-found` when no page plugin of this name runs, `guest-failed` when it fails.
-    pub fn render(&self, name: &str) -> Result<String> {
-        let card = self.shared.told().cards.get(&rank(name)).cloned();
-        let missing = || {
-            Error::not_found(format!(
-                "plugin {name}: no page plugin of this name runs on this machine"
-            ))
-        };
-        let card = card.ok_or_else(missing)?;
-        let readings: Vec<Value> = self.shared.latest.all().iter().map(shown).collect();
-        let node = &self.shared.options.node;
-        let json = json!({ "node": node, "now_us": now_us(), "readings": readings }).to_string();
-        let (html, rendered) = mpsc::channel();
-        card.order(Order::Render { json, until: Instant::now() + RENDER_MAX, html });
-        let html = match rendered.recv_timeout(RENDER_MAX) {
-            Ok(html) => html,
-            Err(RecvTimeoutError::Disconnected) => return Err(missing()),
-            Err(RecvTimeoutError::Timeout) => {
-                Err(format!("gave no page within {} s", RENDER_MAX.as_secs()))
-            }
-        };
-        let html = html.map_err(|reason| Error {
-            kind: althing_protocol::Kind::GuestFailed,
-            ..Error::internal(format!("plugin {name}: {reason}"))
-        })?;
-        if html.len() > limits::PAGE_BYTES_MAX {
-            let (len, max) = (html.len(), limits::PAGE_BYTES_MAX);
-            return Err(Error::exhausted(format!(
-                "plugin {name}: its page has {len} bytes, the limit is {max}"
-            )));
-        }
-        Ok(html)
-    }
-}
-
-/// A reading with the fields of the list of readings.
-fn shown(measured: &Measured) -> Value {
-    let Measured { node, plugin, reading, simulated, stale } = measured;
-    let (quality, reason) = match &reading.quality {
-        Quality::Good => ("good", None),
-        Quality::Uncertain(reason) => ("uncertain", Some(reason)),
-        Quality::Bad(reason) => ("bad", Some(reason)),
-    };
-    json!({
-        "series": format!("{node}/{plugin}/{}", reading.name), "node": node, "plugin": plugin,
-        "name": reading.name, "value": reading.value, "unit": reading.unit, "quality": quality,
-        "reason": reason, "time_us": reading.time_us, "simulated": simulated, "stale": stale,
-    })
+fn fault(shared: Option<&Shared>, FaultInput { device, fault }: FaultInput) -> Result<FaultOutput> {
+    let board = shared.and_then(|shared| shared.options.simulated.as_ref()).ok_or_else(|| {
+        Error::not_found("board: this machine has no simulated one; set board.kind = \"simulated\"")
+    })?;
+    let parsed = fault.as_deref().map(str::parse::<DeviceFault>).transpose();
+    let parsed = parsed.map_err(|error| Error::invalid(error.to_string()))?;
+    board.set_fault(&device, parsed).map_err(|error| Error::invalid(error.to_string()))?;
+    Ok(FaultOutput { device, fault })
 }

@@ -5,12 +5,12 @@ use crate::{
     permit::{Access, Permit},
     toml_file,
 };
+use parking_lot::Mutex;
 use serde::Deserialize;
 use std::{
     collections::BTreeMap,
     fs, io,
     path::{Path, PathBuf},
-    sync::{Mutex, MutexGuard, PoisonError},
 };
 use toml::Spanned;
 
@@ -53,7 +53,7 @@ impl Permissions {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
             _ => toml_file::read(&self.path).map(Some),
         };
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         // While an editor saves, the file is empty or missing for a moment.
         let is_settled = state.seen.replace(found.clone()).is_none_or(|seen| seen == found);
         if !is_settled || state.taken.replace(found.clone()).as_ref() == Some(&found) {
@@ -62,7 +62,7 @@ impl Permissions {
         drop(state);
         let text = found.and_then(|text| text.map_or_else(|| self.write_shipped(), Ok));
         let sections = text.and_then(|text| parse(&self.path, &text));
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         match sections {
             Ok(sections) => (state.sections, state.error) = (sections, None),
             Err(error) => {
@@ -83,27 +83,27 @@ impl Permissions {
         let path = self.path.display();
         folder::write(&self.path, SHIPPED)
             .map_err(|error| format!("{path}: is missing, and cannot be written: {error}"))?;
-        self.lock().taken = Some(Ok(Some(SHIPPED.into())));
+        self.state.lock().taken = Some(Ok(Some(SHIPPED.into())));
         tracing::info!(%path, "wrote the permissions of the shipped plugins");
         Ok(SHIPPED.into())
     }
 
     pub(crate) fn allows(&self, plugin: &str, access: &Access) -> bool {
-        self.lock().sections.get(plugin).is_some_and(|(_, permit)| permit.allows(access))
+        self.state.lock().sections.get(plugin).is_some_and(|(_, permit)| permit.allows(access))
     }
 
     pub(crate) fn of(&self, plugin: &str) -> Permit {
-        self.lock().sections.get(plugin).map(|(_, permit)| permit.clone()).unwrap_or_default()
+        self.state.lock().sections.get(plugin).map(|(_, permit)| permit.clone()).unwrap_or_default()
     }
 
     /// Why the file is not in force.
     pub(crate) fn error(&self) -> Option<String> {
-        self.lock().error.clone()
+        self.state.lock().error.clone()
     }
 
     /// Tells the owner of sections whose name is nearly that of a plugin without a section.
     pub(crate) fn notices(&self, plugins: &[&str]) -> Vec<String> {
-        let state = self.lock();
+        let state = self.state.lock();
         let is_spare =
             |name: &String| !plugins.contains(&name.as_str()) && !self.shipped.contains_key(name);
         let notice = |(name, (line, _)): (&String, &(usize, Permit))| {
@@ -113,10 +113,6 @@ impl Permissions {
             Some(format!("{path}, line {line}: no plugin is called {name}; did you mean {near}?"))
         };
         state.sections.iter().filter(|(name, _)| is_spare(name)).filter_map(notice).collect()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

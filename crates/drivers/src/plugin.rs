@@ -302,7 +302,7 @@ impl Plugin {
     fn publish(&self) {
         let reaches = self.version.iter().map(|version| &version.reach);
         let reaches = reaches.chain(self.next.iter().map(|next| &next.reach));
-        *self.card.status() = Status {
+        *self.card.status.lock() = Status {
             shown: self.shown.clone(),
             interval: self.interval(),
             is_slow: self.instance.is_some() && (self.is_poll_slow || self.failures > 0),

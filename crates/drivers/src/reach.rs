@@ -2,10 +2,8 @@
 
 use crate::{drivers::Shared, limits::DENIALS_MAX, permit::Access, shown::Denial};
 use althing_plugins::{Level, Lines};
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::Mutex;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// Decides each access of a plugin. It lasts through restarts, so that a denial is logged once. A reload
 /// brings a new one, since the new version may not ask for the same.
@@ -24,13 +22,9 @@ impl Reach {
         lines: &Arc<Lines>,
         foreign_bus: Option<String>,
     ) -> Self {
-        Self {
-            name: name.into(),
-            shared: Arc::clone(shared),
-            lines: Arc::clone(lines),
-            foreign_bus: foreign_bus.map(Access::Bus),
-            denied: Mutex::default(),
-        }
+        let (shared, lines) = (Arc::clone(shared), Arc::clone(lines));
+        let foreign_bus = foreign_bus.map(Access::Bus);
+        Self { name: name.into(), shared, lines, foreign_bus, denied: Mutex::default() }
     }
 
     pub(crate) fn allows(&self, access: &Access) -> bool {
@@ -51,7 +45,7 @@ impl Reach {
         let text = format!(
             "no permission for {access}; in permission.toml, under [plugins.{plugin}], write {line}"
         );
-        let mut denied = self.denied();
+        let mut denied = self.denied.lock();
         if denied.len() < DENIALS_MAX && denied.insert(access.clone()) {
             drop(denied);
             self.lines.add(Level::Warn, &text);
@@ -63,11 +57,7 @@ impl Reach {
 
     /// Forgets the denials that are granted by now. Returns whether there were any.
     pub(crate) fn forget_granted(&self) -> bool {
-        self.denied().extract_if(.., |access| self.allows(access)).count() > 0
-    }
-
-    fn denied(&self) -> MutexGuard<'_, BTreeSet<Access>> {
-        self.denied.lock().unwrap_or_else(PoisonError::into_inner)
+        self.denied.lock().extract_if(.., |access| self.allows(access)).count() > 0
     }
 }
 
@@ -77,7 +67,8 @@ pub(crate) fn denials(versions: &[Arc<Reach>]) -> Vec<Denial> {
         return Vec::new();
     };
     let permit = shared.permissions.of(name);
-    let denied: BTreeSet<_> = versions.iter().flat_map(|reach| reach.denied().clone()).collect();
+    let denied: BTreeSet<_> =
+        versions.iter().flat_map(|reach| reach.denied.lock().clone()).collect();
     let open: Vec<_> = denied.into_iter().filter(|access| !permit.allows(access)).collect();
     let denial = |of_key: &[Access]| Denial {
         what: of_key.iter().map(Access::to_string).collect::<Vec<_>>().join(", "),

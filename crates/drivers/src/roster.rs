@@ -36,8 +36,8 @@ pub(crate) struct Call {
     pub(crate) is_awaited: bool,
 }
 
+#[derive(Default)]
 pub(crate) struct Roster {
-    shared: Arc<Shared>,
     pub(crate) seats: BTreeMap<Rank, Seat>,
     /// What the last look found, and what the plugins were told.
     seen: Option<BTreeMap<Rank, Wanted>>,
@@ -49,41 +49,29 @@ pub(crate) struct Roster {
 }
 
 impl Roster {
-    pub(crate) fn new(shared: Arc<Shared>) -> Self {
-        Self {
-            shared,
-            seats: BTreeMap::new(),
-            seen: None,
-            taken: BTreeMap::new(),
-            off: BTreeMap::new(),
-            noticed: BTreeSet::new(),
-            notices: Vec::new(),
-        }
-    }
-
     /// Looks for plugins and permissions that came, changed or went.
-    pub(crate) fn look(&mut self) {
-        if self.shared.permissions.look() {
+    pub(crate) fn look(&mut self, shared: &Arc<Shared>) {
+        if shared.permissions.look() {
             self.seats.values().for_each(|seat| seat.card.order(Order::Permit));
         }
-        let options = &self.shared.options;
+        let options = &shared.options;
         let mut notices = match plan::look(&options.dir, &options.settings) {
-            Ok(plans) => [self.take(plans.plugins), plans.notices].concat(),
+            Ok(plans) => [self.take(shared, plans.plugins), plans.notices].concat(),
             Err(error) => vec![format!("{}: {error}; no plugin changes", options.dir.display())],
         };
         let names: Vec<_> = self.taken.keys().map(|(_, name)| name.as_str()).collect();
-        notices.splice(..0, self.shared.permissions.notices(&names));
-        notices.splice(..0, self.shared.lights.notices());
+        notices.splice(..0, shared.permissions.notices(&names));
+        notices.splice(..0, shared.lights.notices());
         notices.splice(..0, self.seats.values().filter_map(|seat| seat.card.notice()));
         self.notice(notices);
         let cards = self.seats.iter().map(|(rank, seat)| (rank.clone(), Arc::clone(&seat.card)));
-        *self.shared.told() =
+        *shared.told.lock() =
             Told { cards: cards.collect(), off: self.off.clone(), notices: self.notices.clone() };
     }
 
     /// Acts on each change that two looks in a row agree on: a file that is being written is left alone.
     /// Returns notices.
-    fn take(&mut self, found: BTreeMap<Rank, Wanted>) -> Vec<String> {
+    fn take(&mut self, shared: &Arc<Shared>, found: BTreeMap<Rank, Wanted>) -> Vec<String> {
         let seen = self.seen.take();
         let is_settled =
             |rank: &Rank| seen.as_ref().is_none_or(|it| it.get(rank) == found.get(rank));
@@ -91,18 +79,23 @@ impl Roster {
         let news: BTreeSet<_> =
             found.keys().chain(self.taken.keys()).filter(is_news).cloned().collect();
         let notices =
-            news.iter().filter_map(|rank| self.set(rank, found.get(rank)).err()).collect();
+            news.iter().filter_map(|rank| self.set(shared, rank, found.get(rank)).err()).collect();
         self.seen = Some(found);
         notices
     }
 
-    fn set(&mut self, rank: &Rank, wanted: Option<&Wanted>) -> Result<(), String> {
+    fn set(
+        &mut self,
+        shared: &Arc<Shared>,
+        rank: &Rank,
+        wanted: Option<&Wanted>,
+    ) -> Result<(), String> {
         let name = &rank.1;
         match (wanted, self.seats.get_mut(rank)) {
             (_, Some(seat)) if seat.is_leaving => return Ok(()),
             (Some(Wanted::On(plan)), Some(seat)) => seat.card.order(Order::Change(plan.clone())),
             (Some(Wanted::On(plan)), None) => {
-                let (card, thread) = Plugin::spawn(name, &self.shared)
+                let (card, thread) = Plugin::spawn(name, shared)
                     .map_err(|error| format!("{name} waits for a thread: {error}"))?;
                 card.order(Order::Change(plan.clone()));
                 self.seats.insert(rank.clone(), Seat::new(card, thread));
@@ -139,8 +132,10 @@ impl Roster {
         self.notices = notices;
     }
 
-    pub(crate) fn seat(&mut self, name: &str) -> Option<&mut Seat> {
-        self.seats.get_mut(&rank(name))
+    pub(crate) fn with_seat(&mut self, name: &str, change: impl FnOnce(&mut Seat)) {
+        if let Some(seat) = self.seats.get_mut(&rank(name)) {
+            change(seat);
+        }
     }
 
     /// The thread of the plugin `name` has said its last word.

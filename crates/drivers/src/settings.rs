@@ -2,8 +2,9 @@
 
 use crate::{folder, limits};
 use althing_board::Slope;
+use althing_protocol::limits::each_within;
 use serde::{Deserialize, Serialize};
-use std::{ops::RangeInclusive, time::Duration};
+use std::time::Duration;
 
 /// The settings of one plugin. A key that is not set leaves the choice to the next source.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,9 +85,12 @@ impl Settings {
             let rule = folder::NAME_RULE;
             return Err(format!("plugin = {file:?}: name the file without its ending, and {rule}"));
         }
-        within("interval_seconds", self.interval_seconds, limits::INTERVAL_SECONDS)?;
-        within("memory_bytes_max", self.memory_bytes_max, limits::MEMORY_BYTES)?;
-        within("call_ms_max", self.call_ms_max, limits::CALL_MS)
+        let ranges = [
+            ("interval_seconds", self.interval_seconds, limits::INTERVAL_SECONDS),
+            ("memory_bytes_max", self.memory_bytes_max, limits::MEMORY_BYTES),
+            ("call_ms_max", self.call_ms_max, limits::CALL_MS),
+        ];
+        each_within(ranges).map_err(|error| error.message)
     }
 
     /// These settings, with those of `below` for the keys that are not set.
@@ -119,12 +123,5 @@ impl Settings {
 
     pub(crate) fn call_max(&self) -> Duration {
         self.call_ms_max.map_or(limits::CALL_MAX, Duration::from_millis)
-    }
-}
-
-fn within(key: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<(), String> {
-    match value.filter(|value| !range.contains(value)) {
-        Some(value) => Err(format!("{key} = {value}: use {} to {}", range.start(), range.end())),
-        None => Ok(()),
     }
 }

@@ -7,10 +7,11 @@ use crate::{
     reach::{self, Reach},
 };
 use althing_plugins::{Line, Lines};
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError, Weak, mpsc::Sender},
+    sync::{Arc, Weak, mpsc::Sender},
     time::Duration,
 };
 
@@ -91,7 +92,7 @@ impl PluginShown {
 pub(crate) struct Card {
     orders: Sender<Order>,
     pub(crate) lines: Arc<Lines>,
-    status: Mutex<Status>,
+    pub(crate) status: Mutex<Status>,
 }
 
 #[derive(Clone, Default)]
@@ -118,16 +119,12 @@ impl Card {
         let _ = self.orders.send(order);
     }
 
-    pub(crate) fn status(&self) -> MutexGuard<'_, Status> {
-        self.status.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub(crate) fn notice(&self) -> Option<String> {
-        self.status().watch.upgrade()?.notice()
+        self.status.lock().watch.upgrade()?.notice()
     }
 
     pub(crate) fn shown(&self) -> PluginShown {
-        let Status { shown, interval, reaches, .. } = self.status().clone();
+        let Status { shown, interval, reaches, .. } = self.status.lock().clone();
         let line = |line: Line| LineShown {
             time_us: line.time_us,
             level: line.level.to_string(),

@@ -22,23 +22,13 @@ use althing::driver::{
 
 type Of = State<Hands>;
 
-/// A linker with all interfaces.
+/// A linker with all interfaces. The world of the interpreter imports each of them.
 ///
 /// # Errors
 /// When an interface is defined twice: a defect.
 pub(crate) fn linker(engine: &Engine) -> wasmtime::Result<Linker<Of>> {
     let mut linker = engine.linker();
-    i2c::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    spi::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    uart::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    gpio::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    leds::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    system::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    buzzer::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    fan::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    sensors::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    log::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
-    types::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
+    PythonPlugin::add_to_linker::<_, HasSelf<Of>>(&mut linker, |state| state)?;
     Ok(linker)
 }
 
@@ -96,28 +86,24 @@ impl uart::Host for Of {
 
 impl gpio::Host for Of {
     fn read(&mut self, pin: u8) -> Answer<bool> {
-        let hands = Hands::of(self, "gpio")?;
-        let pin = hands.pin(pin)?;
+        let (hands, pin) = Hands::at_pin(self, pin)?;
         hands.measures(&Access::Gpio(pin))?.gpio_read(pin).map_err(fault)
     }
 
     fn write(&mut self, pin: u8, high: bool) -> Answer<()> {
-        let hands = Hands::of(self, "gpio")?;
-        let pin = hands.pin(pin)?;
+        let (hands, pin) = Hands::at_pin(self, pin)?;
         hands.may(&Access::Gpio(pin))?.gpio_write(pin, high).map_err(fault)
     }
 
     fn edges(&mut self, pin: u8, low_us: u32, window_us: u32) -> Answer<Vec<gpio::Edge>> {
-        let hands = Hands::of(self, "gpio")?;
-        let pin = hands.pin(pin)?;
+        let (hands, pin) = Hands::at_pin(self, pin)?;
         let edges = hands.measures(&Access::Gpio(pin))?.gpio_edges(pin, low_us, window_us);
         let edge = |edge: board::Edge| gpio::Edge { high: edge.high, at_us: edge.at_us };
         edges.map(|edges| edges.into_iter().map(edge).collect()).map_err(fault)
     }
 
     fn dht22(&mut self, pin: u8) -> Answer<Option<gpio::Climate>> {
-        let hands = Hands::of(self, "gpio")?;
-        let pin = hands.pin(pin)?;
+        let (hands, pin) = Hands::at_pin(self, pin)?;
         let climate = hands.measures(&Access::Gpio(pin))?.dht22(pin).map_err(fault)?;
         Ok(climate.map(|board::Climate { celsius, humidity_percent }| gpio::Climate {
             celsius,
@@ -126,8 +112,7 @@ impl gpio::Host for Of {
     }
 
     fn pwm(&mut self, pin: u8, frequency_hz: u32, duty: f64) -> Answer<()> {
-        let hands = Hands::of(self, "gpio")?;
-        let pin = hands.pin(pin)?;
+        let (hands, pin) = Hands::at_pin(self, pin)?;
         hands.may(&Access::Gpio(pin))?.gpio_pwm(pin, frequency_hz, duty).map_err(fault)
     }
 }
@@ -177,10 +162,8 @@ impl system::Host for Of {
 
 impl buzzer::Host for Of {
     fn beep(&mut self, frequency_hz: u32, duration_ms: u32) -> Answer<()> {
-        Hands::of(self, "buzzer")?
-            .may(&Access::Buzzer)?
-            .beep(frequency_hz, duration_ms)
-            .map_err(fault)
+        let board = Hands::of(self, "buzzer")?.may(&Access::Buzzer)?;
+        board.beep(frequency_hz, duration_ms).map_err(fault)
     }
 }
 

@@ -61,13 +61,10 @@ impl Authority for Acting {
             self.check(caller, &instructions)?;
             self.check_jobs(caller, &instructions).await?;
             check_room(&self.realm, &self.version.manifest, &caller.key, &instructions).await?;
-            let outcomes = self
-                .realm
-                .submit_as(&self.key, instructions)
-                .await
-                .map_err(|error| self.by_name(error))?;
-            self.written
-                .fetch_max(outcomes.last().map_or(0, |outcome| outcome.index), Ordering::Relaxed);
+            let outcomes = self.realm.submit_as(&self.key, instructions).await;
+            let outcomes = outcomes.map_err(|error| self.by_name(error))?;
+            let last = outcomes.last().map_or(0, |outcome| outcome.index);
+            self.written.fetch_max(last, Ordering::Relaxed);
             Ok(outcomes)
         })
     }
@@ -81,10 +78,8 @@ impl Acting {
             fence::needs(instruction)?.iter().try_for_each(|need| self.allow(caller, need))?;
             // The door would refuse the session of such a key, and not name the grant.
             if !grants.knows(&caller.key, now_us) {
-                return Err(denial(
-                    &self.version,
-                    &Need::new(&instruction.program_id, &instruction.method),
-                ));
+                let need = Need::new(&instruction.program_id, &instruction.method);
+                return Err(denial(&self.version, &need));
             }
         }
         // The node would forward the write, though the next leader may run its own instance by now.

@@ -72,10 +72,8 @@ impl Code {
 impl Extensions {
     /// A node starts all its extensions at once. Only a few components may lie in its memory meanwhile.
     pub(crate) async fn turn_to_compile(&self) -> Result<OwnedSemaphorePermit> {
-        Arc::clone(&self.compiling)
-            .acquire_owned()
-            .await
-            .map_err(|closed| Error::internal(closed.to_string()))
+        let turn = Arc::clone(&self.compiling).acquire_owned().await;
+        turn.map_err(|closed| Error::internal(closed.to_string()))
     }
 
     /// Compiles a component, or takes it from the cache.
@@ -119,12 +117,8 @@ fn link(engine: &Engine, bytes: &[u8]) -> Result<Compiled> {
     };
     let init = export("start", "init")
         .ok_or_else(|| Error::invalid("does not export althing:extension/start"))?;
-    Ok(Compiled {
-        init,
-        cleanup: export("stop", "cleanup"),
-        on_event: export("events", "on-event"),
-        program,
-    })
+    let (cleanup, on_event) = (export("stop", "cleanup"), export("events", "on-event"));
+    Ok(Compiled { program, init, cleanup, on_event })
 }
 
 /// Tells a component from other files, before any work is spent on it.

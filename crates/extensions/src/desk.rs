@@ -1,9 +1,8 @@
 //! Questions that only the node of an instance can answer, from any node.
 
 use crate::{
-    Extension, Extensions, Lag, Logs,
+    Extension, Extensions, Lag, Logs, Placement, VersionShown,
     code::Code,
-    extensions::lock,
     instance::Instance,
     placement::Duty,
     record::{Record, decode, encode},
@@ -14,10 +13,11 @@ use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Desk, Freshness};
 use bytes::Bytes;
 use futures::future::{BoxFuture, join_all};
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{
     collections::{BTreeSet, HashMap},
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::{Duration, Instant},
 };
 use tokio::{
@@ -57,7 +57,7 @@ pub(crate) struct Trials(Mutex<HashMap<u64, (Instance, oneshot::Sender<()>)>>);
 
 impl Trials {
     pub(crate) fn take(&self, run: u64) -> Option<Instance> {
-        lock(&self.0).remove(&run).map(|(instance, _)| instance)
+        self.0.lock().remove(&run).map(|(instance, _)| instance)
     }
 }
 
@@ -69,15 +69,11 @@ impl Extensions {
         question: Question,
     ) -> Result<T> {
         let (shown, me) = (self.show(name).await?, self.realm().me());
-        let mut members = Vec::from_iter(shown.instances.iter().map(|instance| instance.member));
-        members.sort_by_key(|member| *member != me);
-        if shown
-            .active
-            .is_none_or(|active| active.placement == crate::Placement::Leader && !active.single)
-        {
-            members.clear();
-        }
-        let mut members = Vec::from_iter(members.into_iter().map(Some));
+        let is_placed = |it: VersionShown| it.placement != Placement::Leader || it.single;
+        let instances =
+            if shown.active.is_some_and(is_placed) { &shown.instances[..] } else { &[] };
+        let mut members = Vec::from_iter(instances.iter().map(|instance| Some(instance.member)));
+        members.sort_by_key(|member| *member != Some(me));
         // If no instance answers, a new version has none to protect. The leader then lets it pass.
         if members.is_empty() || matches!(question, Question::Trial(_)) {
             members.push(None);
@@ -140,8 +136,8 @@ impl Extensions {
     fn lags(&self) -> HashMap<String, Lag> {
         let applied = *self.realm().applied().borrow();
         let lag =
-            |seat: &Arc<Seat>| Some((seat.name.clone(), lock(&seat.queue).upgrade()?.lag(applied)));
-        lock(&self.seats).values().filter_map(lag).collect()
+            |seat: &Arc<Seat>| Some((seat.name.clone(), seat.queue.lock().upgrade()?.lag(applied)));
+        self.seats.lock().values().filter_map(lag).collect()
     }
 
     /// A trial is a second instance, and needs a node that runs both versions.
@@ -163,7 +159,7 @@ impl Extensions {
             seat.note(Level::Error, &format!("a reload failed: {}", error.message))
         })?;
         let (this, run, (waits, taken)) = (Arc::clone(self), record.run, oneshot::channel());
-        lock(&self.trials.0).insert(run, (instance, waits));
+        self.trials.0.lock().insert(run, (instance, waits));
         self.tasks.spawn(async move {
             seat.ended.run_until_cancelled(timeout(RECORD_WAIT, taken)).await;
             if let Some(unused) = this.trials.take(run) {
@@ -181,13 +177,9 @@ impl Desk for Extensions {
                 Message::Lags => return Ok(encode(&self.lags()).into()),
                 Message::About(name, question) => (name, question),
             };
-            let unseated = || {
-                Error::unavailable(format!(
-                    "extension {name}: the node has not taken it up; try again"
-                ))
-                .retry_after_ms(50)
-            };
-            let seat = lock(&self.seats).get(&name).cloned().ok_or_else(unseated)?;
+            let message = format!("extension {name}: the node has not taken it up; try again");
+            let unseated = || Error::unavailable(&message).retry_after_ms(50);
+            let seat = self.seats.lock().get(&name).cloned().ok_or_else(unseated)?;
             Ok(Bytes::from(match question {
                 Question::Audit => encode(&seat.journal.audit()),
                 Question::Logs => encode(&Logs {

@@ -14,11 +14,12 @@ use althing_plugins::Engine;
 use althing_protocol::{Error, Result};
 use althing_realm::Realm;
 use futures::future::BoxFuture;
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::{
     collections::HashMap,
     path::PathBuf,
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak},
+    sync::{Arc, OnceLock, Weak},
 };
 use tokio::sync::{OnceCell, Semaphore, watch};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
@@ -100,14 +101,7 @@ impl Extensions {
     }
 
     pub(crate) fn node(&self) -> Result<Arc<dyn Node>> {
-        self.node
-            .get()
-            .and_then(Weak::upgrade)
-            .ok_or_else(|| Error::unavailable("node: starts or stops; try again"))
+        let node = self.node.get().and_then(Weak::upgrade);
+        node.ok_or_else(|| Error::unavailable("node: starts or stops; try again"))
     }
-}
-
-/// No code panics under these locks, so poison says nothing about the value.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

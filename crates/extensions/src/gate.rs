@@ -8,14 +8,17 @@ use crate::{
     signer::{self, Signer},
 };
 use althing_operations::{Caller, Context, Freshness, text::on_one_line};
-use althing_plugins::State;
+use althing_plugins::{Level, State};
 use althing_protocol::{Error, Result, json};
 use althing_realm::now_us;
 use serde_json::{Value, json};
-use std::cell::RefCell;
-use std::sync::{
-    Arc,
-    atomic::{AtomicU64, Ordering},
+
+use std::{
+    cell::RefCell,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
 };
 use tokio::runtime::Handle;
 use tokio_util::{
@@ -24,7 +27,7 @@ use tokio_util::{
 };
 use wasmtime::{
     StoreContextMut,
-    component::{ComponentType, Lift, Linker, WasmStr},
+    component::{Linker, WasmStr},
 };
 
 /// Characters of a guest's text in the journal.
@@ -46,21 +49,6 @@ pub(crate) struct Gate {
     _tracked: TaskTrackerToken,
 }
 
-#[derive(Clone, Copy, ComponentType, Lift)]
-#[component(enum)]
-#[repr(u8)]
-#[allow(dead_code, reason = "only guests make a level")]
-enum Level {
-    #[component(name = "debug")]
-    Debug,
-    #[component(name = "info")]
-    Info,
-    #[component(name = "warn")]
-    Warn,
-    #[component(name = "error")]
-    Error,
-}
-
 type Store<'a> = StoreContextMut<'a, State<Gate>>;
 
 /// The texts stay in the guest's memory until their size is checked.
@@ -78,8 +66,7 @@ pub(crate) fn define(linker: &mut Linker<State<Gate>>) -> wasmtime::Result<()> {
         }),))
     })?;
     host.func_wrap("log", |store: Store<'_>, (level, text): (Level, WasmStr)| {
-        use althing_plugins::Level::{Debug, Error, Info, Warn};
-        store.data().lines.add([Debug, Info, Warn, Error][level as usize], &text.to_str(&store)?);
+        store.data().lines.add(level, &text.to_str(&store)?);
         Ok(())
     })
 }
@@ -117,23 +104,15 @@ impl Gate {
         };
         let (operation, before) = (shown(method), self.written.load(Ordering::Relaxed));
         let input = self.admit(realm, payload);
-        let target = input
-            .as_ref()
-            .ok()
-            .and_then(|input| TARGETS.iter().find_map(|field| input[field].as_str()))
-            .map(shown);
+        let named =
+            |input: &Value| TARGETS.iter().find_map(|field| input[field].as_str()).map(shown);
+        let target = input.as_ref().ok().and_then(named);
         let reply =
             input.and_then(|input| self.reply(&self.run(operation.clone(), input, yields)?));
         let index = Some(self.written.load(Ordering::Relaxed)).filter(|index| *index > before);
         let error = reply.as_ref().err().map(Error::to_string);
-        self.seat.journal.add(Called {
-            time_us: now_us(),
-            operation,
-            target,
-            index,
-            error,
-            count: 1,
-        });
+        let time_us = now_us();
+        self.seat.journal.add(Called { time_us, operation, target, index, error, count: 1 });
         reply
     }
 
@@ -192,12 +171,7 @@ impl Gate {
         if let Some(acting) = self.acting.borrow().clone().filter(is_current) {
             return Ok(acting);
         }
-        let (capsules, name) = (Arc::clone(&self.extensions.capsules), self.seat.name.clone());
-        let signer = async move {
-            capsules
-                .look(Freshness::Local, move |capsules, view| Signer::of(capsules, view, &name))
-                .await
-        };
+        let signer = Signer::find(&self.extensions.capsules, Freshness::Local, &self.seat.name);
         let acting = Acting {
             realm: Arc::clone(realm),
             version: Arc::clone(&self.code.version),

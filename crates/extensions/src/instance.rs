@@ -8,7 +8,7 @@ use crate::{
     limits::{DRAIN_MAX, INIT_MAX},
     seat::Seat,
 };
-use althing_plugins::{Bounds, Ended, Guest, Level, State};
+use althing_plugins::{Bounds, Ended, Guest, Level, Run, State};
 use althing_protocol::{Error, Result};
 use std::{
     sync::{
@@ -64,12 +64,11 @@ impl Instance {
         };
         let ended = CancellationToken::new();
         let gate = Gate::new(extensions, seat, &code, ended.clone());
-        let guest =
-            Guest::start_within(bounds, "althing-ext", &code.compiled.program, &seat.lines, gate)?;
+        let guest = Guest::start(bounds, "althing-ext", &code.compiled.program, &seat.lines, gate)?;
         let (init, config) = (code.compiled.init, code.config.clone());
         let instance = Self { code, guest, _ends_calls: ended.drop_guard() };
         let (started,): (Result<(), String>,) =
-            instance.call("init", init, INIT_MAX, (config,)).await?;
+            instance.run("init", INIT_MAX, typed(init, (config,))).await?;
         started.map_err(|reason| Error::guest_failed(format!("init: {reason}")))?;
         Ok(instance)
     }
@@ -111,36 +110,17 @@ impl Instance {
     /// No code of the guest runs after its `cleanup`.
     pub(crate) async fn clean_up(self, seat: &Seat) {
         if let Some(export) = self.code.compiled.cleanup
-            && let Err(error) = self.call::<(), ()>("cleanup", export, DRAIN_MAX, ()).await
+            && let Err(error) = self.run::<()>("cleanup", DRAIN_MAX, typed(export, ())).await
         {
             seat.note(Level::Warn, &error.message);
         }
-    }
-
-    async fn call<A, R>(
-        &self,
-        name: &str,
-        export: ComponentExportIndex,
-        most: Duration,
-        args: A,
-    ) -> Result<R>
-    where
-        A: ComponentNamedList + Lower + Send + 'static,
-        R: ComponentNamedList + Lift + Send + 'static,
-    {
-        let run = move |store: &mut Store<State<Gate>>, instance: &component::Instance| {
-            instance.get_typed_func::<A, R>(&mut *store, export)?.call(store, args)
-        };
-        self.run(name, most, run).await
     }
 
     async fn run<R: Send + 'static>(
         &self,
         name: &str,
         most: Duration,
-        run: impl FnOnce(&mut Store<State<Gate>>, &component::Instance) -> wasmtime::Result<R>
-        + Send
-        + 'static,
+        run: impl Run<Gate, R>,
     ) -> Result<R> {
         let ((done, answer), ticking) = (oneshot::channel(), self.tick());
         self.guest.send(run, move |result| drop((ticking, done.send(result))));
@@ -167,4 +147,13 @@ impl Instance {
         });
         guard
     }
+}
+
+/// The call of an export with `args`.
+fn typed<A, R>(export: ComponentExportIndex, args: A) -> impl Run<Gate, R>
+where
+    A: ComponentNamedList + Lower + Send + 'static,
+    R: ComponentNamedList + Lift + Send + 'static,
+{
+    move |store, instance| instance.get_typed_func::<A, R>(&mut *store, export)?.call(store, args)
 }

@@ -41,20 +41,17 @@ pub(crate) async fn check_room(
 impl Extensions {
     /// Cancels the open jobs of the extension, also the jobs of its keys from before a rotation.
     pub(crate) async fn cancel_jobs(&self, context: &Context, name: &str) -> Result<()> {
-        let (mut authors, name) = (self.realm().open_job_counts().await?, name.to_owned());
+        let mut authors = self.realm().open_job_counts().await?;
         if authors.is_empty() {
             return Ok(());
         }
-        let signer = self
-            .capsules
-            .look(Freshness::Linearizable, move |capsules, view| Signer::of(capsules, view, &name))
-            .await?;
+        let signer = Signer::find(&self.capsules, Freshness::Linearizable, name).await?;
         authors.retain(|author, _| signer.is_own(author));
         for author in authors.into_keys() {
             for ids in self.realm().open_jobs_of(author).await?.chunks(BATCH_PAYLOADS_MAX) {
                 let cancels = ids.iter().copied().map(jobs::cancel).collect();
                 let outcomes = context.authority.submit(&context.caller, cancels).await?;
-                outcomes.iter().try_for_each(check_is_ended)?;
+                outcomes.into_iter().try_for_each(check_is_ended)?;
             }
         }
         Ok(())
@@ -62,8 +59,7 @@ impl Extensions {
 }
 
 /// A worker may have finished the job meanwhile.
-fn check_is_ended(outcome: &v1::Outcome) -> Result<()> {
-    let Some(v1::outcome::Result::Failure(failure)) = &outcome.result else { return Ok(()) };
-    let error = Error::from(failure);
-    if matches!(error.kind, Kind::Conflict | Kind::NotFound) { Ok(()) } else { Err(error) }
+fn check_is_ended(outcome: v1::Outcome) -> Result<()> {
+    let is_failure = |error: &Error| !matches!(error.kind, Kind::Conflict | Kind::NotFound);
+    outcome.into_output().err().filter(is_failure).map_or(Ok(()), Err)
 }

@@ -1,10 +1,11 @@
 //! The last calls and lines of an extension, in the memory of the node that runs it.
 
-use crate::{extensions::lock, limits::JOURNAL_CALLS_MAX};
+use crate::limits::JOURNAL_CALLS_MAX;
 use althing_plugins::Line;
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{collections::VecDeque, sync::Mutex};
+use std::collections::VecDeque;
 
 /// The last calls of an extension on one node, since that node started.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -36,7 +37,7 @@ pub(crate) struct Journal(Mutex<VecDeque<Called>>);
 impl Journal {
     /// A loop of equal calls takes one place, so the loop does not push its cause out.
     pub(crate) fn add(&self, mut call: Called) {
-        let mut calls = lock(&self.0);
+        let mut calls = self.0.lock();
         let same = calls.pop_back_if(|last| {
             (&last.operation, &last.target, last.index, &last.error)
                 == (&call.operation, &call.target, call.index, &call.error)
@@ -49,7 +50,7 @@ impl Journal {
     }
 
     pub(crate) fn audit(&self) -> Audit {
-        Audit { calls: lock(&self.0).iter().cloned().collect() }
+        Audit { calls: self.0.lock().iter().cloned().collect() }
     }
 }
 

@@ -40,11 +40,7 @@ impl Mailbox {
         let (name, interests) = (&version.manifest.name, Interests::of(&version.manifest));
         let signer = match self.signer.take().and_then(|kept| kept.renewed(capsules.realm())) {
             Some(kept) => kept,
-            None => {
-                let name = name.clone();
-                let derive = move |capsules: &_, view: &_| Signer::of(capsules, view, &name);
-                capsules.look(Freshness::Local, derive).await?
-            }
+            None => Signer::find(capsules, Freshness::Local, name).await?,
         };
         let (signer, writer) = (&*self.signer.insert(signer), signer::writer(name));
         let may = signer.asker();

@@ -3,12 +3,12 @@
 use crate::{limits::MANIFEST_BYTES_MAX, record::encode};
 use althing_protocol::{
     EXTENSION_ROLE, Error, ProgramId, Result, check_labels,
-    limits::{GUEST_MEMORY_BYTES_MAX, PROGRAM_ID_BYTES_MAX},
+    limits::{GUEST_MEMORY_BYTES_MAX, PROGRAM_ID_BYTES_MAX, within},
     v1,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, iter::zip};
 
 /// The name of an extension, and its wishes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
@@ -171,7 +171,7 @@ impl Limits {
 
     /// The limits that are higher than in `old`, in words.
     pub(crate) fn beyond(self, old: Self) -> Vec<String> {
-        let pairs = self.each().into_iter().zip(old.each());
+        let pairs = zip(self.each(), old.each());
         pairs.filter_map(|((_, new, words), (_, old, _))| (new > old).then_some(words)).collect()
     }
 }
@@ -187,29 +187,20 @@ impl Manifest {
             return refuse(format!("has more than {MANIFEST_BYTES_MAX} bytes; shorten it"));
         }
         check_name(&self.name)?;
-        for ((name, value, _), (_, most, _)) in
-            self.limits.each().into_iter().zip(Limits::MOST.each())
-        {
-            if !(1..=most).contains(&value) {
-                return refuse(format!("limits.{name} is {value}; use 1 to {most}"));
-            }
+        for ((key, value, _), (_, most, _)) in zip(self.limits.each(), Limits::MOST.each()) {
+            within(&format!("manifest: limits.{key}"), value, 1..=most)?;
         }
-        if let Some(path) =
-            self.events.iter().find(|path| !path.starts_with('/') || path.contains('*'))
-        {
+        let is_bad = |path: &&String| !path.starts_with('/') || path.contains('*');
+        if let Some(path) = self.events.iter().find(is_bad) {
             return refuse(format!(
                 "events has {path:?}; use a path like \"/notes\", without a pattern"
             ));
         }
         if let Placement::Labels(labels) = &self.placement {
-            check_placement(labels)
-                .or_else(|error| refuse(format!("placement: {}", error.message)))?;
+            check_placement(labels).map_err(|error| error.at("manifest: placement"))?;
         }
-        if self
-            .grants
-            .iter()
-            .any(|asked| asked.operations.is_empty() || asked.reason.trim().is_empty())
-        {
+        let is_bare = |it: &Request| it.operations.is_empty() || it.reason.trim().is_empty();
+        if self.grants.iter().any(is_bare) {
             return refuse(
                 "an item of grants is incomplete; give it operations and a reason".into(),
             );

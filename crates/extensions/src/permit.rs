@@ -72,12 +72,9 @@ impl Permit {
 
     /// Refuses a single permit that no extension can use, or that the owner could misread.
     pub(crate) fn check(&self) -> Result<()> {
-        fence::check(&self.need()).map_err(|closed| {
-            Error::invalid(format!(
-                "{}. The methods for the tree are get, list, put and delete",
-                closed.message
-            ))
-        })?;
+        let methods = "The methods for the tree are get, list, put and delete";
+        fence::check(&self.need())
+            .map_err(|it| Error::invalid(format!("{}. {methods}", it.message)))?;
         ProgramId::new(&self.program)?;
         let is_method = (1..=METHOD_BYTES_MAX).contains(&self.method.len())
             && self.method.bytes().all(|byte| byte.is_ascii_graphic());
@@ -92,49 +89,48 @@ impl Permit {
 
     /// The deed, and its object.
     fn phrase(&self) -> (&str, String) {
-        outside::phrase(self).unwrap_or_else(|| self.phrase_inside())
-    }
-
-    fn phrase_inside(&self) -> (&str, String) {
+        if let Some(phrase) = outside::phrase(self) {
+            return phrase;
+        }
         let Self { program, method, prefix } = self;
         let place = match prefix.as_str() {
             "" | "/" => "in the whole realm".to_owned(),
             _ => format!("under {prefix}"),
         };
-        let (deed, object) = match (program.as_str(), method.as_str()) {
-            (SYS, "get") => return ("read", format!("everything {place}")),
-            (SYS, "put") => return ("write", format!("everything {place}")),
-            (SYS, "list" | "delete") => return (method, format!("everything {place}")),
-            (SYS, "get_raw") => {
-                return ("read", format!("originals {place}, past their transforms"));
+        let everything = format!("everything {place}");
+        let originals = format!("originals {place}, past their transforms");
+        match (program.as_str(), method.as_str()) {
+            (SYS, "get") => ("read", everything),
+            (SYS, "put") => ("write", everything),
+            (SYS, "list" | "delete") => (method, everything),
+            (SYS, "get_raw") => ("read", originals),
+            (SYS, "put_raw") => ("write", originals),
+            (SYS, "seal") if prefix == SCRATCH => {
+                ("send", "large files to the node's readers".into())
             }
-            (SYS, "put_raw") => {
-                return ("write", format!("originals {place}, past their transforms"));
-            }
-            (SYS, "seal") if prefix == SCRATCH => ("send", "large files to the node's readers"),
-            (SYS, "log_read") => ("read", "the whole log, with every key and value"),
-            (SYS, "status") => ("see", "the state of the machines"),
-            (SYS, "programs") => ("see", "the programs and extensions"),
+            (SYS, "log_read") => ("read", "the whole log, with every key and value".into()),
+            (SYS, "status") => ("see", "the state of the machines".into()),
+            (SYS, "programs") => ("see", "the programs and extensions".into()),
             (SYS, "members" | "grants" | "sessions") => {
-                return ("see", format!("the {method} of the realm"));
+                ("see", format!("the {method} of the realm"))
             }
-            (SYS, jobs::REQUEST) if prefix.is_empty() => {
-                ("start", "jobs of every type, which may write and delete in the whole realm")
-            }
-            (SYS, jobs::REQUEST) if prefix.starts_with('/') => {
-                return ("let", format!("its jobs write and delete {place}"));
-            }
-            (SYS, jobs::REQUEST) => return ("start", format!("jobs of the type {prefix}")),
-            (SYS, jobs::READ) => ("see", "all jobs, with their arguments, answers and logs"),
-            (SYS, jobs::CANCEL) => ("cancel", "its own jobs"),
-            (SYS, jobs::RETRY) => ("retry", "its own jobs"),
-            (NODE, "ocr") => ("use", "text recognition (OCR)"),
-            (NODE, "operation_list") => ("see", "the list of operations"),
-            (ACTOR, _) => return ("use", format!("{method} on actors {place}")),
-            (_, "*") => return ("use", format!("every method of {program} {place}")),
-            _ => return ("use", format!("{program}/{method} {place}")),
-        };
-        (deed, object.to_owned())
+            (SYS, jobs::REQUEST) => match prefix.chars().next() {
+                None => (
+                    "start",
+                    "jobs of every type, which may write and delete in the whole realm".into(),
+                ),
+                Some('/') => ("let", format!("its jobs write and delete {place}")),
+                Some(_) => ("start", format!("jobs of the type {prefix}")),
+            },
+            (SYS, jobs::READ) => ("see", "all jobs, with their arguments, answers and logs".into()),
+            (SYS, jobs::CANCEL) => ("cancel", "its own jobs".into()),
+            (SYS, jobs::RETRY) => ("retry", "its own jobs".into()),
+            (NODE, "ocr") => ("use", "text recognition (OCR)".into()),
+            (NODE, "operation_list") => ("see", "the list of operations".into()),
+            (ACTOR, _) => ("use", format!("{method} on actors {place}")),
+            (_, "*") => ("use", format!("every method of {program} {place}")),
+            _ => ("use", format!("{program}/{method} {place}")),
+        }
     }
 }
 
@@ -153,10 +149,8 @@ pub(crate) fn words<'a>(permits: impl IntoIterator<Item = &'a Permit>) -> Vec<St
         }
         format!("{} {object}", listed(deeds))
     };
-    outside::words_for_requests(&requests)
-        .into_iter()
-        .chain(by_object.into_iter().map(sentence))
-        .collect()
+    let others = by_object.into_iter().map(sentence);
+    outside::words_for_requests(&requests).into_iter().chain(others).collect()
 }
 
 /// `a, b and c`.
@@ -183,7 +177,7 @@ pub(crate) fn resolve(manifest: &Manifest, registry: &Registry) -> Result<Vec<As
         all.push(Asked { reason: request.reason.clone(), permits });
     }
     let topics = manifest.topics.iter().try_for_each(|name| topic::check(name));
-    topics.map_err(|error| Error::invalid(format!("manifest: {}", error.message)))?;
+    topics.map_err(|error| error.at("manifest"))?;
     let of_paths = manifest.events.iter().map(|path| (Permit::new(SYS, "list", path), "changes"));
     let of_topics =
         manifest.topics.iter().map(|name| (Permit::new(NODE, "events_subscribe", name), "events"));

@@ -2,17 +2,15 @@
 //!
 //! A full queue loses nothing. It stays at its place in the log, and the reader comes back when there is room.
 
-use crate::{
-    extensions::lock,
-    letter::{Interests, Letter, Reason},
-};
+use crate::letter::{Interests, Letter, Reason};
 use althing_realm::now_us;
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::VecDeque,
     ops::RangeInclusive,
-    sync::{Arc, Mutex, Weak},
+    sync::{Arc, Weak},
 };
 use tokio::sync::{Notify, watch};
 
@@ -57,17 +55,17 @@ impl Queues {
             changed: Notify::new(),
             hungry: Arc::clone(&self.hungry),
         });
-        lock(&self.all).push(Arc::downgrade(&queue));
+        self.all.lock().push(Arc::downgrade(&queue));
         self.hungry.notify_one();
         queue
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        lock(&self.all).iter().all(|queue| queue.strong_count() == 0)
+        self.all.lock().iter().all(|queue| queue.strong_count() == 0)
     }
 
     pub(crate) fn living(&self) -> Vec<Arc<Queue>> {
-        let mut all = lock(&self.all);
+        let mut all = self.all.lock();
         all.retain(|queue| queue.strong_count() > 0);
         all.iter().filter_map(Weak::upgrade).collect()
     }
@@ -118,17 +116,17 @@ impl Queue {
 
     /// The next entry that the queue lacks, unless the queue is full.
     pub(crate) fn wants(&self) -> Option<u64> {
-        let held = lock(&self.held);
+        let held = self.held.lock();
         (!held.is_full()).then_some(held.read_to + 1)
     }
 
     pub(crate) fn is_roomy(&self) -> bool {
-        lock(&self.held).is_roomy()
+        self.held.lock().is_roomy()
     }
 
     /// Takes the letters that fit, if `page` has the next entry. Tells whether the hearer was woken.
     pub(crate) fn offer(&self, page: &Page, interests: &Interests) -> bool {
-        let mut held = lock(&self.held);
+        let mut held = self.held.lock();
         let (before, mut read_to, mut last_taken) = (held.read_to, *page.entries.end(), None);
         if !page.entries.contains(&(before + 1)) {
             return false;
@@ -152,7 +150,7 @@ impl Queue {
 
     /// Says that the log has lost the entries up to `last`.
     pub(crate) fn lose(&self, last: u64) {
-        let mut held = lock(&self.held);
+        let mut held = self.held.lock();
         let gap = Letter::resync(Reason::Gap, held.read_to, now_us());
         held.push(gap);
         held.read_to = held.read_to.max(last);
@@ -161,7 +159,7 @@ impl Queue {
 
     /// For a hearer without interests.
     pub(crate) fn skip(&self, last: u64) {
-        let mut held = lock(&self.held);
+        let mut held = self.held.lock();
         held.read_to = held.read_to.max(last);
     }
 }
@@ -170,15 +168,15 @@ impl Queue {
 impl Queue {
     /// All events up to this entry of the log are done.
     pub(crate) fn cursor(&self) -> u64 {
-        lock(&self.held).cursor()
+        self.held.lock().cursor()
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        lock(&self.held).letters.is_empty()
+        self.held.lock().letters.is_empty()
     }
 
     pub(crate) fn lag(&self, applied: u64) -> Lag {
-        let held = lock(&self.held);
+        let held = self.held.lock();
         Lag {
             events: held.letters.len() as u64,
             entries: applied.saturating_sub(held.read_to),
@@ -190,7 +188,7 @@ impl Queue {
     pub(crate) async fn wait(&self, mark: u64) {
         loop {
             {
-                let mut held = lock(&self.held);
+                let mut held = self.held.lock();
                 if !held.letters.is_empty() || held.read_to >= mark {
                     return;
                 }
@@ -236,7 +234,7 @@ impl Queue {
     }
 
     fn shrink<T>(&self, change: impl FnOnce(&mut Held) -> T) -> T {
-        let mut held = lock(&self.held);
+        let mut held = self.held.lock();
         let (was_roomy, result) = (held.is_roomy(), change(&mut held));
         if !was_roomy && held.is_roomy() {
             self.hungry.notify_one();

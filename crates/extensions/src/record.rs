@@ -9,7 +9,7 @@ use althing_capsules::{Change, path::NODES};
 use althing_protocol::{Error, Hash, Result, limits::PROGRAM_VERSIONS_MAX};
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use std::{collections::BTreeMap, ops::ControlFlow};
+use std::collections::BTreeMap;
 
 /// A component is uploaded for this path.
 pub const FOLDER: &str = "/.althing/extensions";
@@ -46,22 +46,16 @@ impl Version {
             old.iter().flat_map(|old| old.permits()).any(|old| old.covers(&new.need()))
         };
         let grants = permit::words(self.permits().filter(|new| !was_asked(new)));
-        grants
-            .iter()
-            .map(|words| format!("It asks to {words}."))
-            .chain(self.cautions(old))
-            .collect()
+        let asks = grants.iter().map(|words| format!("It asks to {words}."));
+        asks.chain(self.cautions(old)).collect()
     }
 
     /// The news that are no grants.
     pub(crate) fn cautions(&self, old: Option<&Self>) -> Vec<String> {
-        let limits = self
-            .manifest
-            .limits
-            .beyond(old.map_or_else(Limits::default, |old| old.manifest.limits));
-        let mut news = Vec::from_iter(
-            (!limits.is_empty()).then(|| format!("It wants higher limits: {}.", limits.join(", "))),
-        );
+        let before = old.map_or_else(Limits::default, |old| old.manifest.limits);
+        let limits = self.manifest.limits.beyond(before).join(", ");
+        let higher = (!limits.is_empty()).then(|| format!("It wants higher limits: {limits}."));
+        let mut news = Vec::from_iter(higher);
         if let Some(old) = old.filter(|old| old.publisher != self.publisher) {
             let [new, old] =
                 [self, old].map(|version| version.publisher.as_deref().unwrap_or("nobody"));
@@ -121,12 +115,7 @@ impl Record {
 
     /// The names of all extensions. Blocks.
     pub(crate) fn names(view: &View) -> Result<Vec<String>> {
-        let mut names = Vec::new();
-        kv::each(view, RECORDS, None, |key, _| {
-            names.push(String::from_utf8_lossy(&key[RECORDS.len()..]).into_owned());
-            Ok(ControlFlow::Continue(()))
-        })?;
-        Ok(names)
+        Ok(kv::below(view, RECORDS)?.into_iter().map(|(name, _)| name).collect())
     }
 
     /// The version that should run.
@@ -148,11 +137,8 @@ impl Record {
     /// The settings of the active version.
     pub(crate) fn settings(&self) -> BTreeMap<String, String> {
         let defaults = self.active.iter().flat_map(|active| &active.manifest.settings);
-        defaults
-            .map(|(name, default)| {
-                (name.clone(), self.settings.get(name).unwrap_or(default).clone())
-            })
-            .collect()
+        let value = |name, default| self.settings.get(name).unwrap_or(default).clone();
+        defaults.map(|(name, default)| (name.clone(), value(name, default))).collect()
     }
 
     /// None brings the default back.
@@ -233,17 +219,8 @@ impl Progress {
 
     /// Blocks.
     pub(crate) fn of_members(view: &View, name: &str) -> Result<BTreeMap<u64, Written>> {
-        let mut all = BTreeMap::new();
-        kv::each(view, &(Self::key(name, None) + "/"), None, |_, stored| {
-            all.extend(Self::read(&stored).map(|written| (written.1.member, written)));
-            Ok(ControlFlow::Continue(()))
-        })?;
-        Ok(all)
-    }
-
-    /// The newest word of any node. Blocks.
-    pub(crate) fn get(view: &View, name: &str) -> Result<Option<Self>> {
-        Self::resumed(view, name, None)
+        let all = kv::below(view, &(Self::key(name, None) + "/"))?;
+        Ok(all.iter().filter_map(|(_, it)| Self::read(it)).map(|it| (it.1.member, it)).collect())
     }
 
     /// The progress from which `member` goes on, or any node if there is one instance. After a change of the

@@ -3,7 +3,6 @@
 use crate::{
     Extensions,
     code::Code,
-    extensions::lock,
     instance::{Handled, Instance},
     letter::{Cause, Letter, Reason},
     limits::{CRASHES_MAX, DRAIN_MAX, PAUSE_MAX},
@@ -15,7 +14,7 @@ use crate::{
 use althing_capsules::Change;
 use althing_neighbours::lease::Lease;
 use althing_plugins::Level;
-use althing_protocol::{Error, Result, v1};
+use althing_protocol::{Backoff, Error, Result, v1};
 use althing_realm::now_us;
 use futures::FutureExt;
 use std::{
@@ -55,7 +54,7 @@ pub(crate) struct Runner {
     saved_at: Instant,
     /// Whether the saved cursor lies before an event that is done.
     is_unsaved: bool,
-    pause: Duration,
+    backoff: Backoff,
     /// Instances that the current event has ended.
     crashes: u32,
 }
@@ -74,7 +73,7 @@ impl Runner {
         saved: Progress,
     ) -> Self {
         let queue = extensions.queues.open(seat.listening.subscribe(), saved.cursor);
-        *lock(&seat.queue) = Arc::downgrade(&queue);
+        *seat.queue.lock() = Arc::downgrade(&queue);
         Self {
             extensions: Arc::clone(extensions),
             seat: Arc::clone(seat),
@@ -88,7 +87,7 @@ impl Runner {
             saved,
             saved_at: Instant::now(),
             is_unsaved: false,
-            pause: PAUSE_FIRST,
+            backoff: Backoff::new(PAUSE_FIRST, PAUSE_MAX),
             crashes: 0,
         }
     }
@@ -180,20 +179,18 @@ impl Runner {
             member: self.progress.member,
             ..Progress::default()
         };
-        (self.pause, self.crashes) = (PAUSE_FIRST, 0);
+        self.backoff.reset();
+        self.crashes = 0;
         if let Some(old) = std::mem::replace(&mut self.instance, tried) {
             old.clean_up(&self.seat).await;
         }
     }
 
     async fn start(&mut self, record: &Record, version: &Version) -> Result<()> {
-        let code = match self.code.clone() {
-            Some(code) => code,
-            None => {
-                Arc::clone(self.code.insert(Code::load(&self.extensions, record, version).await?))
-            }
-        };
-        if self.instance.is_none() {
+        if self.code.is_none() {
+            self.code = Some(Code::load(&self.extensions, record, version).await?);
+        }
+        if let (Some(code), None) = (self.code.clone(), &self.instance) {
             self.instance = Some(Instance::start(&self.extensions, &self.seat, code).await?);
         }
         Ok(())
@@ -224,7 +221,8 @@ impl Runner {
     fn settle(&mut self) -> usize {
         let count = std::mem::take(&mut self.done).load(Ordering::Relaxed);
         if count > 0 {
-            (self.pause, self.progress.trouble) = (PAUSE_FIRST, None);
+            self.backoff.reset();
+            self.progress.trouble = None;
             self.finish(count);
         }
         count
@@ -265,9 +263,7 @@ impl Runner {
         if let Err(error) = self.save(Duration::ZERO).await {
             tracing::warn!(extension = self.seat.name, %error, "the progress was not written");
         }
-        let pause = self.pause;
-        self.pause = PAUSE_MAX.min(pause * 2);
-        pause
+        self.backoff.pause()
     }
 
     /// Writes the progress if a person would see a difference, or if events are done and the last write is `age` old.
@@ -285,20 +281,14 @@ impl Runner {
         match &self.lease {
             // The log refuses the word of a former holder.
             Some(lease) => {
-                let put = v1::Op { op: Some(v1::op::Op::Put(v1::Put { key: key.into(), value })) };
-                lease
-                    .txn(v1::Txn { success: vec![put], ..v1::Txn::default() }, false)
-                    .boxed()
-                    .await?;
+                let txn = v1::Txn { success: vec![v1::Op::put(key, value)], ..v1::Txn::default() };
+                lease.txn(txn, false).boxed().await?;
             }
             // A deposed leader must not overwrite the word of the next one.
             None if self.duty == Duty::Leader && !self.extensions.realm().leads() => return Ok(()),
             None => {
-                self.extensions
-                    .capsules
-                    .commit_as_node(Change::default().put(&key, value))
-                    .boxed()
-                    .await?
+                let change = Change::default().put(&key, value);
+                self.extensions.capsules.commit_as_node(change).boxed().await?;
             }
         }
         (self.saved, self.is_unsaved) = (self.progress.clone(), false);

@@ -1,7 +1,6 @@
 //! The things that supervisor, runner, guest and desk share of one extension. Each member has a seat for each one.
 
 use crate::{
-    extensions::lock,
     journal::Journal,
     letter::Interests,
     queue::{Listening, Queue},
@@ -9,7 +8,8 @@ use crate::{
 };
 use althing_neighbours::lease::Lease;
 use althing_plugins::{Level, Lines};
-use std::sync::{Arc, Mutex, Weak};
+use parking_lot::Mutex;
+use std::sync::{Arc, Weak};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -56,7 +56,7 @@ impl Seat {
     }
 
     pub(crate) fn has_lease(&self) -> bool {
-        lock(&self.lease).upgrade().is_some_and(|lease| lease.is_fresh())
+        self.lease.lock().upgrade().is_some_and(|lease| lease.is_fresh())
     }
 
     /// Adds a line of the host to the extension's log.

@@ -130,10 +130,8 @@ impl Extensions {
                 return Ok(Vec::new());
             }
             let (grants, members) = (site.realm.grant_list(view)?, site.realm.members()?);
-            names
-                .into_iter()
-                .map(|name| Extension::of(&site, view, &grants, &members, name))
-                .collect()
+            let shown = |name| Extension::of(&site, view, &grants, &members, name);
+            names.into_iter().map(shown).collect()
         });
         all.await
     }
@@ -157,7 +155,8 @@ impl Extension {
         let Instances { state, trouble, instances } = Instances::of(site, view, members, &record)?;
         let key = signer.key().public();
         let shown = |version| VersionShown::of(version, &signer);
-        let grants = grants_of(grants, &key).map(|(_, grant)| Permit::of(grant));
+        let granted = |grant| Granted { words: words([&grant]).concat(), grant };
+        let (active, staged) = (record.active.as_ref(), record.staged.as_ref());
         Ok(Self {
             name,
             key: key.to_string(),
@@ -166,33 +165,24 @@ impl Extension {
             skipped: instances.iter().map(|instance| instance.skipped).sum(),
             instances,
             needs_rekey: signer.is_stale(),
-            active: record.active.as_ref().map(shown),
-            staged: record.staged.as_ref().map(shown),
-            waits_for: record
-                .staged
-                .iter()
-                .flat_map(|staged| staged.news(record.active.as_ref()))
-                .collect(),
-            cautions: record
-                .staged
-                .iter()
-                .flat_map(|staged| staged.cautions(record.active.as_ref()))
-                .collect(),
+            active: active.map(shown),
+            staged: staged.map(shown),
+            waits_for: staged.map(|staged| staged.news(active)).unwrap_or_default(),
+            cautions: staged.map(|staged| staged.cautions(active)).unwrap_or_default(),
             earlier: record.earlier.iter().map(shown).collect(),
             settings: record.settings(),
-            grants: grants
-                .map(|grant| Granted { words: words([&grant]).concat(), grant })
-                .collect(),
+            grants: grants_of(grants, &key).map(|(_, it)| granted(Permit::of(it))).collect(),
         })
     }
 }
 
 impl VersionShown {
     fn of(kept: &Version, signer: &Signer) -> Self {
+        let may = signer.asker();
         let request = |Asked { reason, permits }| RequestShown {
             reason,
             words: words(&permits),
-            granted: permits.iter().all(|permit| signer.may(&permit.need())),
+            granted: permits.iter().all(|permit| may(&permit.need())),
             grants: permits.into_iter().collect(),
         };
         let Version { manifest, image, publisher, asked } = kept.clone();

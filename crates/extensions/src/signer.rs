@@ -6,7 +6,7 @@
 use crate::Permit;
 use althing_capsules::Capsules;
 use althing_protocol::{EXTENSION_ROLE, Error, Need, PublicKey, Result, SecretKey, sys, v1};
-use althing_realm::{GrantTable, Realm, View};
+use althing_realm::{Freshness, GrantTable, Realm, View};
 use std::sync::Arc;
 
 /// All grants of the realm, with their ids.
@@ -51,6 +51,16 @@ impl Signer {
         Ok(Self { role, keys, table, now_us })
     }
 
+    /// The signer in a state that is as fresh as `read`.
+    pub(crate) fn find(
+        capsules: &Arc<Capsules>,
+        read: Freshness,
+        name: &str,
+    ) -> impl Future<Output = Result<Self>> + use<> {
+        let (capsules, name) = (Arc::clone(capsules), name.to_owned());
+        async move { capsules.look(read, move |this, view| Self::of(this, view, &name)).await }
+    }
+
     /// The same signer at the present time. None if the grants have changed.
     pub(crate) fn renewed(self, realm: &Realm) -> Option<Self> {
         let (table, now_us) = realm.grants().ok()?;
@@ -66,11 +76,7 @@ impl Signer {
         self.keys.iter().any(|own| own.public() == *key)
     }
 
-    pub(crate) fn may(&self, need: &Need) -> bool {
-        self.asker()(need)
-    }
-
-    /// As [`Self::may`], for many needs: it looks for the key once.
+    /// Tells whether the extension has a grant.
     pub(crate) fn asker(&self) -> impl Fn(&Need) -> bool {
         let key = self.key().public();
         move |need| self.table.allow(&key, need, self.now_us).is_ok()

@@ -2,7 +2,6 @@
 
 use crate::{
     Extensions,
-    extensions::lock,
     letter::is_model,
     placement::Standing,
     record::{RECORDS, Record},
@@ -10,9 +9,10 @@ use crate::{
     tenure,
 };
 use althing_protocol::{Kind, Result};
-use althing_realm::{ChangedKey, Freshness, GrantTable, View, blocking, kv};
+use althing_realm::{ChangedKey, Freshness, GrantTable, View, blocking_with, kv};
 use std::{
     collections::BTreeSet,
+    mem::replace,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -58,9 +58,7 @@ impl Supervisor {
     async fn step(&mut self) -> Result<bool> {
         let (extensions, applied) = (Arc::clone(&self.extensions), self.applied());
         let leads = extensions.realm().leads();
-        extensions
-            .standing
-            .send_if_modified(|now| std::mem::replace(&mut now.leads, leads) != leads);
+        extensions.standing.send_if_modified(|now| replace(&mut now.leads, leads) != leads);
         if applied > self.position {
             self.advance(applied).await?;
         }
@@ -75,7 +73,7 @@ impl Supervisor {
     /// A node on which nobody listens does not pay with each entry. The leader is about to start a staged extension.
     fn follows(&self) -> bool {
         let Extensions { queues, seats, .. } = &*self.extensions;
-        !queues.is_empty() || (self.extensions.realm().leads() && !lock(seats).is_empty())
+        !queues.is_empty() || (self.extensions.realm().leads() && !seats.lock().is_empty())
     }
 
     async fn wait(&mut self) {
@@ -118,15 +116,13 @@ impl Supervisor {
     async fn read_labels(&mut self) -> Result<()> {
         let is_fresh =
             |(time, position): (Instant, u64)| position == self.position || time.elapsed() < LOOK;
-        if self.labelled.is_some_and(is_fresh) || lock(&self.extensions.seats).is_empty() {
+        if self.labelled.is_some_and(is_fresh) || self.extensions.seats.lock().is_empty() {
             return Ok(());
         }
-        let realm = Arc::clone(self.extensions.realm());
-        let own =
-            blocking(move || Ok(realm.members()?.into_iter().find(|one| one.id == realm.me())));
-        let member = own.await?;
-        let changes =
-            |now: &mut Standing| std::mem::replace(&mut now.member, member.clone()) != member;
+        let realm = self.extensions.realm();
+        let members = blocking_with(realm, |realm| realm.members()).await?;
+        let member = members.into_iter().find(|one| one.id == realm.me());
+        let changes = |now: &mut Standing| replace(&mut now.member, member.clone()) != member;
         self.extensions.standing.send_if_modified(changes);
         self.labelled = Some((Instant::now(), self.position));
         Ok(())
@@ -150,7 +146,7 @@ impl Extensions {
 
     /// Looks at all records. Gives the new position. Blocks.
     fn scan(self: &Arc<Self>, view: &View) -> Result<u64> {
-        let mut names: BTreeSet<_> = lock(&self.seats).keys().cloned().collect();
+        let mut names: BTreeSet<_> = self.seats.lock().keys().cloned().collect();
         names.extend(Record::names(view)?);
         names.iter().try_for_each(|name| self.refresh(view, name))?;
         Ok(view.applied().index)
@@ -159,7 +155,7 @@ impl Extensions {
     /// Makes, tells or ends the seat of one extension. Blocks.
     fn refresh(self: &Arc<Self>, view: &View, name: &str) -> Result<()> {
         let stored = kv::get(view, &format!("{RECORDS}{name}"))?;
-        let known = lock(&self.seats).get(name).map(|seat| seat.record());
+        let known = self.seats.lock().get(name).map(|seat| seat.record());
         if stored.as_ref().map(|it| it.modify) == known.as_ref().map(|it| it.revision) {
             return Ok(());
         }
@@ -167,7 +163,7 @@ impl Extensions {
         let record = Record::get(view, name)
             .inspect_err(|error| tracing::warn!(%error, "an extension does not run"))
             .unwrap_or_default();
-        let mut seats = lock(&self.seats);
+        let mut seats = self.seats.lock();
         // Since the last look, the extension may have been removed, and another one installed under its name.
         if record.as_ref().map(|it| it.created) != known.map(|it| it.created) {
             seats.remove(name).iter().for_each(|seat| seat.ended.cancel());

@@ -2,7 +2,6 @@
 
 use crate::{
     Extensions,
-    extensions::lock,
     placement::{Duty, lease_name},
     record::{Progress, Record},
     runner::Runner,
@@ -78,7 +77,7 @@ impl Tenure {
             Lease::take(site, &name, "the single instance of an extension", LEASE_TTL).boxed();
         let Some(taken) = self.seat.ended.run_until_cancelled(take).await else { return Ok(()) };
         let lease = Arc::new(taken?);
-        *lock(&self.seat.lease) = Arc::downgrade(&lease);
+        *self.seat.lease.lock() = Arc::downgrade(&lease);
         let served = select! {
             // A node that wakes from a long sleep must see its deadline first.
             biased;
@@ -88,7 +87,7 @@ impl Tenure {
             }
             served = self.serve(Duty::Single, Some(Arc::clone(&lease))) => served,
         };
-        *lock(&self.seat.lease) = std::sync::Weak::new();
+        *self.seat.lease.lock() = std::sync::Weak::new();
         if let Some(lease) = Arc::into_inner(lease) {
             lease.release().boxed().await;
         }

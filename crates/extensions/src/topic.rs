@@ -27,6 +27,11 @@ pub(crate) fn need(method: &str, topic: &str) -> Need {
     Need::new(NODE, method).at(topic)
 }
 
+/// The need at a topic that a caller has named. Without a topic, the need is at all topics.
+pub(crate) fn checked_need(method: &str, topic: Option<&str>) -> Result<Need> {
+    topic.map_or(Ok(()), check).map(|()| need(method, topic.unwrap_or_default()))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

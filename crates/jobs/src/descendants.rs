@@ -2,6 +2,7 @@
 //!
 //! These functions reach and reap every child, so they suit only a process that looks after one command.
 
+use althing_protocol::Backoff;
 use rustix::process::{self, Pid, Signal, WaitOptions, WaitStatus};
 use std::{collections::HashMap, fs, io, thread, time::Duration};
 
@@ -46,11 +47,10 @@ pub fn reap(mut ended: impl FnMut(Pid, WaitStatus)) -> bool {
 
 /// Blocks until no descendant is left. A process may fork before it dies, so the kills come in rounds.
 pub fn kill_all() {
-    let mut pause = Duration::from_millis(1);
+    let mut backoff = Backoff::new(Duration::from_millis(1), PAUSE_MAX);
     while reap(|_, _| {}) {
         signal(Signal::KILL);
-        thread::sleep(pause);
-        pause = PAUSE_MAX.min(pause * 2);
+        thread::sleep(backoff.pause());
     }
 }
 

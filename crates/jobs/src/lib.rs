@@ -27,13 +27,6 @@ pub use command::{Argument, ArgumentType, Usage, serve_if_helper};
 pub use settings::{CommandSettings, Settings, TaskSettings};
 pub use worker::{Labels, Standing, Worker};
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
-// A value is whole at all times, so a panic elsewhere leaves nothing half done.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> althing_protocol::Result<T> + Send + 'static,
 ) -> althing_protocol::Result<T> {

@@ -2,7 +2,7 @@
 
 use althing_client::{Client, Endpoint, Options, RetryPolicy};
 use althing_operations::Freshness;
-use althing_protocol::{Error, Kind, Result, SecretKey};
+use althing_protocol::{Backoff, Error, Kind, Result, SecretKey};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::{
@@ -54,7 +54,7 @@ impl Link {
         outage_max: Duration,
         mut request: impl FnMut(Arc<Client>) -> F,
     ) -> Result<T> {
-        let (mut wait, mut failed) = (WAIT_FIRST, None);
+        let (mut backoff, mut failed) = (Backoff::new(WAIT_FIRST, WAIT_MAX), None);
         loop {
             let error = match self.once(&mut request).await {
                 Err(error) if is_passing(&error) => error,
@@ -72,8 +72,8 @@ impl Link {
             if outage >= OUTAGE_TOLD && !self.is_outage_told.swap(true, Relaxed) {
                 tracing::warn!("the worker waits for the realm: {}", error.message);
             }
-            sleep(wait.max(Duration::from_millis(error.retry_after_ms.unwrap_or(0)))).await;
-            wait = WAIT_MAX.min(wait * 2);
+            let asked = Duration::from_millis(error.retry_after_ms.unwrap_or(0));
+            sleep(backoff.pause().max(asked)).await;
         }
     }
 

@@ -61,16 +61,8 @@ pub(crate) async fn watch(worker: Arc<Worker>, mut running: watch::Receiver<Runn
 }
 
 fn question(worker: &Worker) -> PollInput {
-    PollInput {
-        worker: worker.settings.name.clone(),
-        key: Some(worker.link.key.public().to_string()),
-        jobs_max: 0,
-        room: BTreeMap::new(),
-        has_suspect: false,
-        held: Vec::new(),
-        seen: 0,
-        wait_ms: 0,
-    }
+    let key = Some(worker.link.key.public().to_string());
+    PollInput { worker: worker.settings.name.clone(), key, ..PollInput::default() }
 }
 
 async fn poll(worker: &Worker, input: &PollInput) -> Result<Polled> {

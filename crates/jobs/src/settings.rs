@@ -1,7 +1,11 @@
 //! The section `[worker]` of a configuration.
 
 use crate::{Argument, Labels, command::Template};
-use althing_protocol::{Error, Result, check_labels, limits, v1};
+use althing_protocol::{
+    Error, Result, check_labels,
+    limits::{self, each_within, within},
+    v1,
+};
 use althing_tasks::{Bounds, Grants};
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, ops::RangeInclusive, path::PathBuf, time::Duration};
@@ -105,18 +109,17 @@ impl Settings {
     /// # Errors
     /// `invalid`, naming the key.
     pub fn check(&self) -> Result<()> {
-        within("worker.slots", Some(self.slots.into()), 0..=SLOTS_MAX.into())?;
+        within("worker.slots", self.slots, 0..=SLOTS_MAX)?;
         let leases = limits::LEASE_US_MIN / 1_000_000..=limits::LEASE_US_MAX / 1_000_000;
-        within("worker.lease_seconds", Some(self.lease_seconds), leases)?;
-        within("worker.output_bytes_max", Some(self.output_bytes_max), 1..=1 << 50)?;
-        check_labels(&listed(self.labels.clone())).map_err(|error| at("worker.labels", &error))?;
-        let count = self.all_limits().len() as u64;
-        within("number of worker.limits", Some(count), 0..=limits::JOB_LIMITS_MAX as u64)?;
+        within("worker.lease_seconds", self.lease_seconds, leases)?;
+        within("worker.output_bytes_max", self.output_bytes_max, 1..=1 << 50)?;
+        check_labels(&listed(self.labels.clone())).map_err(|error| error.at("worker.labels"))?;
+        within("number of worker.limits", self.all_limits().len(), 0..=limits::JOB_LIMITS_MAX)?;
         for (name, command) in &self.commands {
-            command.check(name).map_err(|error| at(&format!("worker.commands.{name}"), &error))?;
+            command.check(name).map_err(|error| error.at(format!("worker.commands.{name}")))?;
         }
         for (name, task) in &self.task {
-            task.check(name).map_err(|error| at(&format!("worker.task.{name}"), &error))?;
+            task.check(name).map_err(|error| error.at(format!("worker.task.{name}")))?;
         }
         Ok(())
     }
@@ -141,11 +144,13 @@ impl Settings {
 impl CommandSettings {
     fn check(&self, name: &str) -> Result<()> {
         check_type_name(name)?;
-        within("jobs_max", self.jobs_max.map(u64::from), 1..=SLOTS_MAX.into())?;
-        within("timeout_seconds", self.timeout_seconds, TIMEOUT_SECONDS)?;
-        within("memory_bytes_max", self.memory_bytes_max, MEMORY_BYTES)?;
-        within("cpu_seconds_max", self.cpu_seconds_max, TIMEOUT_SECONDS)?;
-        within("processes_max", self.processes_max, 1..=1 << 22)?;
+        each_within([
+            ("jobs_max", self.jobs_max.map(u64::from), 1..=SLOTS_MAX.into()),
+            ("timeout_seconds", self.timeout_seconds, TIMEOUT_SECONDS),
+            ("memory_bytes_max", self.memory_bytes_max, MEMORY_BYTES),
+            ("cpu_seconds_max", self.cpu_seconds_max, TIMEOUT_SECONDS),
+            ("processes_max", self.processes_max, 1..=1 << 22),
+        ])?;
         if let Some(name) = self.environment.keys().find(|n| n.is_empty() || n.contains('=')) {
             return Err(Error::invalid(format!(
                 "environment: {name:?} is no name of a variable; write NAME = \"value\""
@@ -163,8 +168,10 @@ impl TaskSettings {
     fn check(&self, name: &str) -> Result<()> {
         // A path is no name: every key that may write there would get the grants.
         check_type_name(name)?;
-        within("timeout_seconds", self.timeout_seconds, TIMEOUT_SECONDS)?;
-        within("memory_bytes_max", self.memory_bytes_max, MEMORY_BYTES)?;
+        each_within([
+            ("timeout_seconds", self.timeout_seconds, TIMEOUT_SECONDS),
+            ("memory_bytes_max", self.memory_bytes_max, MEMORY_BYTES),
+        ])?;
         self.grants().check()
     }
 
@@ -192,14 +199,4 @@ fn check_type_name(name: &str) -> Result<()> {
 
 pub(crate) fn listed(labels: Labels) -> Vec<v1::Label> {
     labels.into_iter().map(|(name, value)| v1::Label { name, value }).collect()
-}
-
-/// `error` with the name of its thing in front.
-pub(crate) fn at(thing: &str, error: &Error) -> Error {
-    Error::new(error.kind, format!("{thing}: {}", error.message))
-}
-
-fn within(key: &str, value: Option<u64>, range: RangeInclusive<u64>) -> Result<()> {
-    let Some(value) = value.filter(|value| !range.contains(value)) else { return Ok(()) };
-    Err(Error::invalid(format!("{key}: is {value}; use {} to {}", range.start(), range.end())))
 }

@@ -55,11 +55,7 @@ impl Signer {
 
     fn read(&mut self, outcome: v1::Outcome) -> Verdict {
         self.seen = self.seen.max(outcome.index);
-        match outcome.result {
-            Some(v1::outcome::Result::Output(output)) => Ok(output),
-            Some(v1::outcome::Result::Failure(failure)) => Err(Error::from(&failure)),
-            None => Err(Error::internal("outcome: is empty")),
-        }
+        outcome.into_output()
     }
 
     async fn submit_whole(

@@ -2,14 +2,14 @@
 
 use crate::{
     attempt::{Attempt, Product, halted},
-    blocking, lock,
-    settings::at,
+    blocking,
     workspace::{OUT, disk_error, make_private},
 };
 use althing_operations::{jobs::JobCheckpoint, text::decode_base64};
 use althing_protocol::{Error, Result, jobs, limits, v1};
 use althing_tasks::{Done, Engine, Failure, Host, Stop, Task};
 use futures::FutureExt as _;
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::json;
 use std::{
@@ -17,7 +17,7 @@ use std::{
     fs::File,
     io::{Read, Write},
     path::PathBuf,
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 use tokio::{
     runtime::Handle,
@@ -79,7 +79,7 @@ impl Tasks {
 
     /// Attempts that need the same package share one download and one compilation.
     fn place_of(&self, package: Package) -> Arc<OnceCell<Task>> {
-        let mut loaded = lock(&self.loaded);
+        let mut loaded = self.loaded.lock();
         let known = loaded.iter().position(|(known, _)| *known == package);
         let place = known.and_then(|at| loaded.remove(at)).map_or_else(Arc::default, |one| one.1);
         loaded.push_front((package, Arc::clone(&place)));
@@ -104,13 +104,11 @@ impl Tasks {
         let engine = engine.lock_owned().await;
         let load = move || {
             // A transform may give more bytes than the capsule has.
-            let (file, mut bytes) = (File::open(file).map_err(disk_error)?, Vec::new());
-            file.take(limits::IMAGE_BYTES_MAX as u64 + 1)
-                .read_to_end(&mut bytes)
-                .map_err(disk_error)?;
-            engine.load(&bytes)
+            let (most, mut bytes) = (limits::IMAGE_BYTES_MAX as u64 + 1, Vec::new());
+            let read = File::open(file).and_then(|file| file.take(most).read_to_end(&mut bytes));
+            read.map_err(disk_error).and_then(|_| engine.load(&bytes))
         };
-        blocking(load).await.map_err(|error| at(&format!("package {path}"), &error))
+        blocking(load).await.map_err(|error| error.at(format!("package {path}")))
     }
 }
 
@@ -172,15 +170,15 @@ impl Host for Bridge<'_> {
     }
 
     fn progress(&mut self, advance: v1::JobAdvance) {
-        lock(&self.attempt.news).advance = Some(advance);
+        self.attempt.news.lock().advance = Some(advance);
     }
 
     fn log(&mut self, text: &str) {
-        lock(&self.attempt.news).log.push(text.as_bytes());
+        self.attempt.news.lock().log.push(text.as_bytes());
     }
 
     fn checkpoint(&mut self, bytes: Vec<u8>) -> Result<()> {
-        lock(&self.attempt.news).checkpoint = Some(bytes);
+        self.attempt.news.lock().checkpoint = Some(bytes);
         Ok(())
     }
 }

@@ -101,7 +101,7 @@ impl Worker {
         let Settings { slots, lease_seconds, tasks, .. } = self.settings;
         let tasks = if tasks { "yes" } else { "no" };
         let first = format!("slots: {slots}, lease: {lease_seconds} s, tasks: {tasks}");
-        [first].into_iter().chain(self.commands.describe()).collect()
+        [first].into_iter().chain(self.commands.notes.clone()).collect()
     }
 
     /// The key that signs.

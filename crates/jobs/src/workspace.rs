@@ -1,6 +1,5 @@
 //! The worker's directory, with a private directory for each attempt.
 
-use crate::settings::at;
 use althing_protocol::{Error, Result, v1};
 use std::{
     fs::{self, DirBuilder, File, Permissions, TryLockError},
@@ -27,7 +26,7 @@ pub(crate) struct Workspace {
 impl Workspace {
     /// Takes `dir`, and removes the directories that a crash has left there.
     pub(crate) fn open(dir: &Path, reserve_bytes: u64) -> Result<Self> {
-        let named = |error: Error| at(&dir.display().to_string(), &error);
+        let named = |error: Error| error.at(dir.display());
         let failed = |error| named(disk_error(error));
         make_private(dir).map_err(named)?;
         let handle = File::open(dir).map_err(failed)?;

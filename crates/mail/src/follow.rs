@@ -9,7 +9,7 @@ use crate::{
 };
 use althing_neighbours::{Site, credentials, lease::Lease};
 use althing_operations::{Authority, Caller, Context};
-use althing_protocol::{Need, Result, v1};
+use althing_protocol::{Backoff, Need, Result, v1};
 use althing_realm::{Freshness, View, kv};
 use futures::{FutureExt, future::BoxFuture};
 use std::{collections::BTreeMap, convert::Infallible, sync::Arc, time::Duration};
@@ -112,15 +112,13 @@ async fn wait_for_lease(mail: &Arc<Mail>, order: &Order) -> (Lease, Turn) {
 
 /// Keeps a connection to the server.
 async fn hold(site: &Arc<Site>, order: &Order, fence: u64) -> Infallible {
-    let mut pause = PAUSE_MIN;
+    let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
     loop {
         let begun = Instant::now();
         let Err(fault) = talk(site, order, fence).await;
-        // A server that drops each connection at once must not get a storm of them.
-        pause = if begun.elapsed() > PAUSE_MAX { PAUSE_MIN } else { pause };
+        let pause = backoff.pause_after(begun.elapsed());
         let is_told = tell(site, order, fence, |account| account.failing(&fault)).await.is_ok();
         sleep(if fault.needs_login && is_told { LOGIN_PAUSE } else { pause }).await;
-        pause = PAUSE_MAX.min(pause * 2);
     }
 }
 

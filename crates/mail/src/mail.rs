@@ -4,10 +4,8 @@ use crate::{AccountList, follow, status};
 use althing_neighbours::Site;
 use althing_protocol::{Error, Result};
 use althing_realm::Freshness;
-use std::{
-    collections::BTreeSet,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{collections::BTreeSet, sync::Arc};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 /// Follows the realm's mail accounts, and runs single fetches. No method checks a grant.
@@ -63,7 +61,7 @@ impl Mail {
     }
 
     fn busy(&self) -> MutexGuard<'_, BTreeSet<String>> {
-        self.busy.lock().unwrap_or_else(PoisonError::into_inner)
+        self.busy.lock()
     }
 }
 

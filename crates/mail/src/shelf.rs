@@ -159,8 +159,7 @@ impl Shelf {
             attributes: attributes.clone(),
             upload: None,
         };
-        let received =
-            capsules.receive_announced(context, &path, false, announced, body_of(message)).await?;
+        let received = capsules.receive(context, &path, false, announced, body_of(message)).await?;
         let capsule = capsules.seal(context, &received, attributes).await?;
         // Another account may bring the same message into this folder at the same moment.
         Ok(capsule.expect(&path, Some(0)).expect(&mark, Some(0)).put(&mark, Vec::new()))

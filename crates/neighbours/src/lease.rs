@@ -4,10 +4,8 @@ use crate::Site;
 use althing_jobs::uptime;
 use althing_protocol::{Error, Kind, NODE_ROLE, Result, SYS, decode, leases, v1};
 use althing_realm::{Freshness, View, blocking};
-use std::{
-    sync::{Arc, Mutex, PoisonError},
-    time::Duration,
-};
+use parking_lot::Mutex;
+use std::{sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 
 /// The names of the nodes' leases lie below this name: `althing/mqtt`.
@@ -89,7 +87,7 @@ impl Lease {
     }
 
     fn asked(&self) -> Duration {
-        *self.asked.lock().unwrap_or_else(PoisonError::into_inner)
+        *self.asked.lock()
     }
 
     /// Renews the lease. Returns when the lease is lost, or has only a fifth of its time left: the clocks may differ.
@@ -101,7 +99,7 @@ impl Lease {
                 biased;
                 () = deadline => return Error::unavailable(format!("lease {}: was not renewed in time", self.name)),
                 asked = self.renew(renewed + self.ttl / 3) => match asked {
-                    Ok(asked) => *self.asked.lock().unwrap_or_else(PoisonError::into_inner) = asked,
+                    Ok(asked) => *self.asked.lock() = asked,
                     Err(error) => return error,
                 },
             };
@@ -152,10 +150,10 @@ impl Lease {
 }
 
 async fn submit(site: &Site, instruction: v1::Instruction) -> Result<Vec<u8>> {
-    let outcome = site.realm.submit_as(&site.node, vec![instruction]).await?.pop();
-    match outcome.and_then(|outcome| outcome.result) {
-        Some(v1::outcome::Result::Output(output)) => Ok(output),
-        Some(v1::outcome::Result::Failure(failure)) => Err((&failure).into()),
-        None => Err(Error::internal("lease: the instruction has no outcome")),
-    }
+    site.realm
+        .submit_as(&site.node, vec![instruction])
+        .await?
+        .pop()
+        .unwrap_or_default()
+        .into_output()
 }

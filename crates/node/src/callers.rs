@@ -8,6 +8,7 @@ use crate::data_dir;
 use althing_client::Keystore;
 use althing_operations::Caller;
 use althing_protocol::{Error, PublicKey, Result, SecretKey, TOKEN_ROLE};
+use althing_realm::now_us;
 use data_encoding::BASE32_NOPAD;
 use rand::Rng;
 use serde::{Deserialize, Serialize};
@@ -15,7 +16,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
-use std::time::{SystemTime, UNIX_EPOCH};
 use zeroize::Zeroizing;
 
 /// The operator on this machine: the command line reads this caller's token from its file.
@@ -248,11 +248,6 @@ pub(crate) fn new_token() -> Zeroizing<String> {
         "{TOKEN_PREFIX}{}",
         BASE32_NOPAD.encode(random.as_slice()).to_lowercase()
     ))
-}
-
-fn now_us() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

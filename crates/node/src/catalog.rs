@@ -1,17 +1,11 @@
 //! The operation that lists all operations, itself included.
 
 use crate::tokens::PROGRAM;
-use althing_operations::{Descriptors, GrantNeeded, Need, Operation, Registry};
+use althing_operations::{Descriptors, GrantNeeded, Need, Nothing, Operation, Registry};
 use althing_protocol::{Error, Result};
-use schemars::JsonSchema;
-use serde::Deserialize;
 use std::sync::{Arc, OnceLock};
 
 const METHOD: &str = "operation_list";
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 /// The registry of `operations` and of the one that lists them. Fills in `listed`, before anybody can ask.
 ///

@@ -283,7 +283,7 @@ fn read(path: &Path, required: bool) -> Result<String> {
             Ok(String::new())
         }
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Err(Error::not_found(
-            format!("configuration {}: there is no such file; correct --config", path.display()),
+            format!("configuration {}: there is no such file; correct its path", path.display()),
         )),
         Err(error) => Err(Error::unavailable(format!("configuration {}: {error}", path.display()))),
     }
@@ -305,7 +305,11 @@ impl Overrides {
         }
         for (name, value) in &self.flags {
             let key = known.iter().find(|key| key.dotted() == *name).ok_or_else(|| {
-                let all: Vec<String> = known.iter().map(Key::dotted).collect();
+                let mut all: Vec<String> = known.iter().map(Key::dotted).collect();
+                let section = name.split_inclusive('.').next().unwrap_or_default();
+                if all.iter().any(|key| key.starts_with(section)) {
+                    all.retain(|key| key.starts_with(section));
+                }
                 Error::invalid(format!("setting {name}: not known; known are {}", all.join(", ")))
             })?;
             set(&mut table, key, value, &format!("setting {name}"))?;

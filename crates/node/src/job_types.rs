@@ -2,14 +2,12 @@
 
 use althing_capsules::Capsules;
 use althing_operations::{
-    Context, GrantNeeded, Need, Operation,
+    Context, GrantNeeded, Need, Nothing, Operation,
     jobs::{JobType, JobTypes},
     with,
 };
 use althing_protocol::{Result, SYS, jobs, v1};
 use althing_realm::{View, blocking, kv};
-use schemars::JsonSchema;
-use serde::Deserialize;
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::ControlFlow,
@@ -21,10 +19,6 @@ const LISTED_MAX: usize = 1_024;
 
 /// The offer of each worker, and whether the worker is away.
 type Offers = [(v1::JobOffer, bool)];
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 pub(crate) fn operation(capsules: &Arc<Capsules>) -> Operation {
     Operation::query(

@@ -1,7 +1,7 @@
 //! The node's own operation as a member: to leave.
 
 use crate::tokens::PROGRAM;
-use althing_operations::{GrantNeeded, Need, Operation};
+use althing_operations::{GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{Error, Result};
 use althing_realm::Realm;
 use schemars::JsonSchema;
@@ -9,10 +9,6 @@ use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 const METHOD: &str = "leave";
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 /// The end of a membership.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]

@@ -6,8 +6,8 @@
 use crate::callers::Callers;
 use crate::labels::{self, HOST, LOCAL, WORKER_KEY};
 use crate::visitors;
-use althing_operations::text::on_one_line;
 use althing_operations::{GrantNeeded, Need, Operation};
+use althing_operations::{Nothing, text::on_one_line};
 use althing_protocol::{EXTENSION_ROLE, PublicKey, Result, SYS};
 use althing_realm::{Freshness, MemberShown, Realm, blocking};
 use schemars::JsonSchema;
@@ -21,10 +21,6 @@ const NAME_CHARS_MAX: usize = 40;
 pub(crate) const NAME: &str = "name";
 /// The grant that house and names need: the one for the realm's status.
 pub(crate) const METHOD: &str = "status";
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 /// The names that the node knows for keys.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]

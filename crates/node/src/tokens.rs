@@ -2,9 +2,9 @@
 
 use crate::callers::Callers;
 use crate::visitors;
-use althing_operations::{GrantNeeded, Need, Operation};
-use althing_protocol::{Error, PublicKey, Result, TOKEN_ROLE};
-use althing_realm::Realm;
+use althing_operations::{GrantNeeded, Need, Nothing, Operation};
+use althing_protocol::{PublicKey, Result, TOKEN_ROLE};
+use althing_realm::{Realm, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -19,10 +19,6 @@ struct Named {
     /// The caller's name.
     name: String,
 }
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 /// A new token.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
@@ -137,13 +133,4 @@ fn list(callers: &Callers, realm: &Realm) -> Result<List> {
         has_ended: is_everywhere && !grants.names(&key, now_us),
     });
     Ok(List { tokens: tokens.collect() })
-}
-
-/// Files are written off the reactor.
-async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> Result<T> + Send + 'static,
-) -> Result<T> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|error| Error::internal(format!("token: {error}")))?
 }

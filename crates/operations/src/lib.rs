@@ -26,7 +26,7 @@ pub mod text;
 pub use context::{Authority, Caller, Context, Freshness, Need};
 pub use descriptor::{Descriptor, Descriptors, GrantNeeded, OperationKind};
 pub use known::known_fields;
-pub use operation::{Operation, present, with};
+pub use operation::{Nothing, Operation, present, with};
 pub use rate::RateLimit;
 pub use registry::{Registry, RegistryError};
 

@@ -162,6 +162,12 @@ impl Operation {
     }
 }
 
+/// The input or output of an operation that has no fields.
+#[derive(Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(description = "")]
+pub struct Nothing {}
+
 /// Gives `run` the handle of its feature as the first argument.
 pub fn with<T, I, O, F, R>(
     feature: &Arc<T>,

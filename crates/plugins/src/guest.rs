@@ -10,7 +10,7 @@ use std::{
         mpsc::{self, Receiver, RecvTimeoutError, Sender},
     },
     thread,
-    time::{Duration, Instant},
+    time::Duration,
 };
 use wasmtime::{Store, UpdateDeadline, component::Instance};
 
@@ -20,6 +20,17 @@ const THREAD_STACK_BYTES: usize = STACK_BYTES_MAX + (2 << 20);
 /// A call gets the instance, or the reason why there is none. It says whether the guest lives on.
 type Call<T> = Box<dyn FnOnce(Made<'_, T>) -> bool + Send>;
 type Made<'a, T> = Result<(&'a mut Store<State<T>>, &'a Instance), String>;
+
+/// The host's side of one call of a guest. It runs on the guest's thread.
+pub trait Run<T: 'static, R>:
+    FnOnce(&mut Store<State<T>>, &Instance) -> wasmtime::Result<R> + Send + 'static
+{
+}
+
+impl<T: 'static, R, F> Run<T, R> for F where
+    F: FnOnce(&mut Store<State<T>>, &Instance) -> wasmtime::Result<R> + Send + 'static
+{
+}
 
 /// Why a guest does not run any more.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,19 +68,6 @@ impl<T: Send + 'static> Guest<T> {
     /// # Errors
     /// `unavailable` when the system gives no thread.
     pub fn start(
-        name: &str,
-        program: &Program<T>,
-        lines: &Arc<Lines>,
-        data: T,
-    ) -> Result<Self, Error> {
-        Self::start_within(Bounds::default(), name, program, lines, data)
-    }
-
-    /// As [`start`](Self::start), with other bounds than the usual ones.
-    ///
-    /// # Errors
-    /// `unavailable` when the system gives no thread.
-    pub fn start_within(
         bounds: Bounds,
         name: &str,
         program: &Program<T>,
@@ -89,22 +87,10 @@ impl<T: Send + 'static> Guest<T> {
         Ok(Self { calls, stop, engine })
     }
 
-    /// Begins a call. It must end `within` this time, counted from now.
-    pub fn begin<R: Send + 'static>(
-        &self,
-        within: Duration,
-        run: impl FnOnce(&mut Store<State<T>>, &Instance) -> wasmtime::Result<R> + Send + 'static,
-    ) -> Pending<'_, T, R> {
-        let (done, answer) = mpsc::channel();
-        // Nobody may be waiting any more.
-        self.send(run, move |result| drop(done.send(result)));
-        Pending { guest: self, answer, begun: Instant::now(), within }
-    }
-
     /// Begins a call whose caller keeps the deadline, and drops the guest then. `done` gets the answer.
     pub fn send<R>(
         &self,
-        run: impl FnOnce(&mut Store<State<T>>, &Instance) -> wasmtime::Result<R> + Send + 'static,
+        run: impl Run<T, R>,
         done: impl FnOnce(Result<R, Ended>) + Send + 'static,
     ) {
         let call: Call<T> = Box::new(move |made| {
@@ -126,16 +112,26 @@ impl<T: Send + 'static> Guest<T> {
         self.calls = mpsc::channel().0;
     }
 
-    /// Calls the guest and waits for the answer.
+    /// Calls the guest and waits for the answer. The call must end `within` this time.
     ///
     /// # Errors
     /// [`Ended`]. The guest has ended then.
     pub fn call<R: Send + 'static>(
         &self,
         within: Duration,
-        run: impl FnOnce(&mut Store<State<T>>, &Instance) -> wasmtime::Result<R> + Send + 'static,
+        run: impl Run<T, R>,
     ) -> Result<R, Ended> {
-        self.begin(within, run).wait()
+        let (done, answer) = mpsc::channel();
+        // Nobody may be waiting any more.
+        self.send(run, move |result| drop(done.send(result)));
+        match answer.recv_timeout(within) {
+            Ok(answer) => answer,
+            Err(RecvTimeoutError::Disconnected) => Err(Ended::Gone),
+            Err(RecvTimeoutError::Timeout) => {
+                self.end();
+                Err(Ended::Late(within))
+            }
+        }
     }
 }
 
@@ -150,31 +146,6 @@ impl<T: 'static> Guest<T> {
 impl<T: 'static> Drop for Guest<T> {
     fn drop(&mut self) {
         self.end();
-    }
-}
-
-/// A call under way.
-pub struct Pending<'a, T: 'static, R> {
-    guest: &'a Guest<T>,
-    answer: Receiver<Result<R, Ended>>,
-    begun: Instant,
-    within: Duration,
-}
-
-impl<T: Send + 'static, R> Pending<'_, T, R> {
-    /// Waits for the answer until the call's deadline, and then ends the guest.
-    ///
-    /// # Errors
-    /// [`Ended`].
-    pub fn wait(self) -> Result<R, Ended> {
-        match self.answer.recv_timeout(self.within.saturating_sub(self.begun.elapsed())) {
-            Ok(answer) => answer,
-            Err(RecvTimeoutError::Disconnected) => Err(Ended::Gone),
-            Err(RecvTimeoutError::Timeout) => {
-                self.guest.end();
-                Err(Ended::Late(self.within))
-            }
-        }
     }
 }
 

@@ -1,23 +1,30 @@
 //! The last lines that a guest has logged.
 
 use crate::limits::{LINE_BYTES_MAX, LINES_MAX};
+use parking_lot::Mutex;
 use std::{
     collections::VecDeque,
     fmt,
-    sync::{Mutex, PoisonError},
     time::{SystemTime, UNIX_EPOCH},
 };
+use wasmtime::component::{ComponentType, Lift};
 
-/// How much a line matters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// How much a line matters. Guests pass it as the `level` of their world.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ComponentType, Lift)]
+#[component(enum)]
+#[repr(u8)]
 pub enum Level {
     /// For the author.
+    #[component(name = "debug")]
     Debug,
     /// Usual.
+    #[component(name = "info")]
     Info,
     /// Something that may need a look.
+    #[component(name = "warn")]
     Warn,
     /// Something that failed.
+    #[component(name = "error")]
     Error,
 }
 
@@ -55,7 +62,7 @@ impl Lines {
         let text = text[..cut].chars().map(clean).collect();
         let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let time_us = u64::try_from(since.as_micros()).unwrap_or(u64::MAX);
-        let mut lines = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lines = self.0.lock();
         if lines.len() == LINES_MAX {
             lines.pop_front();
         }
@@ -64,12 +71,12 @@ impl Lines {
 
     /// Removes all lines and gives them, the oldest first.
     pub fn take(&self) -> VecDeque<Line> {
-        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut self.0.lock())
     }
 
     /// The last `count` lines, the oldest first.
     pub fn last(&self, count: usize) -> Vec<Line> {
-        let lines = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let lines = self.0.lock();
         lines.iter().skip(lines.len().saturating_sub(count)).cloned().collect()
     }
 }

@@ -111,6 +111,12 @@ impl Error {
         internal Internal,
     }
 
+    /// The same error, with the name of a `thing` in front of its message.
+    pub fn at(self, thing: impl fmt::Display) -> Self {
+        let named = Self::new(self.kind, format!("{thing}: {}", self.message));
+        Self { retry_after_ms: self.retry_after_ms, ..named }
+    }
+
     /// The same error, with a time after which to try again.
     pub fn retry_after_ms(mut self, ms: u64) -> Self {
         self.retry_after_ms = Some(ms);
@@ -167,6 +173,12 @@ mod tests {
             let error = Error::new(kind, "thing: reason; remedy").retry_after_ms(7);
             assert_eq!(Error::from(&v1::Failure::from(&error)), error);
         }
+    }
+
+    #[test]
+    fn a_name_in_front_keeps_the_kind_and_the_time_to_try_again() {
+        let error = Error::exhausted("is full").retry_after_ms(7).at("disk");
+        assert_eq!(error, Error::exhausted("disk: is full").retry_after_ms(7));
     }
 
     #[test]

@@ -47,6 +47,32 @@ impl fmt::Display for ProgramId {
     }
 }
 
+impl v1::Outcome {
+    /// The output of the instruction.
+    ///
+    /// # Errors
+    /// The failure of the instruction.
+    pub fn into_output(self) -> Result<Vec<u8>> {
+        match self.result {
+            Some(v1::outcome::Result::Output(output)) => Ok(output),
+            Some(v1::outcome::Result::Failure(failure)) => Err(Error::from(&failure)),
+            None => Err(Error::internal("instruction: has no outcome")),
+        }
+    }
+}
+
+impl v1::Op {
+    /// A step of a transaction that writes `value` at `key`.
+    pub fn put(key: impl Into<Vec<u8>>, value: Vec<u8>) -> Self {
+        Self { op: Some(v1::op::Op::Put(v1::Put { key: key.into(), value })) }
+    }
+
+    /// A step of a transaction that deletes `key`.
+    pub fn delete(key: impl Into<Vec<u8>>) -> Self {
+        Self { op: Some(v1::op::Op::Delete(v1::Delete { key: key.into() })) }
+    }
+}
+
 impl v1::Instruction {
     /// An instruction with encoded args.
     pub fn new(program: impl Into<String>, method: impl Into<String>, args: Vec<u8>) -> Self {

@@ -1,5 +1,8 @@
 //! Everything an author, a client or a guest can make grow, with its limit. Units come last.
 
+use crate::{Error, Result};
+use std::{fmt::Display, ops::RangeInclusive};
+
 /// Args of one instruction, in bytes.
 pub const INSTRUCTION_BYTES_MAX: usize = 1 << 20;
 /// Payloads under one signature.
@@ -242,3 +245,26 @@ pub const SCHEDULE_LATE_US_MAX: u64 = 60_000_000;
 pub const SCHEDULE_MISSED_MAX: u32 = 1_000;
 /// A cron expression, in bytes: enough to list every value of every field.
 pub const CRON_BYTES_MAX: usize = 1 << 10;
+
+/// Gives `value` back, if it lies in `range`.
+///
+/// # Errors
+/// `invalid`, naming `key` and the range.
+pub fn within<T: PartialOrd + Display>(key: &str, value: T, range: RangeInclusive<T>) -> Result<T> {
+    if range.contains(&value) {
+        return Ok(value);
+    }
+    Err(Error::invalid(format!("{key} {value}: use {} to {}", range.start(), range.end())))
+}
+
+/// As [`within`], for settings that may be absent.
+///
+/// # Errors
+/// `invalid` for the first setting that lies outside its range.
+pub fn each_within<const N: usize>(
+    settings: [(&str, Option<u64>, RangeInclusive<u64>); N],
+) -> Result<()> {
+    settings.into_iter().try_for_each(|(key, value, range)| {
+        value.map_or(Ok(()), |value| within(key, value, range).map(drop))
+    })
+}

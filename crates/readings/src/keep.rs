@@ -2,7 +2,7 @@
 
 use crate::series::{DAY_US, HISTORY, Level, Series};
 use crate::store::{self, Write};
-use althing_operations::{GrantNeeded, Need, Operation};
+use althing_operations::{GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{Error, Result, SYS, sys, v1};
 use althing_realm::Realm;
 use althing_state::{Order, View};
@@ -43,10 +43,6 @@ pub struct Kept {
     /// Index of the log entry.
     pub index: u64,
 }
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
     let realm = Arc::clone(realm);

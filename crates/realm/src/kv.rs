@@ -37,6 +37,21 @@ pub fn first(view: &View, prefix: &str, start: &[u8]) -> Result<Option<Vec<u8>>>
     Ok(page.map_err(internal)?.pairs.pop().map(|(key, _)| key))
 }
 
+/// The keys that begin with `prefix`, without the prefix, and their values. Only for keys that a limit or the owner bounds.
+pub fn below(view: &View, prefix: &str) -> Result<Vec<(String, Stored)>> {
+    let mut all = Vec::new();
+    each(view, prefix, None, |key, stored| {
+        all.push((String::from_utf8_lossy(&key[prefix.len()..]).into_owned(), stored));
+        Ok(ControlFlow::Continue(()))
+    })?;
+    Ok(all)
+}
+
+/// The entry that wrote `key`. 0 if there is no such key.
+pub fn revision(view: &View, key: &str) -> Result<u64> {
+    Ok(get(view, key)?.map_or(0, |stored| stored.modify))
+}
+
 /// Hands the keys that begin with `prefix` to `take`, in order, from `start` on, until it breaks.
 pub fn each(
     view: &View,

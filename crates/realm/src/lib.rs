@@ -75,7 +75,9 @@ pub use examine::{AtRest, Examined};
 pub use log_clock::{CLOCK_US_MIN, Lead};
 pub use logs::LoggedLine;
 pub use observe::{FetchImage, FetchResults, Guide};
-pub use operations::{InviteShown, JobTroubles, MemberList, MemberNow, MemberShown, blocking};
+pub use operations::{
+    InviteShown, JobTroubles, MemberList, MemberNow, MemberShown, blocking, blocking_with,
+};
 pub use options::{Elsewhere, Founding, Options};
 pub use reads::{Freshness, LogEntry};
 pub use realm::{Opening, Realm};

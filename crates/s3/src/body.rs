@@ -4,18 +4,17 @@ use crate::limits::BODY_CHUNK_BYTES_MAX;
 use althing_capsules::{Body, limits::STALL_MAX};
 use althing_protocol::Error;
 use futures::{StreamExt, stream};
+use parking_lot::Mutex;
 use s3s::dto::StreamingBlob;
 use std::sync::{
-    Arc, Mutex, PoisonError,
+    Arc,
     atomic::{AtomicUsize, Ordering},
 };
 
 /// s3s wants a stream that is `Sync`. The mutex makes it so, and is never locked.
 pub(crate) fn blob(body: Body) -> StreamingBlob {
     let mut body = Mutex::new(body.fuse());
-    StreamingBlob::wrap(stream::poll_fn(move |context| {
-        body.get_mut().unwrap_or_else(PoisonError::into_inner).poll_next_unpin(context)
-    }))
+    StreamingBlob::wrap(stream::poll_fn(move |context| body.get_mut().poll_next_unpin(context)))
 }
 
 /// Counts the bytes that s3s has taken from the client since it last passed some on.

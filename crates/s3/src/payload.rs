@@ -9,13 +9,14 @@ use althing_capsules::Body;
 use data_encoding::{BASE64, HEXLOWER};
 use futures::{StreamExt, TryStreamExt};
 use hyper::HeaderMap;
+use parking_lot::{Mutex, MutexGuard};
 use s3s::{
     S3ErrorCode as Code, S3Request, TrailingHeaders,
     checksum::ChecksumHasher,
     crypto::{Checksum as _, Md5},
     dto::{Checksum, StreamingBlob},
 };
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 const HEADER_PREFIX: &str = "x-amz-checksum-";
 
@@ -188,7 +189,7 @@ impl Payload {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

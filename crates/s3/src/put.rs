@@ -40,8 +40,7 @@ pub(crate) async fn store(
     let Call { capsules, context, .. } = call;
     let (size, body) = (payload.claimed_length(), payload.watch(body));
     let announced = Announced { size, attributes: attributes.clone(), upload: None };
-    let received =
-        capsules.receive_announced(context, &place.path, place.is_raw, announced, body).await?;
+    let received = capsules.receive(context, &place.path, place.is_raw, announced, body).await?;
     let digests = payload.verify()?;
     attributes.etag.get_or_insert_with(|| digests.etag());
     Ok((capsules.seal(context, &received, attributes).await?, digests))

@@ -15,10 +15,11 @@ use althing_readings::transfer::{self, Inbox, PARCEL_BYTES_MAX, Parcel, is_name,
 use althing_realm::{blocking, now_us};
 use body::Body;
 use futures::{Stream, StreamExt};
+use parking_lot::Mutex;
 use refusals::Refusals;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;

@@ -25,14 +25,15 @@ pub use letter::{Greeting, PUSH};
 pub use spoke::{HubAddress, HubOptions};
 pub use standing::{Link, LinkState, Refused, SpokeShown, Standing, grant_command};
 
-use althing_operations::{Freshness, GrantNeeded, Need, Operation};
+use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{PublicKey, Result, SYS, SecretKey};
 use althing_readings::transfer;
 use althing_realm::{Realm, blocking};
 use commands::Book;
+use parking_lot::{Mutex, MutexGuard};
 use schemars::JsonSchema;
 use serde::Deserialize;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use tokio::task::JoinSet;
 
 /// The part that a node has.
@@ -66,10 +67,6 @@ pub struct Spokes {
     link: Option<Arc<Mutex<Link>>>,
     tasks: Mutex<JoinSet<()>>,
 }
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 impl Spokes {
     /// Starts the tasks that the role and the board need. They run until [`stop`](Self::stop).
@@ -163,7 +160,7 @@ pub fn operations(spokes: &Arc<Spokes>) -> Vec<Operation> {
 
 /// A value is whole at all times, so a panic elsewhere leaves nothing half done.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+    mutex.lock()
 }
 
 /// The time of an entry by the log's clock; 0 for an entry without one. None if the log lacks the entry.

@@ -8,12 +8,13 @@ use crate::commands::{self, Book, Obey, Report, Taken};
 use crate::letter::{self, Answer, Delivery, HEAD_BYTES_MAX, Mark, ORDERS_MAX, Opened, PUSH, Push};
 use crate::{Link, LinkState, grant_command, locked, time_of_entry};
 use althing_operations::text::on_one_line;
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Backoff, Error, Kind, Result};
 use althing_readings::transfer::{Outbox, Packed, plain};
 use althing_realm::now_us;
 use hub::Known;
+use parking_lot::Mutex;
 use std::convert::Infallible;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout_at};
 
@@ -22,7 +23,7 @@ const ASK_EVERY: Duration = Duration::from_secs(2);
 /// A busy log wakes the spoke no more often.
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 /// The wait after a failure doubles from the first value to the second.
-const RETRY: [Duration; 2] = [Duration::from_millis(500), Duration::from_secs(8)];
+const RETRY: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(8));
 /// For the answer to a push without a parcel, and with one.
 const ANSWER_WAIT: [Duration; 2] = [Duration::from_secs(20), Duration::from_secs(300)];
 /// A refusal is not signed, so any machine on the way may have written it.
@@ -39,7 +40,7 @@ pub(crate) struct Spoke {
     sent_us: u64,
     /// Each push has these until one is answered. So the hub never hands a command out again once it is done.
     reports: Vec<Report>,
-    retry: Duration,
+    retry: Backoff,
 }
 
 impl Spoke {
@@ -54,7 +55,7 @@ impl Spoke {
         };
         let (link, wish) = (Arc::new(Mutex::new(link)), name.to_owned());
         let (run, reports) = (rand::random(), Vec::new());
-        Self { book, options, wish, obey, link, run, sent_us: 0, reports, retry: RETRY[0] }
+        Self { book, options, wish, obey, link, run, sent_us: 0, reports, retry: RETRY }
     }
 
     pub(crate) fn link(&self) -> Arc<Mutex<Link>> {
@@ -66,8 +67,7 @@ impl Spoke {
             let Err(error) = self.converse().await;
             let is_away = matches!(error.kind, Kind::Unavailable | Kind::Internal);
             self.tell(if is_away { LinkState::Away } else { LinkState::Refused }, Some(error));
-            sleep(self.retry).await;
-            self.retry = (self.retry * 2).min(RETRY[1]);
+            sleep(self.retry.pause()).await;
             // A clock that was far ahead may have been set since.
             self.sent_us = self.sent_us.min(now_us());
         }
@@ -85,7 +85,7 @@ impl Spoke {
                 Some(packed) => (Some(self.delivery(mark.clone(), &packed).await), packed.bytes),
                 None => {
                     self.tell(LinkState::Delivered, None);
-                    self.retry = RETRY[0];
+                    self.retry.reset();
                     if self.reports.is_empty() && Instant::now() < due {
                         sleep(LOOK_EVERY).await;
                         drop(timeout_at(due, applied.changed()).await);

@@ -139,7 +139,7 @@ impl Task {
             memory_bytes_max: attempt.bounds.memory_bytes_max.try_into().unwrap_or(usize::MAX),
             ..althing_plugins::Bounds::default()
         };
-        let mut guest = Guest::start_within(bounds, "althing-task", &self.program, &lines, gate)?;
+        let mut guest = Guest::start(bounds, "althing-task", &self.program, &lines, gate)?;
         let ((done, answer), exports) = (mpsc::channel(), self.exports.clone());
         guest.send(
             move |store, instance| export(exports.load(&mut *store, instance)?, store),

@@ -1,11 +1,8 @@
 //! The thread that makes running guests look at their deadlines. It runs only while there are guests.
 
 use althing_protocol::{Error, Result};
-use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    thread,
-    time::Duration,
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{sync::Arc, thread, time::Duration};
 
 /// A guest that has to end runs on for this long at most.
 const TICK: Duration = Duration::from_millis(50);
@@ -56,7 +53,7 @@ impl Clock {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

@@ -175,7 +175,7 @@ pub(crate) fn need(method: &str, path: &str) -> Need {
 
 fn missing(entry: &str) -> Error {
     Error::not_found(format!(
-        "entry {entry}: does not exist; query:vdfs.list_entries.v1 shows the entries"
+        "entry {entry}: does not exist; `althing capsule list FOLDER` shows the files, and query:vdfs.list_entries.v1 the entries"
     ))
 }
 

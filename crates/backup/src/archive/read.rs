@@ -11,7 +11,6 @@ use althing_protocol::{Error, Result, SecretKey};
 use ring::aead::LessSafeKey;
 use std::{
     collections::BTreeMap,
-    io::{ErrorKind, Write},
     sync::{
         Arc,
         mpsc::{Receiver, SyncSender, sync_channel},
@@ -77,24 +76,6 @@ impl Reader {
             }
         }
         Ok(None)
-    }
-
-    /// Writes the rest of the present stream, and gives the number of bytes.
-    ///
-    /// # Errors
-    /// `invalid` if the backup is damaged, `exhausted` if the target's disk is full.
-    pub fn copy_to(&mut self, target: &mut impl Write) -> Result<u64> {
-        let mut bytes = 0;
-        while let Some(piece) = self.piece()? {
-            target.write_all(&piece).map_err(|error| match error.kind() {
-                ErrorKind::StorageFull | ErrorKind::QuotaExceeded => {
-                    Error::exhausted(format!("restore: {error}; free some space, and try again"))
-                }
-                _ => Error::unavailable(format!("restore: {error}; check the disk")),
-            })?;
-            bytes += piece.len() as u64;
-        }
-        Ok(bytes)
     }
 
     /// The rest of the present stream.

@@ -10,15 +10,11 @@ use crate::{
     archive::{Place, Retention},
 };
 use althing_neighbours::Site;
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
 use althing_protocol::{Result, SYS};
 use althing_realm::Freshness;
-use schemars::JsonSchema;
-use serde::Deserialize;
-use std::{
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use parking_lot::{Mutex, MutexGuard};
+use std::{sync::Arc, time::Duration};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 /// The schedule of one node.
@@ -95,13 +91,9 @@ impl Schedule {
     }
 
     fn unwritten(&self) -> MutexGuard<'_, Option<Scheduled>> {
-        self.unwritten.lock().unwrap_or_else(PoisonError::into_inner)
+        self.unwritten.lock()
     }
 }
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 async fn show(schedule: Arc<Schedule>, context: Context, _: Nothing) -> Result<Status> {
     schedule.status(context.read).await

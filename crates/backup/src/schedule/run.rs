@@ -7,7 +7,7 @@ use althing_neighbours::{
     lease::{self, Lease},
     stored,
 };
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Backoff, Error, Kind, Result};
 use althing_realm::{Freshness, blocking, now_us};
 use futures::FutureExt;
 use std::{sync::Arc, time::Duration};
@@ -31,7 +31,8 @@ pub(super) async fn run(schedule: Arc<Schedule>, options: Option<Options>) {
         stopping.run_until_cancelled(withdraw(&schedule)).await;
         return;
     };
-    let (member, mut pause) = (Member { schedule: &schedule, options }, PAUSE_MIN);
+    let member = Member { schedule: &schedule, options };
+    let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
     while let Some(lease) = stopping.run_until_cancelled(member.wait_for_turn()).await {
         let lost = async {
             match &lease {
@@ -49,12 +50,11 @@ pub(super) async fn run(schedule: Arc<Schedule>, options: Option<Options>) {
             lease.release().await;
         }
         let Err(error) = done else {
-            pause = PAUSE_MIN;
+            backoff.reset();
             continue;
         };
         tracing::warn!(%error, "the scheduled backup has failed");
-        stopping.run_until_cancelled(sleep(pause.min(member.options.interval))).await;
-        pause = PAUSE_MAX.min(pause * 2);
+        stopping.run_until_cancelled(sleep(backoff.pause().min(member.options.interval))).await;
     }
 }
 

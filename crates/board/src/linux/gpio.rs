@@ -3,10 +3,11 @@
 //! A pin stays requested from its first use on. So an output keeps its level, and the kernel queues the
 //! edges of an input while no call waits for them.
 
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -18,7 +19,7 @@ use rustix::time::{ClockId, clock_gettime};
 use super::port::{Port, SLACK};
 use super::remedy::GPIO;
 use crate::tally::{Mark, Tally};
-use crate::{Edge, Fault, Slope, check, lock};
+use crate::{Edge, Fault, Slope, check};
 
 /// The longest queue of edges that the kernel gives to a request.
 const QUEUE_EDGES: u32 = 1024;
@@ -62,7 +63,7 @@ impl Chip {
 
     pub(super) fn write(&self, pin: u8, high: bool) -> Result<(), Fault> {
         self.with_line(pin, Mode::Output(high), SLACK, move |line| {
-            let mut state = lock(&line.state);
+            let mut state = line.state.lock();
             let was_high = line.request.lone_value()? == Value::Active;
             line.set(&mut state, Mode::Output(high))?;
             // The kernel reports no edges of an output.
@@ -81,7 +82,7 @@ impl Chip {
     /// Holds the chip only to set the pin up, so other calls go on while this call waits.
     pub(super) fn wait(&self, pin: u8, slope: Slope, within: Duration) -> Result<bool, Fault> {
         let (line, mark) = self.with_line(pin, Mode::Watched, SLACK, move |line| {
-            let mut state = lock(&line.state);
+            let mut state = line.state.lock();
             if state.mode == Mode::Input {
                 line.set(&mut state, Mode::Watched)?;
             }
@@ -142,7 +143,7 @@ impl Line {
 
     /// Whether an edge came after `mark`. None if another call has the line: that call may hang.
     fn look(&self, mark: Mark) -> gpiocdev::Result<Option<bool>> {
-        let Ok(mut state) = self.state.try_lock() else { return Ok(None) };
+        let Some(mut state) = self.state.try_lock() else { return Ok(None) };
         self.drain(&mut state)?;
         Ok(Some(state.tally.report(mark)))
     }
@@ -169,7 +170,7 @@ impl Line {
 
     /// The kernel stamps each edge in its interrupt, so a late read does not change the times.
     fn record(&self, low: Duration, window: Duration) -> gpiocdev::Result<Vec<Edge>> {
-        let mut state = lock(&self.state);
+        let mut state = self.state.lock();
         self.drain(&mut state)?;
         if !low.is_zero() {
             self.set(&mut state, Mode::Output(false))?;

@@ -4,14 +4,15 @@
 //! its own, and its caller leaves at the deadline. The thread keeps the turn until the kernel returns.
 //! A device therefore has at most one thread, and no transfer begins after its caller has left.
 
+use parking_lot::{Condvar, Mutex};
 use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::{Fault, lock};
+use crate::Fault;
 
 /// A transfer may take this much longer than its bytes and its delays need.
 pub(super) const SLACK: Duration = Duration::from_secs(1);
@@ -58,7 +59,7 @@ impl<D: Default + Send + 'static> Port<D> {
         let (path, device) = (Arc::clone(&self.path), Arc::clone(&self.device));
         let (answer, answered) = mpsc::sync_channel(1);
         let transfer = move || {
-            let result = work(&path, &mut lock(&device));
+            let result = work(&path, &mut device.lock());
             // The caller's next transfer must find the device free.
             drop((device, turn));
             answer.send(result).ok();
@@ -74,7 +75,7 @@ impl<D: Default + Send + 'static> Port<D> {
 
     fn take_turn(&self, within: Duration) -> Result<Turn, Fault> {
         let patience = Instant::now() + TURN_MAX;
-        let mut queue = lock(&self.turns.queue);
+        let mut queue = self.turns.queue.lock();
         queue.tickets += 1;
         let ticket = queue.tickets;
         queue.waiting.push_back(ticket);
@@ -91,8 +92,7 @@ impl<D: Default + Send + 'static> Port<D> {
                 }
                 running => running.map_or(patience, |deadline| deadline.min(patience)),
             };
-            let woken = self.turns.changed.wait_timeout(queue, until - now);
-            queue = woken.unwrap_or_else(PoisonError::into_inner).0;
+            self.turns.changed.wait_until(&mut queue, until);
         };
         queue.waiting.retain(|other| *other != ticket);
         self.turns.changed.notify_all();
@@ -112,7 +112,7 @@ impl<D: Default + Send + 'static> Port<D> {
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        lock(&self.0.queue).running = None;
+        self.0.queue.lock().running = None;
         self.0.changed.notify_all();
     }
 }
@@ -126,7 +126,7 @@ impl<D: Default + Send + 'static> Ports<D> {
     }
 
     pub(super) fn at(&self, path: &Path) -> Arc<Port<D>> {
-        let mut ports = lock(&self.0);
+        let mut ports = self.0.lock();
         Arc::clone(ports.entry(path.into()).or_insert_with(|| Arc::new(Port::new(path))))
     }
 }

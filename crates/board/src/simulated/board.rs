@@ -8,7 +8,7 @@ use super::gps::Trouble;
 use super::model::{Model, Moment};
 use super::parts::{Bus, PIN_COUNT};
 use super::pins::Line;
-use super::{Beep, LED_COUNT, Simulated, dht22, lock};
+use super::{Beep, LED_COUNT, Simulated, dht22};
 use crate::machine::Machine;
 use crate::{Board, Colour, Edge, Fault, Slope, Step, check};
 
@@ -88,7 +88,7 @@ impl Board for Simulated {
 
     fn i2c(&self, address: u8, steps: &[Step]) -> Result<Vec<u8>, Fault> {
         check::i2c(address, steps)?;
-        let _turn = lock(&self.i2c_turn);
+        let _turn = self.i2c_turn.lock();
         let mut received = Vec::new();
         for step in steps {
             match step {
@@ -142,7 +142,7 @@ impl Board for Simulated {
     fn gpio_edges(&self, pin: u8, low_us: u32, window_us: u32) -> Result<Vec<Edge>, Fault> {
         check::edges(low_us, window_us)?;
         let place = place(pin)?;
-        let _turn = lock(&self.gpio_turn);
+        let _turn = self.gpio_turn.lock();
         self.wait_us(low_us);
         let mut edges = {
             let mut state = self.state();

@@ -30,12 +30,13 @@ mod ssd1306;
 #[cfg(test)]
 mod tests;
 
-use std::sync::{Arc, Mutex, MutexGuard};
+use parking_lot::{Mutex, MutexGuard};
+use std::sync::Arc;
 
 pub use clock::{Clock, SystemClock};
 pub use fault::{DeviceFault, UnknownFault};
 
-use crate::{Colour, Fault, lock};
+use crate::{Colour, Fault};
 use climate::Climate;
 use parts::{DHT22_PIN, Part, State};
 
@@ -159,7 +160,7 @@ impl Simulated {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        lock(&self.state)
+        self.state.lock()
     }
 }
 

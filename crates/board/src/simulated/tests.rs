@@ -16,13 +16,13 @@ const DATE: Duration = Duration::from_secs(1_790_000_000);
 
 impl Clock for HandClock {
     fn steady(&self) -> Duration {
-        *lock(&self.passed)
+        *self.passed.lock()
     }
     fn date(&self) -> Duration {
         DATE + self.steady()
     }
     fn sleep(&self, duration: Duration) {
-        *lock(&self.passed) += duration;
+        *self.passed.lock() += duration;
     }
 }
 

@@ -1,12 +1,8 @@
-//! The questions that members ask each other about repairs.
+//! The questions that members ask each other about their stores.
 
-use crate::{
-    Capsules, json,
-    tasks::{lock, turn},
-    wire::{Line, Request},
-};
+use crate::{Capsules, json, tasks::turn, wire::Request};
 use althing_protocol::{Error, Result};
-use futures::future::join_all;
+use futures::{future::BoxFuture, future::join_all};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, timeout};
@@ -26,34 +22,38 @@ pub(crate) enum Question {
     Doubt { ids: Vec<Uuid> },
     /// Say which work you have left, as of entry `index` or later.
     Standing { index: u64 },
-    /// Note your holds, and send them when the sender asks.
-    Holds,
+    /// Say how your store is, as of entry `index` or later.
+    Report { index: u64 },
+    /// Delete your unused chunks.
+    Collect,
+    /// Read your chunks of the capsules under a prefix.
+    Verify { prefix: String },
 }
 
 impl Capsules {
-    pub(crate) async fn serve_care(
-        self: &Arc<Self>,
-        line: &mut Line,
+    /// The answer, as JSON. A collection asks further questions, so the future is boxed.
+    pub(crate) fn reply<'a>(
+        self: &'a Arc<Self>,
         question: Question,
-    ) -> Result<()> {
-        match question {
-            Question::Holds => self.serve_holds(line).await,
-            question => line.send(self.reply(question).await?.into()).await,
-        }
-    }
-
-    /// The answer, as JSON.
-    async fn reply(self: &Arc<Self>, question: Question) -> Result<Vec<u8>> {
-        Ok(match question {
-            Question::Reads => json::encode(&lock(&self.care.reads).of_last_day(Instant::now())),
-            Question::Complete { index, ids } => json::encode(&self.complete(index, ids).await?),
-            Question::Doubt { ids } => {
-                let census = &mut self.catalog.index().census;
-                ids.into_iter().for_each(|id| census.doubt(id));
-                json::encode(&())
-            }
-            Question::Standing { index } => json::encode(&self.standing(index).await?),
-            Question::Holds => return Err(Error::invalid("holds: take a line of their own")),
+    ) -> BoxFuture<'a, Result<Vec<u8>>> {
+        Box::pin(async move {
+            Ok(match question {
+                Question::Reads => {
+                    json::encode(&self.care.reads.lock().of_last_day(Instant::now()))
+                }
+                Question::Complete { index, ids } => {
+                    json::encode(&self.complete(index, ids).await?)
+                }
+                Question::Doubt { ids } => {
+                    let census = &mut self.catalog.index().census;
+                    ids.into_iter().for_each(|id| census.doubt(id));
+                    json::encode(&())
+                }
+                Question::Standing { index } => json::encode(&self.standing(index).await?),
+                Question::Report { index } => json::encode(&self.report_at(index).await?),
+                Question::Collect => json::encode(&self.collect().await?),
+                Question::Verify { prefix } => json::encode(&self.verify(&prefix, None).await?),
+            })
         })
     }
 
@@ -73,29 +73,30 @@ impl Capsules {
     ) -> Vec<(u64, Result<T>)> {
         // The leader has waited for these members already.
         let silent = timeout(ANSWER_WAIT, self.realm.silences()).await.ok().and_then(Result::ok);
-        let ask = |member| {
-            let is_silent = silent.as_ref().is_some_and(|silent| silent.contains_key(&member));
-            Arc::clone(self).ask_one(member, question.clone(), is_silent)
+        let wait = |member| match silent.as_ref().is_some_and(|all| all.contains_key(&member)) {
+            true => ANSWER_WAIT / 16,
+            false => ANSWER_WAIT,
         };
-        let answers = join_all(members.iter().copied().map(ask)).await;
-        let decode = |answer: Result<Vec<u8>>| json::decode("message of another node", &answer?);
-        members.into_iter().zip(answers.into_iter().map(decode)).collect()
+        let ask = |member| Arc::clone(self).ask_one(member, question.clone(), wait(member));
+        join_all(members.into_iter().map(ask)).await
     }
 
-    async fn ask_one(
+    /// The answer of `member`, with its number. This node answers itself, and `wait` does not bound that.
+    pub(crate) async fn ask_one<T: DeserializeOwned>(
         self: Arc<Self>,
         member: u64,
         question: Question,
-        is_silent: bool,
-    ) -> Result<Vec<u8>> {
-        if member == self.realm.me() {
-            return self.reply(question).await;
-        }
-        let answer = async {
-            let _place = turn(&self.store.questions, "questions to other nodes").await?;
-            Ok(self.store.ask(member, &Request::Care(question)).await?.frame().await?.into())
+        wait: Duration,
+    ) -> (u64, Result<T>) {
+        let answer = if member == self.realm.me() {
+            self.reply(question).await
+        } else {
+            let ask = async {
+                let _place = turn(&self.store.questions, "questions to other nodes").await?;
+                Ok(self.store.ask(member, &Request::Care(question)).await?.awaited().await?.into())
+            };
+            timeout(wait, ask).await.unwrap_or_else(|_| Err(Error::unavailable("does not answer")))
         };
-        let wait = if is_silent { ANSWER_WAIT / 16 } else { ANSWER_WAIT };
-        timeout(wait, answer).await.unwrap_or_else(|_| Err(Error::unavailable("does not answer")))
+        (member, answer.and_then(|answer| json::decode("message of another node", &answer)))
     }
 }

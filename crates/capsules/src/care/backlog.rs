@@ -28,33 +28,20 @@ impl Capsules {
 
     async fn measure_at(self: &Arc<Self>, path: Path) -> Result<()> {
         let version = |found: &Found| (found.revision, found.result);
-        let found = self.current(&path).await?;
+        let found = self.fetch(Freshness::Local, &path).await?;
         let before = found.as_ref().map(version);
-        if let Some(found) = found {
-            self.measure_one(found).await?;
+        // After other errors, another try would fail too. A reader gets the reason.
+        if let Some(found) = found.filter(|found| found.measured.is_none())
+            && let Err(error) = self.measure(&found).await
+            && matches!(error.kind, Kind::Unavailable | Kind::Exhausted)
+        {
+            return Err(error);
         }
         // The path leaves only now, so a report counts it during the work. A write meanwhile brings it back.
         self.catalog.index().to_measure.remove(&path);
-        if self.current(&path).await?.as_ref().map(version) != before {
+        if self.fetch(Freshness::Local, &path).await?.as_ref().map(version) != before {
             self.catalog.index().to_measure.insert(path);
         }
         Ok(())
-    }
-
-    async fn measure_one(self: &Arc<Self>, found: Found) -> Result<()> {
-        if found.measured.is_some() {
-            return Ok(());
-        }
-        match self.measure(&found).await {
-            Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => Err(error),
-            // Another try would fail too. A reader gets the reason.
-            _ => Ok(()),
-        }
-    }
-
-    /// The capsule at `path` in this node's state of now.
-    pub(crate) async fn current(self: &Arc<Self>, path: &Path) -> Result<Option<Found>> {
-        let path = Arc::clone(path);
-        self.look(Freshness::Local, move |this, view| this.find(view, &path)).await
     }
 }

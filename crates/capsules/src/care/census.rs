@@ -76,6 +76,11 @@ struct Entry {
 }
 
 impl Entry {
+    /// Whether a placement program has had a say in the layout.
+    fn is_placed(&self) -> bool {
+        self.row.is_some() || self.shape().is_some_and(|shape| shape.is_placed)
+    }
+
     fn shape(&self) -> Option<&Arc<Shape>> {
         let own = self.own.as_ref()?;
         Some(self.row.as_ref().map_or(own, |(shape, _)| shape))
@@ -222,14 +227,14 @@ impl Census {
     /// Queues all capsules for a decision. Without `has_programs`, a capsule that no program has placed needs none.
     pub(super) fn decide_all(&mut self, has_programs: bool) {
         for (id, entry) in &self.entries {
-            if has_programs || entry.row.is_some() || entry.shape().is_some_and(|it| it.is_placed) {
+            if has_programs || entry.is_placed() {
                 self.to_decide.push(*id, ());
             }
         }
     }
 
-    pub(super) fn has_row(&self, id: Uuid) -> bool {
-        self.entries.get(&id).is_some_and(|entry| entry.row.is_some())
+    pub(super) fn is_placed(&self, id: Uuid) -> bool {
+        self.entries.get(&id).is_some_and(Entry::is_placed)
     }
 
     /// None if the capsule has no name.
@@ -239,6 +244,11 @@ impl Census {
 
     pub(super) fn shapes(&self) -> impl Iterator<Item = (Uuid, &Arc<Shape>)> {
         self.entries.iter().filter_map(|(id, entry)| Some((*id, entry.shape()?)))
+    }
+
+    /// The number of capsules whose shape passes `test`.
+    pub(super) fn count(&self, test: impl Fn(&Shape) -> bool) -> u64 {
+        self.tally.iter().filter(|(shape, _)| test(shape)).map(|(_, count)| count).sum()
     }
 
     pub(super) fn select(&self, test: impl Fn(&Shape) -> bool) -> Vec<Uuid> {

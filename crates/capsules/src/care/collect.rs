@@ -2,16 +2,10 @@
 //!
 //! The order of the steps makes this safe beside puts; `docs/internals/capsules.md` says why.
 
-use super::{known::each_value, saved};
-use crate::{
-    Capsules,
-    chunk::Link,
-    record::Record,
-    store::{Placement, Witness},
-    wire::{Line, Request},
-};
+use super::{known::each_value, witness};
+use crate::{Capsules, chunk::Link, record::Record, store::Placement};
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{Freshness, View, blocking};
+use althing_realm::{Freshness, View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -82,13 +76,9 @@ impl Capsules {
         mut names: HashSet<Hash>,
     ) -> Result<(HashSet<Hash>, HashSet<Hash>)> {
         let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
-        for &member in &placement.members {
-            if member != self.realm.me() {
-                let mut line =
-                    self.store.ask(member, &Request::Witness).await.map_err(silent(member))?;
-                line.hear::<()>().await.map_err(silent(member))?;
-                others.push((member, line));
-            }
+        for &member in placement.members.iter().filter(|member| **member != self.realm.me()) {
+            let line = witness::call(Arc::clone(&self.store), member).await;
+            others.push((member, line.map_err(silent(member))?));
         }
         let Recorded { index, links, owners } =
             self.look(Freshness::Linearizable, recorded).await?;
@@ -101,9 +91,10 @@ impl Capsules {
             )));
         }
         let unrecorded: Vec<_> = names.iter().copied().collect();
-        let mut needed = self.testify(witness, unrecorded.clone(), index).await?;
+        let found = Some((index, &unrecorded[..]));
+        let mut needed = self.testify(witness, found).await?;
         for (member, line) in others {
-            needed.extend(hear_witness(line, &unrecorded, index).await.map_err(silent(member))?);
+            needed.extend(witness::hear(line, found).await.map_err(silent(member))?);
         }
         self.strike(&mut names, needed).await?;
         Ok((names, unrecorded.into_iter().collect()))
@@ -126,35 +117,6 @@ impl Capsules {
         }
         Ok(lost)
     }
-
-    /// The links that this node's work and snapshots need.
-    async fn testify(
-        self: &Arc<Self>,
-        witness: Witness,
-        unrecorded: Vec<Hash>,
-        index: u64,
-    ) -> Result<HashSet<Link>> {
-        // A snapshot that is saved from now on has no record that the collection has not seen.
-        self.realm.view(Freshness::AtLeast(index)).await?;
-        let this = Arc::clone(self);
-        blocking(move || {
-            this.realm.wait_for_snapshots();
-            let mut links = saved::links(&this.options.snapshot_dirs)?;
-            links.extend(witness.retire(&unrecorded.into_iter().collect(), index));
-            Ok(links)
-        })
-        .await
-    }
-
-    /// This node's part in the collection of another node.
-    pub(crate) async fn serve_witness(self: &Arc<Self>, line: &mut Line) -> Result<()> {
-        let witness = self.store.ledger.witness();
-        line.say(&()).await?;
-        let index = line.hear_at_last().await?;
-        let links = self.testify(witness, line.names().await?, index).await?;
-        line.say(&()).await?;
-        line.send_list(Link::encode_all(&Vec::from_iter(links))).await
-    }
 }
 
 /// The records of one state.
@@ -175,22 +137,13 @@ fn recorded(capsules: &Capsules, view: &View) -> Result<Recorded> {
         let links = Record::claimed_links(value).unwrap_or_default();
         let is_sealed = |keys| Record::open(keys, path, value) != Ok(None);
         if links.iter().any(|link| link.is_list) && keys.as_deref().is_some_and(is_sealed) {
-            recorded
-                .owners
-                .extend(links.iter().map(|link| (link.name, String::from_utf8_lossy(path).into())));
+            let path = String::from_utf8_lossy(path);
+            recorded.owners.extend(links.iter().map(|link| (link.name, path.to_string())));
         }
         recorded.links.extend(links);
         Ok(())
     })?;
     Ok(recorded)
-}
-
-async fn hear_witness(mut line: Line, unrecorded: &[Hash], index: u64) -> Result<Vec<Link>> {
-    line.say(&index).await?;
-    line.send_names(unrecorded).await?;
-    line.hear_at_last::<()>().await?;
-    Link::decode_all(&line.list().await?)
-        .ok_or_else(|| Error::invalid("list of chunks: is cut off"))
 }
 
 fn silent(member: u64) -> impl Fn(Error) -> Error {

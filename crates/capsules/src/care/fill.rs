@@ -5,7 +5,7 @@ use super::{
     known::{Known, PAGE_CAPSULES},
     queue::Ticket,
 };
-use crate::{Capsules, chunk::Link, layout::Form, store::Part, tasks::lock};
+use crate::{Capsules, chunk::Link, store::Part};
 use althing_protocol::{Error, Hash, Kind, Result};
 use althing_realm::Freshness;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -116,7 +116,7 @@ impl Capsules {
             census.to_obtain.len() + census.to_check.len() == 0
         };
         if is_idle {
-            *lock(&self.care.progress) = Progress::default();
+            *self.care.progress.lock() = Progress::default();
             return Ok(());
         }
         let this = Arc::clone(&self);
@@ -129,7 +129,7 @@ impl Capsules {
         let worse = |so_far: Result<()>, one: Result<()>| std::future::ready(so_far.and(one));
         let outcome = jobs.buffer_unordered(OBTAINS_MAX).fold(Ok(()), worse).await;
         if outcome.is_ok() {
-            lock(&self.care.progress).obstacle = None;
+            self.care.progress.lock().obstacle = None;
         }
         outcome
     }
@@ -153,7 +153,7 @@ impl Capsules {
             }
             Err(error) => {
                 job.is_stuck = true;
-                lock(&self.care.progress).obstacle = Some(error.message.clone());
+                self.care.progress.lock().obstacle = Some(error.message.clone());
                 Err(error)
             }
         }
@@ -187,8 +187,7 @@ impl Capsules {
             return Ok(None);
         }
         let spent = match self.provide(part, reads_back).await {
-            Ok(Provided::Was(bytes) | Provided::Mended(bytes)) => Some(bytes),
-            Ok(Provided::Lost) => None,
+            Ok(provided) => provided.map(|provided| provided.bytes),
             Err(error) => {
                 let is_unreadable =
                     error.kind == Kind::Unavailable && self.store.get(part.name).await.is_err();
@@ -200,35 +199,29 @@ impl Capsules {
             (job.is_stuck, job.is_unreadable) = (false, false);
             job.left_bytes = job.left_bytes.saturating_sub(bytes);
         });
-        lock(&self.care.progress).done_bytes += bytes;
+        self.care.progress.lock().done_bytes += bytes;
         self.care.pace.spend(spent.unwrap_or(0)).await;
         Ok(spent.is_none().then_some(part.name))
     }
 
     /// Rebuilds `part` here. With `reads_back`, a part that is whole stays, and a new part is read from the disk.
-    pub(super) async fn provide(&self, part: Part, reads_back: bool) -> Result<Provided> {
-        if reads_back && let Some(bytes) = self.read_back(part).await? {
-            return Ok(Provided::Was(bytes));
+    /// None if the chunk is lost.
+    pub(super) async fn provide(&self, part: Part, reads_back: bool) -> Result<Option<Provided>> {
+        if reads_back && let Some(bytes) = self.store.shelf.read_back(part).await? {
+            return Ok(Some(Provided { bytes, is_mended: false }));
         }
         if self.store.shelf.is_full() {
             return Err(Error::exhausted(
                 "disk: is too full for further parts; make room, or lower capsules.reserve_bytes",
             ));
         }
-        let Some(written) = self.store.obtain(part).await? else { return Ok(Provided::Lost) };
-        if reads_back && self.read_back(part).await?.is_none() {
+        let Some(written) = self.store.obtain(part).await? else { return Ok(None) };
+        if reads_back && self.store.shelf.read_back(part).await?.is_none() {
             return Err(Error::unavailable(format!("{part}: reads back damaged; check this disk")));
         }
-        let read = match part.form {
-            Form::Copy => written,
-            Form::Shard { stripe, .. } => written * u64::from(stripe.data),
-        };
-        self.store.counters.repaired_bytes.add(read);
-        Ok(Provided::Mended(read))
-    }
-
-    async fn read_back(&self, part: Part) -> Result<Option<u64>> {
-        Ok(self.store.check_at(self.realm.me(), &[part]).await?.pop().flatten())
+        let bytes = written * part.form.stripe().map_or(1, |stripe| stripe.data.into());
+        self.store.counters.repaired_bytes.add(bytes);
+        Ok(Some(Provided { bytes, is_mended: true }))
     }
 
     fn with_job<T>(&self, ticket: Ticket, work: impl FnOnce(&mut Job) -> T) -> Option<T> {
@@ -247,9 +240,9 @@ impl Capsules {
     }
 }
 
-/// The fate of a part, with the bytes that were read for it.
-pub(super) enum Provided {
-    Was(u64),
-    Mended(u64),
-    Lost,
+/// A part that is whole on this node.
+pub(super) struct Provided {
+    /// The bytes that were read for it.
+    pub(super) bytes: u64,
+    pub(super) is_mended: bool,
 }

@@ -147,7 +147,7 @@ impl Capsules {
         let answers = self.ask_each::<()>(back, Question::Doubt { ids: Vec::new() }).await;
         let failed = answers.into_iter().filter(|(_, answer)| answer.is_err());
         silences.extend(failed.map(|(member, _)| (member, Duration::ZERO)));
-        self.change_roster(Freshness::Local, move |roster| {
+        self.change_roster(move |roster| {
             roster.note_silences(&silences, gone_after);
             let (ended, going): (BTreeMap<_, _>, _) =
                 roster.leaving.iter().partition(|(_, until_us)| **until_us < now_us());
@@ -170,7 +170,7 @@ impl Capsules {
         if self.catalog.index().census.is_empty() {
             return Ok(());
         }
-        let mark = self.change_roster(Freshness::Local, move |roster| {
+        let mark = self.change_roster(move |roster| {
             let until_us = roster.leaving.entry(member).or_default();
             if *until_us < now_us() + LEAVING_US / 2 {
                 *until_us = now_us() + LEAVING_US;
@@ -182,10 +182,9 @@ impl Capsules {
 
     pub(super) async fn change_roster(
         self: &Arc<Self>,
-        read: Freshness,
         change: impl FnOnce(&mut Roster),
     ) -> Result<()> {
-        let (before, revision) = self.look(read, |_, view| Roster::get(view)).await?;
+        let (before, revision) = self.look(Freshness::Local, |_, view| Roster::get(view)).await?;
         let mut roster = before.clone();
         change(&mut roster);
         if roster == before {

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{Capsules, Layout, limits::PATHS_SHOWN_MAX};
 use althing_protocol::Result;
-use althing_realm::{Freshness, blocking};
+use althing_realm::{Freshness, blocking_with};
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, HashMap},
@@ -27,24 +27,20 @@ impl Capsules {
     /// # Errors
     /// When the realm has stopped, or this node is no member.
     pub async fn health(self: &Arc<Self>, read: Freshness) -> Result<Health> {
-        self.survey_members(read, |_, _, health| health).await
+        Ok(self.survey_members(read, None).await?.health)
     }
 
     /// Begins or continues to move the data of `member` away.
     pub(crate) async fn drain(self: &Arc<Self>, member: u64) -> Result<Drained> {
         self.mark_leaving(member).await?;
-        let count = move |census: &Census, standings: &Standings, health| Drained {
-            dependent: dependent(census, standings, member),
-            health,
-        };
-        self.survey_members(Freshness::Linearizable, count).await
+        self.survey_members(Freshness::Linearizable, Some(member)).await
     }
 
-    async fn survey_members<T: Send + 'static>(
+    async fn survey_members(
         self: &Arc<Self>,
         read: Freshness,
-        finish: impl FnOnce(&Census, &Standings, Health) -> T + Send + 'static,
-    ) -> Result<T> {
+        leaving: Option<u64>,
+    ) -> Result<Drained> {
         self.keyring.check_is_member()?;
         let index = self.realm.view(read).await?.applied().index;
         self.catch_up(Freshness::AtLeast(index)).await?;
@@ -52,13 +48,13 @@ impl Capsules {
         let was_moving = self.catalog.index().census.moving.len() > 0;
         let standings: Standings =
             self.ask_members(Question::Standing { index }).await.into_iter().collect();
-        let this = Arc::clone(self);
-        blocking(move || {
+        blocking_with(self, move |this| {
             let census = &this.catalog.index().census;
             let mut health = health(census, &standings);
             health.is_settled &= !was_moving;
             health.bytes_per_second_max = this.options.background_bytes_per_second;
-            Ok(finish(census, &standings, health))
+            let dependent = leaving.map_or(0, |member| dependent(census, &standings, member));
+            Ok(Drained { dependent, health })
         })
         .await
     }
@@ -90,19 +86,17 @@ fn health(census: &Census, standings: &Standings) -> Health {
     let sum = |field: fn(&Standing) -> u64| answered().map(field).sum::<u64>();
     let most = |field: fn(&Standing) -> u64| answered().map(field).max().unwrap_or(0);
     let verdicts = Verdicts::new(census, standings);
-    let count = |test: fn(&Shape) -> bool| -> u64 {
-        census.tally.iter().filter(|(shape, _)| test(shape)).map(|(_, count)| count).sum()
-    };
+
     let busy = answered().filter(|standing| standing.left_bytes > 0);
     let seconds: Option<Vec<u64>> = busy.map(|standing| standing.seconds_left).collect();
     let mut health = Health {
-        capsules: count(|_| true),
+        capsules: census.count(|_| true),
         bytes: census.bytes,
         degraded: verdicts.affected(State::Degraded),
         being_repaired: verdicts.affected(State::BeingRepaired),
         lost: verdicts.affected(State::Lost),
         moving: most(|it| it.moving),
-        waiting: count(|shape| shape.is_waiting),
+        waiting: census.count(|shape| shape.is_waiting),
         to_check: most(|it| it.to_check),
         to_decide: most(|it| it.to_decide),
         surplus: sum(|it| it.surplus),
@@ -120,11 +114,8 @@ fn health(census: &Census, standings: &Standings) -> Health {
     ];
     let worst = worst_first.into_iter().find(|(_, affected)| affected.count > 0);
     health.state = worst.map_or(State::Whole, |(state, _)| state);
-    let work = health.moving
-        + health.to_check
-        + health.to_decide
-        + health.surplus
-        + sum(|it| it.to_obtain);
+    let queued = health.to_check + health.to_decide + sum(|it| it.to_obtain);
+    let work = queued + health.moving + health.surplus;
     let is_decided =
         answered().any(|standing| standing.leads) && census.fleet.roster.returning.is_empty();
     health.is_settled =
@@ -158,12 +149,8 @@ impl<'a> Verdicts<'a> {
         let answers = |member| standings.get(&member).is_some_and(Result::is_ok);
         let by_shape =
             census.tally.keys().map(|shape| (&**shape, state(&census.fleet, shape, &answers)));
-        let mut verdicts = Self {
-            census,
-            by_shape: by_shape.collect(),
-            by_members: BTreeMap::new(),
-            unnamed: BTreeMap::new(),
-        };
+        let (by_members, unnamed) = Default::default();
+        let mut verdicts = Self { census, by_shape: by_shape.collect(), by_members, unnamed };
         for standing in standings.values().flatten() {
             verdicts.add(State::BeingRepaired, &standing.repairing);
             verdicts.add(State::Degraded, &standing.stuck);
@@ -195,9 +182,7 @@ impl<'a> Verdicts<'a> {
     }
 
     fn affected(&self, state: State) -> Affected {
-        let tally = self.census.tally.iter();
-        let shaped: u64 =
-            tally.filter(|(shape, _)| self.by_shape[&***shape] == state).map(|(_, n)| n).sum();
+        let shaped = self.census.count(|shape| self.by_shape[shape] == state);
         let worse =
             self.by_members.keys().filter(|id| self.of_shape(**id) == Some(state)).count() as u64;
         let named = || self.by_members.iter().filter(|(_, it)| **it == state).map(|(id, _)| *id);
@@ -206,16 +191,12 @@ impl<'a> Verdicts<'a> {
         let is_shaped = |(id, shape): &(Uuid, &Arc<Shape>)| {
             self.by_shape[&***shape] == state && !self.by_members.contains_key(id)
         };
-        let others = self
-            .census
-            .shapes()
-            .filter(is_shaped)
-            .map(|(id, _)| id)
-            .take((shaped - worse) as usize);
+        let others = self.census.shapes().filter(is_shaped).map(|(id, _)| id);
+        let others = others.take((shaped - worse) as usize);
         let mut paths: Vec<_> =
             named().chain(others).take(PATHS_SHOWN_MAX).map(|id| path(self.census, id)).collect();
         paths.sort_unstable();
-        Affected { count: count.min(self.census.tally.values().sum()), paths }
+        Affected { count: count.min(self.census.count(|_| true)), paths }
     }
 }
 
@@ -260,6 +241,5 @@ fn dependent(census: &Census, standings: &Standings, leaving: u64) -> u64 {
             && is_readable
             && spare(&census.fleet.resolve(shape.layout.as_ref()), is_done) < 0
     };
-    let all = census.tally.iter().filter(|(shape, _)| answers(leaving) && depends(shape));
-    all.map(|(_, count)| count).sum()
+    census.count(|shape| answers(leaving) && depends(shape))
 }

@@ -2,9 +2,10 @@
 
 use super::{Fleet, Name, Row};
 use crate::{
-    Capsules, Change, Layout, catalog::Path, chunk::Link, keys::Keys, record::Record, store::Part,
+    Capsules, Change, Layout, catalog::Path, chunk::Link, halted, keys::Keys, record::Record,
+    store::Part,
 };
-use althing_machine::{Halt, capsules as holds};
+use althing_machine::capsules as holds;
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
 use std::{collections::HashSet, ops::ControlFlow, sync::Arc};
@@ -114,9 +115,4 @@ pub(crate) fn each_value(
 ) -> Result<()> {
     kv::each(view, "/", None, |key, stored| take(&key, &stored.value).map(ControlFlow::Continue))?;
     each_held(view, |held| take(held.path.as_bytes(), &held.record))
-}
-
-#[expect(clippy::needless_pass_by_value, reason = "for map_err")]
-pub(crate) fn halted(halt: Halt) -> Error {
-    Error::internal(format!("held capsules: {halt}"))
 }

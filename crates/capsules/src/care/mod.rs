@@ -4,6 +4,7 @@
 //!   all nodes    fill      obtains the parts that the layouts give this node
 //!                surplus   deletes the parts that they give other members
 //!                collect   deletes chunks that nothing needs; saved: the capsules in snapshots
+//!                witness   the holds of all members, before either of them deletes
 //!                verify    reads all parts, and replaces damaged ones
 //!                space     free space; reads: the reads of a day
 //!   the leader   fleet     writes down the members that are gone
@@ -37,6 +38,7 @@ mod standing;
 mod step;
 mod surplus;
 mod verify;
+mod witness;
 
 pub(crate) use ask::Question;
 pub(crate) use census::{Census, Name};
@@ -44,19 +46,17 @@ pub use collect::Collected;
 use fleet::Fleet;
 pub use health::{Affected, Drained, Health, MemberHealth, Presence, State, Warning};
 pub use inventory::{Inventory, inventory};
-pub(crate) use known::{each_held, each_value, halted};
+pub(crate) use known::{each_held, each_value};
+use parking_lot::Mutex;
 pub use report::Report;
 pub(crate) use row::Row;
 pub use saved::incomplete;
 pub use verify::Checked;
 
-use crate::{Capsules, Options, store::write_whole, tasks::lock};
+use crate::{Capsules, Options, store::write_whole};
 use althing_protocol::Result;
 use althing_realm::{Freshness, blocking};
-use std::{
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 use tokio::{
     sync::Semaphore,
     time::{Instant, sleep, sleep_until},
@@ -101,7 +101,7 @@ impl Care {
     }
 
     fn basis(&self) -> Arc<review::Basis> {
-        Arc::clone(&lock(&self.reviews).basis)
+        Arc::clone(&self.reviews.lock().basis)
     }
 }
 
@@ -148,10 +148,8 @@ fn repeat<F: Future<Output = Result<()>> + Send>(
             };
             // An election fails a round or two. A fault that lasts is told once.
             if backoff == 8 {
-                tracing::warn!(
-                    reason = error.message,
-                    "capsules: {work} fails; the node keeps trying"
-                );
+                let reason = error.message;
+                tracing::warn!(reason, "capsules: {work} fails; the node keeps trying");
             }
             backoff = BACKOFF_MAX.min(backoff * 2);
         }
@@ -169,18 +167,15 @@ impl Capsules {
         let has_keys =
             self.look(Freshness::Local, |this, view| Ok(this.keyring.get(view)?.is_some())).await?;
         let Some(every) = every.filter(|_| has_keys) else { return Ok(()) };
-        let (stamp, disk) = (self.options.dir.join(stamp), self.store.shelf.disk.clone());
-        match tokio::fs::metadata(&stamp)
-            .await
-            .and_then(|file| file.modified())
-            .map(|done| done.elapsed())
-        {
+        let stamp = self.options.dir.join(stamp);
+        let done = tokio::fs::metadata(&stamp).await.and_then(|file| file.modified());
+        match done.map(|done| done.elapsed()) {
             Ok(Ok(age)) if age < every => return Ok(()),
             Ok(Ok(_)) => drop(work.await?),
             // There is no stamp yet, or the clock went back. The interval begins now.
             _ => {}
         }
-        blocking(move || write_whole(&stamp, b"").map_err(|error| disk.failed(&error))).await
+        blocking(move || write_whole(&stamp, b"")).await
     }
 }
 
@@ -199,7 +194,7 @@ impl Pace {
     async fn spend(&self, bytes: u64) {
         let Some(rate) = self.bytes_per_second else { return };
         let until = {
-            let mut free_at = lock(&self.free_at);
+            let mut free_at = self.free_at.lock();
             *free_at =
                 Instant::now().max(*free_at + Duration::from_secs_f64(bytes as f64 / rate as f64));
             *free_at

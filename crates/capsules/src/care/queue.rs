@@ -76,10 +76,8 @@ impl<T> Queue<T> {
 
     /// None if the ticket is out of date.
     pub(super) fn get(&mut self, ticket: Ticket) -> Option<&mut T> {
-        self.0
-            .get_mut(&ticket.id)
-            .filter(|slot| slot.stamp == ticket.stamp)
-            .map(|slot| &mut slot.work)
+        let slot = self.0.get_mut(&ticket.id)?;
+        (slot.stamp == ticket.stamp).then_some(&mut slot.work)
     }
 
     /// None if the ticket is out of date.

@@ -1,7 +1,7 @@
 //! Counts the reads of each capsule, for placement programs. The counts lie only in memory.
 
 use super::Question;
-use crate::{Capsules, record::Record, tasks::lock};
+use crate::{Capsules, record::Record};
 use std::{collections::HashMap, mem, sync::Arc, time::Duration};
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -61,7 +61,7 @@ impl Reads {
 impl Capsules {
     /// Counts one read by a client.
     pub(crate) fn note_read(&self, record: &Record) {
-        lock(&self.care.reads).note(record.details.id, Instant::now());
+        self.care.reads.lock().note(record.details.id, Instant::now());
     }
 
     /// The reads of the last day on all members that answer.

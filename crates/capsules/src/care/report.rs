@@ -1,7 +1,7 @@
 //! The state of one node's store, for people and metrics.
 
-use super::{State, halted, judge};
-use crate::{Capsules, Layout};
+use super::{State, judge};
+use crate::{Capsules, Layout, halted};
 use althing_machine::capsules::{holdings, mounts};
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, View};
@@ -76,17 +76,11 @@ impl Capsules {
                 (this.store.shelf.disk.free_bytes(), this.store.shelf.is_full());
             let (mounted, index) = (mounted(view)?, this.catalog.index());
             let census = &index.census;
-            let count = |state: State| {
-                let is_there = |member| census.fleet.is_there(member);
-                let tally = census.tally.iter();
-                let found = tally
-                    .filter(|(shape, _)| judge::state(&census.fleet, shape, &is_there) == state);
-                found.map(|(_, count)| count).sum()
-            };
+            let is_there = |member| census.fleet.is_there(member);
+            let count =
+                |state| census.count(|it| judge::state(&census.fleet, it, &is_there) == state);
             let is_here = |layout: &Layout| layout.members.contains(&this.realm.me());
-            let here =
-                census.tally.iter().filter(|(shape, _)| shape.layout.as_ref().is_some_and(is_here));
-            let placed = here.map(|(_, count)| count).sum();
+            let placed = census.count(|shape| shape.layout.as_ref().is_some_and(is_here));
             Ok(Report {
                 paths: index.totals.0 + mounted.0,
                 bytes: index.totals.1.saturating_add(mounted.1),

@@ -12,12 +12,11 @@ use crate::{
     decide::{CapsuleFacts, Draw, Facts, NodeFacts, Placed, Recorded},
     json,
     path::POLICIES,
-    tasks::lock,
 };
 use althing_protocol::{Hash, Result};
 use althing_realm::{Freshness, View, kv, now_us};
 use althing_transforms::Placement;
-use std::{collections::HashMap, ops::ControlFlow, sync::Arc, time::Duration};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 use tokio::time::Instant;
 use uuid::Uuid;
 
@@ -63,9 +62,9 @@ impl Capsules {
         self.look(Freshness::Local, |this, view| {
             let index = view.applied().index;
             let is_new =
-                lock(&this.care.reviews).index < index && this.keyring.get(view)?.is_some();
+                this.care.reviews.lock().index < index && this.keyring.get(view)?.is_some();
             let basis = is_new.then(|| this.basis(view)).transpose()?;
-            let mut reviews = lock(&this.care.reviews);
+            let mut reviews = this.care.reviews.lock();
             if let Some(basis) = basis.filter(|_| reviews.index < index) {
                 reviews.index = index;
                 if *reviews.basis != basis {
@@ -80,16 +79,13 @@ impl Capsules {
 
     fn basis(&self, view: &View) -> Result<Basis> {
         let mut policies = Vec::new();
-        kv::each(view, POLICIES, None, |_, stored| {
+        let image = |it: &Placement| self.placement_image(view, &it.program).ok();
+        for (_, stored) in kv::below(view, POLICIES)? {
             if let Ok(Rule { prefix, policy, .. }) = json::decode(POLICIES, &stored.value) {
-                let image = policy
-                    .placement
-                    .as_ref()
-                    .and_then(|it| self.placement_image(view, &it.program).ok());
+                let image = policy.placement.as_ref().and_then(image);
                 policies.push((prefix, policy.placement, image));
             }
-            Ok(ControlFlow::Continue(()))
-        })?;
+        }
         let mut nodes = self.nodes(view)?;
         nodes.iter_mut().for_each(|node| node.free_bytes = node.free_bytes.min(1));
         Ok(Basis { policies, nodes, fleet: self.fleet(view)? })
@@ -148,22 +144,17 @@ impl Capsules {
     /// The review has given the members that are back their places, so their other parts are surplus.
     async fn end_returns(self: &Arc<Self>, basis: &Basis) -> Result<()> {
         let returned = &basis.fleet.roster.returning;
-        if returned.is_empty() || lock(&self.care.reviews).queued.is_none() {
+        if returned.is_empty() || self.care.reviews.lock().queued.is_none() {
             return Ok(());
         }
-        self.change_roster(Freshness::Local, |roster| {
-            roster.returning.retain(|id| !returned.contains(id))
-        })
-        .await
+        self.change_roster(|roster| roster.returning.retain(|id| !returned.contains(id))).await
     }
 
     async fn review_page(self: &Arc<Self>, basis: &Basis, tickets: &[Ticket]) -> Result<()> {
         let mut ids: Vec<_> = tickets.iter().map(|ticket| ticket.id).collect();
         if !basis.has_programs() {
             let census = &self.catalog.index().census;
-            ids.retain(|id| {
-                census.has_row(*id) || census.shape(*id).is_some_and(|it| it.is_placed)
-            });
+            ids.retain(|id| census.is_placed(*id));
         }
         if ids.is_empty() {
             return Ok(());
@@ -192,11 +183,11 @@ impl Capsules {
     }
 
     async fn reads_for_review(self: &Arc<Self>) -> Arc<HashMap<Uuid, u32>> {
-        if let Some(reads) = &lock(&self.care.reviews).reads {
+        if let Some(reads) = &self.care.reviews.lock().reads {
             return Arc::clone(reads);
         }
         let reads = Arc::new(self.reads_a_day().await);
-        Arc::clone(lock(&self.care.reviews).reads.insert(reads))
+        Arc::clone(self.care.reviews.lock().reads.insert(reads))
     }
 
     /// Returns once the census has the rows, so health never misses a move that has just begun.
@@ -221,13 +212,12 @@ impl Review<'_> {
     fn next_row(&self, known: &Known) -> Option<Row> {
         let (row, reads) = (&known.row, self.reads.get(&known.id).copied().unwrap_or(0));
         let unblocked = self.without_full_targets(row);
-        let old = unblocked.as_ref().or(row.layout());
+        let draw = Draw { seed: known.id, old: unblocked.as_ref().or(row.layout()), silent: &[] };
         let mut answers = Vec::new();
         for (path, record) in known.records.iter().rev() {
             let (rule, facts) =
                 (Rule::of(self.view, path).ok()?, CapsuleFacts::of(path, record, reads));
-            let answer =
-                self.capsules.decide(self.view, &rule, facts.clone(), &self.nodes, known.id, old);
+            let answer = self.capsules.decide(self.view, &rule, facts.clone(), &self.nodes, draw);
             let has_failed = answer.as_ref().is_some_and(|placed| placed.warning.is_some());
             let kept = has_failed.then(|| self.keep_decision(known, facts)).flatten();
             answers.push(kept.or(answer));

@@ -14,7 +14,7 @@ pub(crate) const LAYOUTS: &str = "/.althing/nodes/layouts/";
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Row {
     /// None for the default.
-    pub(super) placed: Option<Placed>,
+    pub(crate) placed: Option<Placed>,
     /// Present until each member of the layout has read its parts back.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) moving_from: Option<Source>,
@@ -52,14 +52,6 @@ impl Fault {
     }
 }
 
-/// The decision that holds for a capsule now.
-pub(crate) struct InForce {
-    /// None for the default.
-    pub(crate) placed: Option<Placed>,
-    /// False while the data is on its way.
-    pub(crate) is_settled: bool,
-}
-
 impl Row {
     /// The row that a capsule has while the leader has written none.
     pub(super) fn of(record: &Record) -> Self {
@@ -67,8 +59,13 @@ impl Row {
     }
 
     /// None for the default.
-    pub(super) fn layout(&self) -> Option<&Layout> {
+    pub(crate) fn layout(&self) -> Option<&Layout> {
         self.placed.as_ref()?.layout.as_ref()
+    }
+
+    /// False while the data is on its way.
+    pub(crate) fn is_settled(&self) -> bool {
+        self.moving_from.is_none()
     }
 
     /// The UUID in the key of a row.
@@ -84,9 +81,8 @@ impl Row {
     /// The row of the capsule `id`, and the revision of its key. Blocks.
     pub(super) fn get(view: &View, keys: &Keys, id: Uuid) -> Result<(Option<Self>, u64)> {
         let key = key(id);
-        let stored = kv::get(view, &key)?;
-        Ok(stored
-            .map_or((None, 0), |stored| (Self::open(keys, &key, &stored.value), stored.modify)))
+        let open = |stored: kv::Stored| (Self::open(keys, &key, &stored.value), stored.modify);
+        Ok(kv::get(view, &key)?.map_or((None, 0), open))
     }
 
     /// Replaces the row at `revision`. None deletes the row.
@@ -110,13 +106,12 @@ fn key(id: Uuid) -> String {
 }
 
 impl Capsules {
-    /// The decision in force for `record`. Blocks.
-    pub(crate) fn placed(&self, view: &View, record: &Record) -> Result<InForce> {
+    /// The row in force for `record`. Blocks.
+    pub(crate) fn row(&self, view: &View, record: &Record) -> Result<Row> {
         let row = match self.keyring.get(view)? {
             Some(keys) => Row::get(view, &keys, record.details.id)?.0,
             None => None,
         };
-        let Row { placed, moving_from, .. } = row.unwrap_or_else(|| Row::of(record));
-        Ok(InForce { placed, is_settled: moving_from.is_none() })
+        Ok(row.unwrap_or_else(|| Row::of(record)))
     }
 }

@@ -4,6 +4,7 @@ use crate::{
     Options,
     chunk::{self, Link},
     record::Record,
+    store::failed,
     store::{Part, Shelf, found},
 };
 use althing_protocol::{Error, Result};
@@ -18,9 +19,8 @@ use std::{
 fn records(snapshot: &Path) -> Result<Vec<(String, Vec<Link>)>> {
     let mut records = Vec::new();
     Realm::each_in_snapshot(snapshot, |key, value| {
-        records.extend(
-            Record::claimed_links(value).map(|links| (String::from_utf8_lossy(key).into(), links)),
-        );
+        let links = Record::claimed_links(value);
+        records.extend(links.map(|links| (String::from_utf8_lossy(key).into(), links)));
     })?;
     Ok(records)
 }
@@ -29,8 +29,7 @@ fn records(snapshot: &Path) -> Result<Vec<(String, Vec<Link>)>> {
 pub(super) fn links(dirs: &[PathBuf]) -> Result<HashSet<Link>> {
     let mut all = HashSet::new();
     for dir in dirs {
-        let failed =
-            |error| Error::unavailable(format!("{}: {error}; check this disk", dir.display()));
+        let failed = failed(dir);
         for entry in found(fs::read_dir(dir)).map_err(failed)?.into_iter().flatten() {
             let file = entry.map_err(failed)?.path();
             if file.extension().is_some_and(|ending| ending == "snapshot") {

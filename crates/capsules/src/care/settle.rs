@@ -4,7 +4,7 @@ use super::{
     Question, Row,
     known::{Known, PAGE_CAPSULES},
 };
-use crate::{Capsules, tasks::lock};
+use crate::Capsules;
 use althing_protocol::Result;
 use althing_realm::Freshness;
 use std::{
@@ -18,9 +18,9 @@ impl Capsules {
     /// stuck hide no others.
     pub(super) async fn settle(self: Arc<Self>) -> Result<()> {
         while self.realm.leads() {
-            let after = lock(&self.care.settled_up_to).take();
+            let after = self.care.settled_up_to.lock().take();
             let tickets = self.catalog.index().census.moving.page(after, PAGE_CAPSULES);
-            *lock(&self.care.settled_up_to) = tickets.get(PAGE_CAPSULES - 1).map(|last| last.id);
+            *self.care.settled_up_to.lock() = tickets.get(PAGE_CAPSULES - 1).map(|last| last.id);
             let ids: Vec<_> = tickets.iter().map(|ticket| ticket.id).collect();
             if ids.is_empty() || !self.settle_page(ids).await? {
                 break;

@@ -1,6 +1,6 @@
 //! Looks at this node's disk: reports the free space as a label, and notices a disk that was replaced.
 
-use crate::{Capsules, tasks::lock};
+use crate::Capsules;
 use althing_protocol::Result;
 use althing_realm::blocking;
 use std::{fs, sync::Arc, time::SystemTime};
@@ -40,7 +40,7 @@ impl Capsules {
     pub(super) fn notice_new_disk(&self) {
         let birth =
             |name| fs::metadata(self.options.dir.join(name)).ok().map(|it| it.created().ok());
-        let mut before = lock(&self.care.births);
+        let mut before = self.care.births.lock();
         let now = FOLDERS.map(birth);
         if before.iter().zip(&now).any(|(before, now)| before.is_some() && before != now) {
             self.catalog.index().census.check_all();

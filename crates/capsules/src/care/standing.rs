@@ -1,9 +1,9 @@
 //! The work that one node has left. Health is made of the standings of all members.
 
 use super::{census::Job, queue::Mark};
-use crate::{Capsules, tasks::lock};
+use crate::Capsules;
 use althing_protocol::Result;
-use althing_realm::{Freshness, blocking};
+use althing_realm::{Freshness, blocking_with};
 use serde::{Deserialize, Serialize};
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
@@ -56,18 +56,16 @@ impl Capsules {
     pub(super) async fn standing(self: &Arc<Self>, index: u64) -> Result<Standing> {
         self.catch_up(Freshness::AtLeast(index)).await?;
         self.queue_decisions().await?;
-        let this = Arc::clone(self);
-        blocking(move || {
+        let look = |this: &Self| {
             this.notice_new_disk();
             Ok(())
-        })
-        .await?;
+        };
+        blocking_with(self, look).await?;
         let (mark, until) = (Mark::now(), Instant::now() + CHECK_WAIT);
         while self.has_due(mark) && Instant::now() < until {
             sleep(CHECK_LOOK).await;
         }
-        let this = Arc::clone(self);
-        blocking(move || Ok(this.standing_at(mark))).await
+        blocking_with(self, move |this| Ok(this.standing_at(mark))).await
     }
 
     fn has_due(&self, mark: Mark) -> bool {
@@ -82,10 +80,10 @@ impl Capsules {
         };
         let left_bytes = census.to_obtain.iter().map(|(_, job)| job.left_bytes).sum();
         let is_stuck = census.to_obtain.iter().any(|(_, job)| job.is_stuck);
-        let progress = lock(&self.care.progress);
+        let progress = self.care.progress.lock();
         let seen = progress.done_bytes as f64 / progress.began.elapsed().as_secs_f64();
         let limit = self.options.background_bytes_per_second.map(|limit| limit as f64);
-        let rate = if progress.done_bytes > 0 { Some(seen) } else { limit };
+        let rate = if progress.done_bytes > 0 { Some(seen) } else { limit }.filter(|_| !is_stuck);
         Standing {
             leads,
             to_check: census.to_check.before(mark).count() as u64,
@@ -95,9 +93,7 @@ impl Capsules {
             surplus: self.care.surplus.count(),
             done_bytes: progress.done_bytes,
             left_bytes,
-            seconds_left: rate
-                .filter(|_| !is_stuck)
-                .map(|rate| (left_bytes as f64 / rate).ceil() as u64),
+            seconds_left: rate.map(|rate| (left_bytes as f64 / rate).ceil() as u64),
             obstacle: progress.obstacle.clone().filter(|_| is_stuck),
             repairing: jobs(|job| !job.is_move && !job.is_stuck),
             stuck: jobs(|job| !job.is_move && job.is_stuck),

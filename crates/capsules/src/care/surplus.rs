@@ -2,22 +2,16 @@
 //!
 //! The order of the steps keeps each chunk readable; `docs/internals/capsules.md` says why.
 
-use super::{Question, Row, ask::ANSWER_WAIT, known::each_value, row::Source};
-use crate::{
-    Capsules, Layout,
-    chunk::Link,
-    record::Record,
-    store::{Part, Witness},
-    tasks::lock,
-    wire::{Line, Request},
-};
+use super::{Question, Row, ask::ANSWER_WAIT, known::each_value, witness};
+use crate::{Capsules, Layout, chunk::Link, record::Record, store::Part, wire::Line};
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::{Freshness, View, blocking};
+use althing_realm::{Freshness, View, blocking_with};
 use futures::future::join_all;
+use parking_lot::Mutex;
 use std::{
     collections::{HashMap, HashSet},
     mem,
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 use tokio::time::{Instant, timeout};
 use uuid::Uuid;
@@ -44,12 +38,12 @@ struct Parts {
 
 impl Surplus {
     pub(super) fn note(&self, parts: impl IntoIterator<Item = Part>) {
-        lock(&self.parts).new.extend(parts);
+        self.parts.lock().new.extend(parts);
     }
 
     /// A transfer may take hours, so the parts that wait for one do not count.
     pub(super) fn count(&self) -> u64 {
-        let parts = lock(&self.parts);
+        let parts = self.parts.lock();
         (parts.new.len() + parts.taken) as u64
     }
 }
@@ -79,12 +73,8 @@ struct Pass {
 
 impl Capsules {
     pub(super) async fn shed_backlog(self: Arc<Self>) -> Result<()> {
-        let is_due = self
-            .care
-            .surplus
-            .turn
-            .try_lock()
-            .is_ok_and(|next| next.is_none_or(|at| Instant::now() >= at));
+        let next = self.care.surplus.turn.try_lock().map(|next| *next);
+        let is_due = next.is_ok_and(|next| next.is_none_or(|at| Instant::now() >= at));
         if is_due { self.shed(Vec::new()).await.map(drop) } else { Ok(()) }
     }
 
@@ -96,7 +86,7 @@ impl Capsules {
             return Ok(Vec::new());
         }
         let parts = {
-            let mut parts = lock(&surplus.parts);
+            let mut parts = surplus.parts.lock();
             let mut all = mem::take(&mut parts.new);
             parts.taken = all.len();
             all.extend(mem::take(&mut parts.held).into_iter().chain(more));
@@ -108,7 +98,7 @@ impl Capsules {
         self.store.shelf.doom(parts.clone()).await;
         let outcome = self.pass(&parts, &mut next).await;
         self.store.shelf.doom(HashSet::new()).await;
-        let mut left = lock(&surplus.parts);
+        let mut left = surplus.parts.lock();
         left.taken = 0;
         let pass = outcome.inspect_err(|_| left.new.extend(parts))?;
         left.new.extend(pass.early);
@@ -129,7 +119,11 @@ impl Capsules {
         let (claims, unread) = self.claims(view, names.clone()).await?;
         *next = Some(Instant::now() + began.elapsed() * PAUSE_FACTOR);
         let mut free = names;
-        self.strike(&mut free, hear_witnesses(witness, lines).await?).await?;
+        let mut held = self.testify(witness, None).await?;
+        for line in lines {
+            held.extend(witness::hear(line, None).await?);
+        }
+        self.strike(&mut free, held).await?;
         for &part in parts {
             let claims = claims.get(&part.name).map_or(&[][..], Vec::as_slice);
             let Some(proofs) = proofs(self.realm.me(), part, claims) else { continue };
@@ -158,9 +152,8 @@ impl Capsules {
         view: View,
         names: HashSet<Hash>,
     ) -> Result<(HashMap<Hash, Vec<Claim>>, Vec<Uuid>)> {
-        let (this, names) = (Arc::clone(self), Arc::new(names));
-        let wanted = Arc::clone(&names);
-        let linked = blocking(move || this.linked(&view, &wanted)).await?;
+        let find = move |this: &Self| Ok((this.linked(&view, &names)?, names));
+        let (linked, names) = blocking_with(self, find).await?;
         let (mut claims, mut unread) = (HashMap::new(), Vec::new());
         for (link, claim) in linked {
             let leaves = self.store.leaves(link).await.ok().flatten();
@@ -169,10 +162,9 @@ impl Capsules {
             for link in all.filter(|link| names.contains(&link.name)) {
                 let known: &mut Vec<Claim> = claims.entry(link.name).or_default();
                 let claim = Claim { is_list: link.is_list, ..claim.clone() };
-                if !known
-                    .iter()
-                    .any(|it| (&it.layout, it.is_settled) == (&claim.layout, claim.is_settled))
-                {
+                let is_alike =
+                    |it: &Claim| it.layout == claim.layout && it.is_settled == claim.is_settled;
+                if !known.iter().any(is_alike) {
                     known.push(claim);
                 }
             }
@@ -196,19 +188,13 @@ impl Capsules {
                 return Ok(());
             }
             let (id, row) = match Record::open(&keys, path, value) {
-                Ok(Some(record)) => {
-                    let id = record.details.id;
-                    (id, Row::get(view, &keys, id)?.0.unwrap_or_else(|| Row::of(&record)))
-                }
+                Ok(Some(record)) => (record.details.id, Some(self.row(view, &record)?)),
                 Ok(None) => return Ok(()),
                 // Without the key, the layout is unknown. So the chunks count as moving, and all their parts stay.
-                Err(_) => (
-                    Uuid::nil(),
-                    Row { moving_from: Some(Source { layout: None }), ..Row::default() },
-                ),
+                Err(_) => (Uuid::nil(), None),
             };
-            let (layout, is_settled) =
-                (Arc::new(fleet.resolve(row.layout())), row.moving_from.is_none());
+            let layout = Arc::new(fleet.resolve(row.as_ref().and_then(Row::layout)));
+            let is_settled = row.is_some_and(|row| row.is_settled());
             let claim = Claim { id, layout, is_settled, is_list: false };
             linked.extend(links.into_iter().map(|link| (link, claim.clone())));
             Ok(())
@@ -224,7 +210,7 @@ impl Capsules {
         let all: Vec<_> = proofs.iter().map(|(&(member, part), &id)| (member, part, id)).collect();
         let check = |&(member, part, _): &(u64, Part, Uuid)| {
             let store = Arc::clone(&self.store);
-            async move { store.check_at(member, &[part]).await.map(|mut read| read.pop().flatten()) }
+            async move { store.check_at(member, part).await }
         };
         let checks: Vec<_> = all.iter().map(check).collect();
         let mut largest = 0;
@@ -247,13 +233,7 @@ impl Capsules {
         let (mut others, fleet) =
             (self.store.placement()?.members, self.catalog.index().census.fleet.clone());
         others.retain(|member| *member != self.realm.me() && fleet.is_there(*member));
-        let call = |member| {
-            let store = Arc::clone(&self.store);
-            timeout(ANSWER_WAIT, async move {
-                let mut line = store.ask(member, &Request::Care(Question::Holds)).await?;
-                line.hear::<()>().await.map(|()| line)
-            })
-        };
+        let call = |member| timeout(ANSWER_WAIT, witness::call(Arc::clone(&self.store), member));
         let calls: Vec<_> = others.iter().copied().map(call).collect();
         let mut lines = Vec::new();
         for (member, line) in others.into_iter().zip(join_all(calls).await) {
@@ -264,24 +244,6 @@ impl Capsules {
         }
         Ok(lines)
     }
-
-    pub(super) async fn serve_holds(&self, line: &mut Line) -> Result<()> {
-        let witness = self.store.ledger.witness();
-        line.say(&()).await?;
-        line.hear_at_last::<()>().await?;
-        line.send_list(Link::encode_all(&witness.retire(&HashSet::new(), 0))).await
-    }
-}
-
-/// The links that were held on any member since the witnesses began.
-async fn hear_witnesses(own: Witness, lines: Vec<Line>) -> Result<HashSet<Link>> {
-    let mut held = HashSet::from_iter(own.retire(&HashSet::new(), 0));
-    for mut line in lines {
-        line.say(&()).await?;
-        let links = Link::decode_all(&line.list().await?);
-        held.extend(links.ok_or_else(|| Error::invalid("list of chunks: is cut off"))?);
-    }
-    Ok(held)
 }
 
 /// None if `part` is no surplus on the member `me`. A chunk without a claim is the business of gc.

@@ -1,10 +1,6 @@
 //! Reads this node's copies and shards against their hashes. A scrub is the same work at a slow pace.
 
-use super::{
-    Pace,
-    fill::{Provided, Survey},
-    known::Known,
-};
+use super::{Pace, fill::Survey, known::Known};
 use crate::{Capsules, limits::PATHS_SHOWN_MAX, store::Part};
 use althing_protocol::{Hash, Result};
 use althing_realm::Freshness;
@@ -43,11 +39,8 @@ impl Capsules {
     ) -> Result<Checked> {
         self.catch_up(Freshness::Linearizable).await?;
         let ids = self.catalog.index().census.under(prefix);
-        let mut pass = Pass {
-            checked: Checked::default(),
-            pace: Pace::new(bytes_per_second),
-            seen: HashMap::new(),
-        };
+        let pace = Pace::new(bytes_per_second);
+        let mut pass = Pass { checked: Checked::default(), pace, seen: HashMap::new() };
         let mut outcome = Ok(());
         for id in ids {
             let Some(known) = self.known(vec![id]).await?.pop() else { continue };
@@ -89,14 +82,9 @@ impl Capsules {
         if let Some(is_whole) = pass.seen.get(&part) {
             return Ok(*is_whole);
         }
-        let bytes = match self.provide(part, true).await? {
-            Provided::Was(bytes) => Some(bytes),
-            Provided::Mended(bytes) => {
-                pass.checked.mended += 1;
-                Some(bytes)
-            }
-            Provided::Lost => None,
-        };
+        let provided = self.provide(part, true).await?;
+        pass.checked.mended += u64::from(provided.as_ref().is_some_and(|it| it.is_mended));
+        let bytes = provided.map(|provided| provided.bytes);
         pass.seen.insert(part, bytes.is_some());
         pass.checked.chunks += 1;
         pass.checked.bytes += bytes.unwrap_or(0);

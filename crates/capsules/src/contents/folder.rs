@@ -4,17 +4,17 @@
 //! change is the time of the last use.
 
 use crate::{
-    chunk::STORED_BYTES_MAX,
+    store::failed,
+    store::read_part,
     store::{found, write_whole},
-    tasks::lock,
 };
-use althing_protocol::{Error, Hash, Result};
+use althing_protocol::{Hash, Result};
+use parking_lot::Mutex;
 use std::{
     fs::{self, File},
-    io::{self, Read},
+    io::{self},
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
-    sync::Mutex,
     time::{Duration, SystemTime},
 };
 
@@ -54,13 +54,12 @@ impl Folder {
     }
 
     fn checked<T>(&self, result: io::Result<T>) -> Result<T> {
-        let dir = self.dir.display();
-        result.map_err(|error| Error::unavailable(format!("{dir}: {error}; check this disk")))
+        result.map_err(failed(&self.dir))
     }
 
     /// Notes a use, if the capsule is here.
     pub(super) fn touch(&self, id: &Hash) -> Result<()> {
-        let _using = lock(&self.using);
+        let _using = self.using.lock();
         let touched = File::open(self.of(id)).and_then(|dir| dir.set_modified(SystemTime::now()));
         self.checked(found(touched).map(drop))
     }
@@ -71,7 +70,7 @@ impl Folder {
         if self.entry(id)? >= Some(index) {
             return Ok(());
         }
-        self.checked(write_whole(&self.of(id).join(ENTRY), index.to_string().as_bytes()))
+        write_whole(&self.of(id).join(ENTRY), index.to_string().as_bytes())
     }
 
     fn entry(&self, id: &Hash) -> Result<Option<u64>> {
@@ -85,7 +84,7 @@ impl Folder {
     }
 
     pub(super) fn put(&self, id: &Hash, name: &Hash, stored: &[u8]) -> Result<()> {
-        self.checked(write_whole(&self.file(id, name), stored))
+        write_whole(&self.file(id, name), stored)
     }
 
     /// Gives a file of the shelf a second name here, which costs no space. [`flush`](Self::flush) makes it durable.
@@ -131,7 +130,7 @@ impl Folder {
         let leaving = self.dir.join(LEAVING);
         let delete = || self.checked(found(fs::remove_dir_all(&leaving)).map(drop));
         delete()?;
-        let using = lock(&self.using);
+        let using = self.using.lock();
         if self.need(id, first_kept)? == Need::Nothing {
             self.checked(fs::rename(self.of(id), &leaving))?;
         }
@@ -143,11 +142,7 @@ impl Folder {
 
 /// The bytes of a file, if they have the hash `name`. A file that cannot be read counts as damaged.
 pub(super) fn read_checked(file: &Path, name: &Hash) -> Option<Vec<u8>> {
-    let file = File::open(file).ok()?;
-    let length = file.metadata().ok()?.len().min(STORED_BYTES_MAX as u64);
-    let mut bytes = Vec::with_capacity(length as usize);
-    file.take(length).read_to_end(&mut bytes).ok()?;
-    (Hash::of(&bytes) == *name).then_some(bytes)
+    read_part(file).ok().filter(|bytes| Hash::of(bytes) == *name)
 }
 
 fn named_by_hashes(dir: &Path) -> io::Result<impl Iterator<Item = (Hash, fs::DirEntry)> + use<>> {

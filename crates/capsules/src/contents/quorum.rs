@@ -1,19 +1,15 @@
 //! The leader's part: no entry names a capsule before a quorum of the voters can read it.
 
 use super::{Supplier, serve::Request, stock::Order};
-use crate::{
-    Capsules,
-    record::Record,
-    tasks::{lock, turn},
-    wire::of_member,
-};
+use crate::{Capsules, record::Record, tasks::turn, wire::of_member};
 use althing_machine::capsules::Capsule;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::blocking;
 use futures::{FutureExt, StreamExt, stream::FuturesUnordered};
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeSet, HashMap},
-    sync::{Arc, Mutex},
+    sync::Arc,
     time::Duration,
 };
 use tokio::{
@@ -89,11 +85,9 @@ impl Leader {
             return Ok(());
         }
         let reasons: Vec<_> = failures.iter().map(|error| error.message.clone()).collect();
-        let message = format!(
-            "capsules of the call: {needed} of {} voters must have them: {}",
-            voters.len(),
-            reasons.join("; ")
-        );
+        let (all, reasons) = (voters.len(), reasons.join("; "));
+        let message =
+            format!("capsules of the call: {needed} of {all} voters must have them: {reasons}");
         Err(Error { message, ..failures.pop().unwrap_or_else(|| Error::unavailable("")) })
     }
 
@@ -123,7 +117,7 @@ impl Leader {
             return self.supplier.has_soon(&self.order).await;
         }
         let new_room = || Arc::new(Semaphore::new(ASKS_MAX));
-        let room = Arc::clone(lock(&self.supplier.asks.0).entry(member).or_insert_with(new_room));
+        let room = Arc::clone(self.supplier.asks.0.lock().entry(member).or_insert_with(new_room));
         let (place, this) = (turn(&room, "calls with capsules").await?, self.clone());
         let ask = async move {
             let (_place, request) = (place, Request::Stock(Order::clone(&this.order)));

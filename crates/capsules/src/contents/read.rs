@@ -38,13 +38,8 @@ impl Reading {
             }
         };
         let links = links.ok_or_else(|| unsealed(path))?;
-        Ok(Self {
-            supplier,
-            patience,
-            wanted: Wanted { id: *id, stays: entry.is_some() },
-            thing,
-            links,
-        })
+        let wanted = Wanted { id: *id, stays: entry.is_some() };
+        Ok(Self { supplier, patience, wanted, thing, links })
     }
 
     async fn load(&self, offset: u64) -> Result<Piece> {

@@ -4,7 +4,7 @@ use super::{Supplier, sources::Wanted, stock::Order};
 use crate::wire::Line;
 use althing_peers::Pipe;
 use althing_protocol::{Hash, PublicKey, Result};
-use althing_realm::blocking;
+use althing_realm::blocking_with;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
@@ -70,7 +70,6 @@ impl Supplier {
     /// `unavailable` if this node has no keys.
     pub async fn lend_keys(self: &Arc<Self>, nodes: Vec<PublicKey>) -> Result<Vec<u8>> {
         self.learn_own_keys().await?;
-        let this = Arc::clone(self);
-        blocking(move || this.known.wrap(&nodes)).await
+        blocking_with(self, move |this| this.known.wrap(&nodes)).await
     }
 }

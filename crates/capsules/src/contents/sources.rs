@@ -8,7 +8,7 @@ use crate::{
     wire::of_member,
 };
 use althing_protocol::{Error, Hash, Kind, PublicKey, Result};
-use althing_realm::{Freshness, blocking};
+use althing_realm::{Freshness, blocking, blocking_with};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use std::sync::{Arc, atomic::Ordering};
@@ -38,7 +38,7 @@ impl Supplier {
     pub(super) async fn plain(self: &Arc<Self>, wanted: Wanted, link: Link) -> Result<Bytes> {
         // Unpacking works in place, so a try with other keys reads the chunk again.
         let mut stored = Some(self.stored(wanted, link).await?);
-        self.with_keys(move |keys| {
+        let plain = self.with_keys(move |keys| {
             let (this, stored) = (Arc::clone(self), stored.take());
             async move {
                 let stored = match stored {
@@ -47,14 +47,8 @@ impl Supplier {
                 };
                 blocking(move || Ok(chunk::unpack(&keys, stored, link.size).ok())).await
             }
-        })
-        .await?
-        .ok_or_else(|| {
-            Error::conflict(format!(
-                "chunk {}: no member has its realm key; run `althing keys import FILE`",
-                link.name
-            ))
-        })
+        });
+        plain.await?.ok_or_else(|| keyless().at(format_args!("chunk {}", link.name)))
     }
 
     /// The chunks of data that `link` stands for.
@@ -77,8 +71,10 @@ impl Supplier {
         if !wanted.stays {
             return Ok(stored);
         }
-        let this = Arc::clone(self);
-        blocking(move || this.folder.put(&wanted.id, &name, &stored).map(|()| stored)).await
+        blocking_with(self, move |this| {
+            this.folder.put(&wanted.id, &name, &stored).map(|()| stored)
+        })
+        .await
     }
 
     /// A whole copy in the folder or on the shelf's disk.
@@ -87,8 +83,7 @@ impl Supplier {
         Wanted { id, stays }: Wanted,
         name: Hash,
     ) -> Result<Option<Vec<u8>>> {
-        let this = Arc::clone(self);
-        blocking(move || {
+        blocking_with(self, move |this| {
             this.folder.touch(&id)?;
             if let Some(stored) = this.folder.get(&id, &name) {
                 return Ok(Some(stored));
@@ -158,17 +153,15 @@ impl Supplier {
     /// Only the key `id`, with salts that follow from `seed`.
     pub(super) async fn key(self: &Arc<Self>, id: &[u8], seed: Hash) -> Result<Keys> {
         let found = self.with_keys(|keys| std::future::ready(Ok(keys.seeded(id, seed)))).await?;
-        found.ok_or_else(|| {
-            Error::conflict("realm key: no member has it; run `althing keys import FILE`")
-        })
+        found.ok_or_else(keyless)
     }
 
     pub(super) async fn learn_own_keys(self: &Arc<Self>) -> Result<()> {
         let own = async {
             self.member()?.look(Freshness::Local, |this, view| this.keyring.get(view)).await
         };
-        let (own, this) = (own.await.ok().flatten(), Arc::clone(self));
-        blocking(move || {
+        let own = own.await.ok().flatten();
+        blocking_with(self, move |this| {
             let own = own.or_else(|| this.known.read(&this.spare).map(Arc::new));
             own.map_or(Ok(()), |keys| this.known.learn(&keys))
         })
@@ -187,15 +180,12 @@ impl Supplier {
         };
         let answers = futures::future::join_all(self.fellows.others().into_iter().map(learn)).await;
         // A member must never take a refusal for final: only an observer can do without the keys.
-        answers
-            .into_iter()
-            .collect::<Result<()>>()
-            .map_err(|error| Error { kind: Kind::Unavailable, ..error })
+        let learned = answers.into_iter().collect::<Result<()>>();
+        learned.map_err(|error| Error { kind: Kind::Unavailable, ..error })
     }
 
     async fn learn_wrapped(self: &Arc<Self>, wrapped: Bytes) -> Result<()> {
-        let this = Arc::clone(self);
-        blocking(move || {
+        blocking_with(self, move |this| {
             let keys = this.known.unwrap(&wrapped).ok_or_else(|| {
                 Error::unavailable("realm keys: the other node does not know this node yet")
             })?;
@@ -203,4 +193,8 @@ impl Supplier {
         })
         .await
     }
+}
+
+fn keyless() -> Error {
+    Error::conflict("realm key: no member has it; run `althing keys import FILE`")
 }

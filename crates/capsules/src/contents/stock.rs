@@ -1,25 +1,22 @@
 //! Brings whole capsules into the folder, and reads each chunk once, before an entry names them.
 
 use super::{Supplier, sources::Wanted};
-use crate::{
-    Capsules,
-    chunk::Link,
-    tasks::{Task, lock},
-};
+use crate::{Capsules, chunk::Link, tasks::Task};
 use althing_machine::capsules::Capsule;
 use althing_protocol::{Error, Hash, Result, capsules::split};
-use althing_realm::blocking;
+use althing_realm::blocking_with;
 use data_encoding::BASE64;
 use futures::{
     FutureExt, StreamExt, TryStreamExt,
     future::{Shared, try_join_all},
     stream,
 };
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::{
     collections::HashMap,
     sync::{
-        Arc, Mutex,
+        Arc,
         atomic::{AtomicBool, Ordering},
     },
     time::{Duration, Instant},
@@ -88,7 +85,7 @@ impl Stock {
     }
 
     fn note(&self, id: Hash, stamp: u64) {
-        let mut checked = lock(&self.checked);
+        let mut checked = self.checked.lock();
         if checked.len() >= CHECKED_MAX {
             let oldest = checked.iter().min_by_key(|(_, (at, _))| *at).map(|(id, _)| *id);
             checked.remove(&oldest.unwrap_or(id));
@@ -97,7 +94,7 @@ impl Stock {
     }
 
     fn is_checked(&self, id: &Hash, stamp: u64) -> bool {
-        let checked = lock(&self.checked);
+        let checked = self.checked.lock();
         checked.get(id).is_some_and(|(at, then)| at.elapsed() < CHECK_LASTS && *then == stamp)
     }
 }
@@ -119,7 +116,7 @@ impl Supplier {
         let id: Hash = item.id.parse()?;
         let record = BASE64.decode(item.record.as_bytes()).unwrap_or_default();
         let (links, _) = split(&record).ok_or_else(|| Error::invalid("order: has no record"))?;
-        let mut running = lock(&self.stock.running);
+        let mut running = self.stock.running.lock();
         if let Some(job) = running.get(&id) {
             return Ok(job.clone());
         }
@@ -132,11 +129,8 @@ impl Supplier {
         let (this, with, path) = (Arc::clone(self), Arc::clone(capsules), item.path.clone());
         let job = capsules.tasks.spawn(async move {
             let outcome = this.stock_up(&with, id, links).await;
-            lock(&this.stock.running).remove(&id);
-            outcome.map_err(|error| Error {
-                message: format!("capsule {path}: {}", error.message),
-                ..error
-            })
+            this.stock.running.lock().remove(&id);
+            outcome.map_err(|error| error.at(format_args!("capsule {path}")))
         });
         Ok(running.entry(id).or_insert(job.shared()).clone())
     }
@@ -148,8 +142,8 @@ impl Supplier {
         links: Vec<Link>,
     ) -> Result<()> {
         self.stock.has_news.store(true, Ordering::Relaxed);
-        let this = Arc::clone(self);
-        let stamp = blocking(move || this.folder.touch(&id).and_then(|()| this.folder.stamp(&id)));
+        let stamp =
+            blocking_with(self, move |it| it.folder.touch(&id).and_then(|()| it.folder.stamp(&id)));
         if self.stock.is_checked(&id, stamp.await?) {
             return Ok(());
         }
@@ -165,8 +159,8 @@ impl Supplier {
             let leaves = stream::iter(self.leaves(wanted, link).await?);
             leaves.map(check).buffer_unordered(CHUNKS_MAX).try_collect::<()>().boxed().await?;
         }
-        let this = Arc::clone(self);
-        let stamp = blocking(move || this.folder.flush(&id).and_then(|()| this.folder.stamp(&id)));
+        let stamp =
+            blocking_with(self, move |it| it.folder.flush(&id).and_then(|()| it.folder.stamp(&id)));
         self.stock.note(id, stamp.await?);
         Ok(())
     }
@@ -182,7 +176,7 @@ mod tests {
         for n in 0..=CHECKED_MAX {
             stock.note(id(n), 7);
         }
-        assert_eq!(lock(&stock.checked).len(), CHECKED_MAX);
+        assert_eq!(stock.checked.lock().len(), CHECKED_MAX);
         assert!(stock.is_checked(&id(CHECKED_MAX), 7) && !stock.is_checked(&id(CHECKED_MAX), 8));
     }
 }

@@ -5,7 +5,7 @@ use super::{
     folder::{GRACE, Need},
 };
 use althing_protocol::Result;
-use althing_realm::{Freshness, Realm, blocking};
+use althing_realm::{Freshness, Realm, blocking_with};
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
@@ -38,8 +38,7 @@ pub(super) async fn run(supplier: Arc<Supplier>, realm: Arc<Realm>) {
 
 /// Says whether a capsule stays only because of a recent use.
 async fn sweep(supplier: &Arc<Supplier>, realm: &Realm, first_kept: u64) -> Result<bool> {
-    let this = Arc::clone(supplier);
-    let look = blocking(move || {
+    let look = blocking_with(supplier, move |this| {
         let (mut unneeded, mut has_more) = (Vec::new(), false);
         for id in this.folder.list()? {
             match this.folder.need(&id, first_kept)? {
@@ -54,9 +53,10 @@ async fn sweep(supplier: &Arc<Supplier>, realm: &Realm, first_kept: u64) -> Resu
     if !unneeded.is_empty() {
         // This node may have promised a capsule for an entry that it has not applied yet.
         realm.view(Freshness::Linearizable).await?;
-        let this = Arc::clone(supplier);
-        blocking(move || unneeded.iter().try_for_each(|id| this.folder.remove(id, first_kept)))
-            .await?;
+        let remove = move |it: &Supplier| {
+            unneeded.iter().try_for_each(|id| it.folder.remove(id, first_kept))
+        };
+        blocking_with(supplier, remove).await?;
     }
     Ok(has_more)
 }

@@ -9,18 +9,13 @@ use crate::{
 use althing_machine::capsules::{NewCapsule, Writer};
 use althing_protocol::{Hash, Result};
 use althing_realm::Patience;
-use althing_transforms::{Compression, Encryption};
+use althing_transforms::Encryption;
 use std::{future::ready, sync::Arc};
 
 /// The plaintext of each chunk but the last one. Fuel allows a call about ten of them, so no record needs lists.
 const PIECE_BYTES: usize = 1 << 20;
 /// Versions of a compressor differ in their output. ChaCha20 is fast on boards without AES in hardware.
-const PACKING: Packing = Packing {
-    compression: Compression::None,
-    encryption: Encryption::ChaCha20Poly1305,
-    dedupe: false,
-    is_exact: false,
-};
+const PACKING: Packing = Packing::plainly(Encryption::ChaCha20Poly1305);
 
 pub(super) struct Writing {
     /// None if the chunks are dropped.

@@ -44,7 +44,7 @@ impl Scheme {
     pub(crate) fn width(self) -> usize {
         match self {
             Self::Replicate(copies) => copies.into(),
-            Self::Erasure(Stripe { data, parity }) => usize::from(data) + usize::from(parity),
+            Self::Erasure(stripe) => stripe.shards(),
         }
     }
 

@@ -13,7 +13,7 @@ use uuid::Uuid;
 pub(crate) struct Draw<'a> {
     /// The UUID of the capsule. Only its first half counts, which the parts of an upload know in advance.
     pub(crate) seed: Uuid,
-    /// The layout that the capsule has now.
+    /// The layout that the capsule has now. Members that stay keep their shards, and an unchanged answer gives it again.
     pub(crate) old: Option<&'a Layout>,
     /// Members that do not answer now. They come last.
     pub(crate) silent: &'a [u64],
@@ -77,10 +77,8 @@ fn fit(old: &Layout, new: Layout) -> Layout {
     let mut joining = new.members.iter().filter(|member| !old.members.contains(member));
     let successor =
         |member| if new.members.contains(member) { Some(member) } else { joining.next() };
-    Layout {
-        stripe: new.stripe,
-        members: old.members.iter().filter_map(successor).copied().collect(),
-    }
+    let members = old.members.iter().filter_map(successor).copied().collect();
+    Layout { stripe: new.stripe, members }
 }
 
 #[cfg(test)]

@@ -20,15 +20,12 @@ pub(crate) use facts::Recorded;
 pub use facts::{CapsuleFacts, Facts, Labels, NodeFacts};
 pub(crate) use members::Draw;
 
-use crate::{Capsules, Layout, Rule, json, tasks::lock};
+use crate::{Capsules, Layout, Rule, json};
 use althing_protocol::{Hash, Result};
 use althing_realm::View;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use std::{
-    sync::Mutex,
-    time::{Duration, Instant},
-};
-use uuid::Uuid;
+use std::time::{Duration, Instant};
 
 /// The node's log gets one warning in this time. The counter and the records have all of them.
 const WARN_EVERY: Duration = Duration::from_secs(60);
@@ -66,21 +63,8 @@ pub(crate) struct Decisions {
 }
 
 impl Capsules {
-    /// None if `rule` names no placement program. `seed` is the UUID of the capsule. With the capsule's `old` layout,
-    /// members that stay keep their shards, and an unchanged answer gives `old` again. Blocks.
+    /// None if `rule` names no placement program. Blocks.
     pub(crate) fn decide(
-        &self,
-        view: &View,
-        rule: &Rule,
-        capsule: CapsuleFacts,
-        nodes: &[NodeFacts],
-        seed: Uuid,
-        old: Option<&Layout>,
-    ) -> Option<Placed> {
-        self.decide_by(view, rule, capsule, nodes, Draw { seed, old, silent: &[] })
-    }
-
-    fn decide_by(
         &self,
         view: &View,
         rule: &Rule,
@@ -131,7 +115,7 @@ impl Capsules {
 
 impl Decisions {
     fn may_warn(&self, now: Instant) -> bool {
-        let mut warned = lock(&self.warned);
+        let mut warned = self.warned.lock();
         let is_due = warned.is_none_or(|last| now.duration_since(last) >= WARN_EVERY);
         if is_due {
             *warned = Some(now);

@@ -1,7 +1,7 @@
 //! Finds the image of a placement program, and runs it.
 
 use super::{Decision, Facts, Labels, NodeFacts, Scheme};
-use crate::{Capsules, Stripe, tasks::lock};
+use crate::{Capsules, Stripe};
 use althing_protocol::{Error, Hash, Result, v1::image_info::Kind};
 use althing_realm::View;
 use althing_sandbox::{Image, placement as guest};
@@ -39,7 +39,7 @@ impl Capsules {
     pub(crate) fn placement_program(&self, hash: &Hash) -> Result<Arc<Image>> {
         let missing =
             || Error::not_found(format!("image {hash} is not on member {}", self.realm.me()));
-        let asked = *lock(&self.decisions.fetched);
+        let asked = *self.decisions.fetched.lock();
         if asked.is_some_and(|(last, at)| last == *hash && at.elapsed() < FETCH_EVERY)
             && matches!(self.realm.blobs().size(hash), Ok(None))
         {
@@ -47,7 +47,7 @@ impl Capsules {
         }
         let image = self.realm.image(hash).map_err(|error| match error.kind {
             althing_protocol::Kind::NotFound => {
-                *lock(&self.decisions.fetched) = Some((*hash, Instant::now()));
+                *self.decisions.fetched.lock() = Some((*hash, Instant::now()));
                 missing()
             }
             _ => error,

@@ -8,20 +8,20 @@ use crate::{
     keys::{Keys, Secret},
     limits::CACHED_RESULTS_MAX,
     store::Disk,
-    tasks::lock,
 };
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::blocking;
-use althing_transforms::{Compression, Encryption};
+use althing_transforms::Encryption;
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, future, stream};
+use parking_lot::Mutex;
 use std::{
     collections::HashMap,
     fs::File,
     ops::Range,
     os::unix::fs::FileExt,
     sync::{
-        Arc, Mutex, OnceLock,
+        Arc, OnceLock,
         atomic::{AtomicU64, Ordering::Relaxed},
     },
     time::Instant,
@@ -29,12 +29,7 @@ use std::{
 use tempfile::TempPath;
 use tokio::sync::watch;
 
-const PACKING: Packing = Packing {
-    compression: Compression::None,
-    encryption: Encryption::Aes256Gcm,
-    dedupe: false,
-    is_exact: false,
-};
+const PACKING: Packing = Packing::plainly(Encryption::Aes256Gcm);
 /// Pieces of a chain that one block takes, if they are there at once.
 const BLOCK_PIECES_MAX: usize = 16;
 /// A small block counts as this many bytes, which bounds the number of blocks in memory.
@@ -85,13 +80,8 @@ enum End {
 
 impl Cache {
     pub(crate) fn new(disk: Disk, bytes_max: u64) -> Self {
-        Self {
-            disk,
-            keys: Keys::of(Secret::random()),
-            bytes_max,
-            bytes: Arc::default(),
-            runs: Mutex::default(),
-        }
+        let keys = Keys::of(Secret::random());
+        Self { disk, keys, bytes_max, bytes: Arc::default(), runs: Mutex::default() }
     }
 
     pub(crate) fn bytes(&self) -> u64 {
@@ -105,10 +95,10 @@ impl Cache {
 
     /// The entry of a result to read. If the entry is new, it comes a second time, to be filled.
     pub(super) fn open(self: &Arc<Self>, result: Hash) -> (Entry, Option<Entry>) {
-        if lock(&self.runs).len() >= CACHED_RESULTS_MAX {
+        if self.runs.lock().len() >= CACHED_RESULTS_MAX {
             self.evict();
         }
-        let mut runs = lock(&self.runs);
+        let mut runs = self.runs.lock();
         let known = runs.remove(&result).map(|(_, run)| run);
         let is_new = known.is_none();
         let run = known.unwrap_or_else(|| {
@@ -122,7 +112,7 @@ impl Cache {
 
     /// Drops the idle run that was used least recently. False if all runs are in use.
     fn evict(&self) -> bool {
-        let mut runs = lock(&self.runs);
+        let mut runs = self.runs.lock();
         let idle = runs.iter().filter(|(_, (_, run))| Arc::strong_count(run) == 1);
         let oldest = idle.min_by_key(|(_, (used, _))| *used).map(|(result, _)| *result);
         let evicted = oldest.and_then(|result| runs.remove(&result));
@@ -151,7 +141,7 @@ impl Entry {
     }
 
     fn forget(&self) {
-        let mut runs = lock(&self.cache.runs);
+        let mut runs = self.cache.runs.lock();
         if runs.get(&self.result).is_some_and(|(_, run)| Arc::ptr_eq(run, &self.run)) {
             runs.remove(&self.result);
         }
@@ -183,17 +173,10 @@ impl Entry {
         }
         let last = run.progress.borrow().blocks.last().cloned().unwrap_or_default();
         let behind = |range: Range<u64>, bytes: &[u8]| range.end..range.end + bytes.len() as u64;
-        let block = Block {
-            in_result: behind(last.in_result, plain),
-            in_file: behind(last.in_file, &stored),
-        };
-        File::options()
-            .write(true)
-            .open(run.file.get()?)
-            .ok()?
-            .write_all_at(&stored, block.in_file.start)
-            .ok()?;
-        run.progress.send_modify(|progress| progress.blocks.push(block));
+        let (in_result, in_file) = (behind(last.in_result, plain), behind(last.in_file, &stored));
+        let file = File::options().write(true).open(run.file.get()?).ok()?;
+        file.write_all_at(&stored, in_file.start).ok()?;
+        run.progress.send_modify(|progress| progress.blocks.push(Block { in_result, in_file }));
         Some(())
     }
 
@@ -208,10 +191,8 @@ impl Entry {
             match entry.piece(&range).await {
                 Ok(piece) => {
                     let rest = range.start + piece.len() as u64..range.end;
-                    Ok(Some((
-                        stream::once(future::ok(piece)).boxed(),
-                        Some((entry, rest, compute)),
-                    )))
+                    let body = stream::once(future::ok(piece)).boxed();
+                    Ok(Some((body, Some((entry, rest, compute)))))
                 }
                 Err(End::Whole) => Ok(None),
                 Err(End::Failed(error)) => Err(error),

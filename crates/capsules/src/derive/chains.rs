@@ -5,16 +5,14 @@ use crate::{
     chunk::Link,
     json,
     keys::Keys,
-    tasks::{in_time, lock, turn},
+    tasks::{in_time, turn},
 };
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, blocking};
 use althing_transforms::{Chain, Transform, Transforms, Trigger, limits::IMAGE_BYTES_MAX};
 use futures::{FutureExt, StreamExt, TryStreamExt, future, stream};
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex},
-};
+use parking_lot::Mutex;
+use std::{collections::HashMap, sync::Arc};
 use tokio::sync::{OnceCell, OwnedSemaphorePermit, Semaphore, mpsc};
 
 /// Compiled chains in memory. The engine keeps their code on disk, too.
@@ -47,7 +45,7 @@ impl Chains {
     }
 
     fn slot(&self, transforms: &[Transform]) -> Arc<OnceCell<Chain>> {
-        let (name, mut compiled) = (Hash::of(&json::encode(&transforms)), lock(&self.compiled));
+        let (name, mut compiled) = (Hash::of(&json::encode(&transforms)), self.compiled.lock());
         if compiled.len() >= COMPILED_MAX && !compiled.contains_key(&name) {
             compiled.clear();
         }
@@ -62,14 +60,10 @@ impl Capsules {
         let load = || async {
             let mut modules = HashMap::new();
             for transform in &transforms {
-                let path = rule.image(transform);
-                let found =
-                    self.look(Freshness::Local, move |this, view| this.find(view, &path)).await?;
+                let found = self.fetch(Freshness::Local, &rule.image(transform)).await?;
                 let found = found.ok_or_else(|| gone(rule, transform))?;
-                modules.insert(
-                    transform.image.clone(),
-                    self.module(&found.keys, &found.record.links).await?,
-                );
+                let module = self.module(&found.keys, &found.record.links).await?;
+                modules.insert(transform.image.clone(), module);
             }
             self.compile(transforms.clone(), Arc::new(modules)).await
         };
@@ -93,11 +87,8 @@ impl Capsules {
         modules: Arc<HashMap<String, Vec<u8>>>,
     ) -> Result<Chain> {
         let dir = self.options.dir.join("compiled");
-        let engine = self
-            .chains
-            .engine
-            .get_or_try_init(|| blocking(move || Transforms::new(&dir).map(Arc::new)));
-        let engine = Arc::clone(engine.await?);
+        let start = || blocking(move || Transforms::new(&dir).map(Arc::new));
+        let engine = Arc::clone(self.chains.engine.get_or_try_init(start).await?);
         let module = move |transform: &Transform| {
             Ok(modules.get(&transform.image).cloned().unwrap_or_default())
         };

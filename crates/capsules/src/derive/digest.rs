@@ -1,10 +1,11 @@
 //! The hash of a stream that goes elsewhere.
 
-use crate::{Body, tasks::lock};
+use crate::Body;
 use data_encoding::HEXLOWER;
 use futures::{StreamExt, TryStreamExt};
 use md5::{Digest as _, Md5};
-use std::sync::{Arc, Mutex};
+use parking_lot::Mutex;
+use std::sync::Arc;
 
 #[derive(Clone)]
 pub(crate) enum Digest {
@@ -25,8 +26,8 @@ impl Digest {
     pub(crate) fn watch(&self, body: Body) -> Body {
         let digest = self.clone();
         let watched = body.inspect_ok(move |piece| match &digest {
-            Self::Blake3(hasher) => _ = lock(hasher).update(piece),
-            Self::Md5(hasher) => lock(hasher).update(piece),
+            Self::Blake3(hasher) => _ = hasher.lock().update(piece),
+            Self::Md5(hasher) => hasher.lock().update(piece),
         });
         watched.boxed()
     }
@@ -34,8 +35,8 @@ impl Digest {
     /// The hash of the bytes so far.
     pub(crate) fn hex(&self) -> String {
         match self {
-            Self::Blake3(hasher) => lock(hasher).finalize().to_string(),
-            Self::Md5(hasher) => HEXLOWER.encode(&lock(hasher).clone().finalize()),
+            Self::Blake3(hasher) => hasher.lock().finalize().to_string(),
+            Self::Md5(hasher) => HEXLOWER.encode(&hasher.lock().clone().finalize()),
         }
     }
 }

@@ -7,7 +7,7 @@ use althing_realm::{Freshness, View, kv};
 use futures::{TryStreamExt, future};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{collections::HashSet, ops::ControlFlow, sync::Arc};
+use std::{collections::HashSet, sync::Arc};
 
 /// Size and ETag of the bytes that a read gives.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -64,12 +64,10 @@ impl Found {
 
     /// The measure, if it is known without running transforms.
     pub(crate) fn measure(&self) -> Option<Measure> {
-        match self.result {
-            None => {
-                Some(Measure { size: self.record.size(), etag: self.record.details.etag.clone() })
-            }
-            Some(_) => self.measure_of(self.measured.clone()?).ok(),
+        if self.result.is_some() {
+            return self.measure_of(self.measured.clone()?).ok();
         }
+        Some(Measure { size: self.record.size(), etag: self.record.details.etag.clone() })
     }
 
     /// If a read gives back the bytes that a client sent, the client expects the ETag of its put.
@@ -100,18 +98,12 @@ impl Capsules {
             return Ok(measure);
         }
         let measured = self.run_to_end(found).await?;
-        if let Some(key) =
-            found.result.as_ref().map(key).filter(|_| found.measured.as_ref() != Some(&measured))
-        {
-            let change = Change::default()
-                .put(&key, found.keys.seal(key.as_bytes(), &json::encode(&measured))?);
-            let this = Arc::clone(self);
+        let is_news = found.measured.as_ref() != Some(&measured);
+        if let Some(key) = found.result.as_ref().map(key).filter(|_| is_news) {
+            let sealed = found.keys.seal(key.as_bytes(), &json::encode(&measured))?;
+            let (this, change) = (Arc::clone(self), Change::default().put(&key, sealed));
             // If the realm takes no write now, the measure is right all the same.
-            drop(
-                self.tasks
-                    .spawn(async move { change.submit_as(&this.realm, &this.node).await })
-                    .await,
-            );
+            drop(self.tasks.spawn(async move { this.commit_as_node(change).await }).await);
         }
         found.measure_of(measured)
     }
@@ -133,11 +125,8 @@ impl Capsules {
     pub(crate) async fn prune_measures(self: &Arc<Self>) -> Result<()> {
         self.catch_up(Freshness::Local).await?;
         let unused = self.look(Freshness::Local, |this, view| {
-            let mut unused = HashSet::new();
-            kv::each(view, RESULTS, None, |key, _| {
-                unused.extend(String::from_utf8(key));
-                Ok(ControlFlow::Continue(()))
-            })?;
+            let all = kv::below(view, RESULTS)?.into_iter();
+            let mut unused: HashSet<_> = all.map(|(name, _)| format!("{RESULTS}{name}")).collect();
             let paths = this.catalog.index().under("/");
             for path in paths {
                 if let Ok(Some(Found { result: Some(result), .. })) = this.find(view, &path) {
@@ -148,7 +137,7 @@ impl Capsules {
         });
         for keys in unused.await?.chunks(TXN_OPS_MAX) {
             let change = keys.iter().fold(Change::default(), |change, key| change.delete(key));
-            change.submit_as(&self.realm, &self.node).await?;
+            self.commit_as_node(change).await?;
         }
         Ok(())
     }

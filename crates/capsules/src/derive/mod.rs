@@ -51,9 +51,9 @@ impl Capsules {
     /// The members that have a copy or a shard of each chunk of `found`, those that answer first.
     async fn keepers_of(self: &Arc<Self>, found: &Found) -> Result<Vec<u64>> {
         let record = found.record.clone();
-        let in_force = self.look(Freshness::Local, move |this, view| this.placed(view, &record));
-        let mut keepers = match in_force.await?.placed.and_then(|placed| placed.layout) {
-            Some(layout) => layout.members,
+        let row = self.look(Freshness::Local, move |this, view| this.row(view, &record)).await?;
+        let mut keepers = match row.layout() {
+            Some(layout) => layout.members.clone(),
             None => self.store.placement()?.keepers,
         };
         keepers.sort_by_cached_key(|keeper| self.store.pulses.is_suspect(*keeper));
@@ -69,12 +69,8 @@ impl Capsules {
         range: Range<u64>,
     ) -> Result<Body> {
         let place = turn(&self.chains.elsewhere, "transformed reads").await?;
-        let request = Request::Run {
-            path: found.path.clone(),
-            index: found.index,
-            result: result.to_string(),
-            range,
-        };
+        let (path, index, result) = (found.path.clone(), found.index, result.to_string());
+        let request = Request::Run { path, index, result, range };
         let line = self.store.ask(keeper, &request).await;
         self.store.pulses.note(keeper, &line);
         let frames = stream::try_unfold(line?, |mut line| async move {
@@ -87,17 +83,15 @@ impl Capsules {
     pub(crate) async fn serve_run(
         self: &Arc<Self>,
         line: &mut Line,
-        path: String,
+        path: &str,
         index: u64,
         result: &str,
         range: Range<u64>,
     ) -> Result<()> {
         let result = result.parse()?;
-        let found =
-            self.look(Freshness::AtLeast(index), move |this, view| this.find(view, &path)).await?;
-        let found = found.filter(|found| found.result == Some(result));
-        let found = found
-            .ok_or_else(|| Error::conflict("capsule: has changed meanwhile; read it again"))?;
+        let found = self.fetch(Freshness::AtLeast(index), path).await?;
+        let changed = || Error::conflict("capsule: has changed meanwhile; read it again");
+        let found = found.filter(|found| found.result == Some(result)).ok_or_else(changed)?;
         let mut body = self.derive(&found, result, range);
         while let Some(piece) = body.try_next().await? {
             line.send(piece).await?;

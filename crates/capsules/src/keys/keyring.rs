@@ -1,14 +1,11 @@
 //! The realm keys of this node: makes the first key, shares the keys with new members, rotates them.
 
 use super::{Keys, Secret, wrapped::Wrapped};
-use crate::{Change, access, json, path::KEYS, store::write_whole, tasks::lock};
+use crate::{Change, access, json, path::KEYS, store::write_whole};
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey};
-use althing_realm::{Freshness, Realm, View, blocking, kv};
-use std::{
-    fs,
-    path::PathBuf,
-    sync::{Arc, Mutex},
-};
+use althing_realm::{Freshness, Realm, View, blocking_with, kv};
+use parking_lot::Mutex;
+use std::{fs, path::PathBuf, sync::Arc};
 
 pub(crate) struct Keyring {
     realm: Arc<Realm>,
@@ -31,7 +28,7 @@ impl Keyring {
     pub(crate) fn get(&self, view: &View) -> Result<Option<Arc<Keys>>> {
         self.check_is_member()?;
         let Some(stored) = kv::get(view, KEYS)? else { return Ok(self.spared().map(Arc::new)) };
-        let mut opened = lock(&self.opened);
+        let mut opened = self.opened.lock();
         if let Some((_, keys)) = opened.as_ref().filter(|(modify, _)| *modify >= stored.modify) {
             return Ok(Some(Arc::clone(keys)));
         }
@@ -50,12 +47,9 @@ impl Keyring {
 
     /// A light observer does not even see the wrapped keys, and must not take the realm for one without capsules.
     pub(crate) fn check_is_member(&self) -> Result<()> {
-        match self.realm.observes() {
-            true => {
-                Err(Error::conflict("capsules: an observer has none; ask a member of the realm"))
-            }
-            false => Ok(()),
-        }
+        let observer =
+            || Error::conflict("capsules: an observer has none; ask a member of the realm");
+        if self.realm.observes() { Err(observer()) } else { Ok(()) }
     }
 
     fn spared(&self) -> Option<Keys> {
@@ -91,8 +85,8 @@ impl Keyring {
                     "capsules: this realm lacks their grants; run: {commands}"
                 )));
             }
-            let (this, at) = (Arc::clone(self), view.clone());
-            if let Some(keys) = blocking(move || this.get(&at)).await? {
+            let at = view.clone();
+            if let Some(keys) = blocking_with(self, move |this| this.get(&at)).await? {
                 return Ok((view, keys));
             }
             self.offer(self.replace(0, &Keys::of(Secret::random()))?).await?;
@@ -102,8 +96,8 @@ impl Keyring {
 
     /// Wraps the keys for members that lack them. If the state has lost the keys, puts them back.
     pub(crate) async fn share(self: &Arc<Self>) -> Result<()> {
-        let (this, view) = (Arc::clone(self), self.realm.view(Freshness::Local).await?);
-        let change = blocking(move || {
+        let view = self.realm.view(Freshness::Local).await?;
+        let change = blocking_with(self, move |this| {
             let Ok(Some(keys)) = this.get(&view) else { return Ok(None) };
             let Some((modify, mut wrapped)) = stored(&view)? else {
                 return this.replace(0, &keys).map(Some);

@@ -4,12 +4,13 @@
 //! an observer is never in the row.
 
 use super::{Keys, Secret, wrapped::Wrapped};
-use crate::{json, store::write_whole, tasks::lock};
+use crate::{json, store::write_whole};
 use althing_protocol::{Error, PublicKey, RealmId, Result, SecretKey};
+use parking_lot::Mutex;
 use std::{
     fs,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 
 /// All functions but [`get`](Self::get) block.
@@ -24,12 +25,12 @@ pub(crate) struct Known {
 impl Known {
     pub(crate) fn open(realm: RealmId, node: SecretKey, file: PathBuf) -> Self {
         let known = Self { realm, node, file, keys: Mutex::default() };
-        *lock(&known.keys) = known.read(&known.file).map(Arc::new);
+        *known.keys.lock() = known.read(&known.file).map(Arc::new);
         known
     }
 
     pub(crate) fn get(&self) -> Option<Arc<Keys>> {
-        lock(&self.keys).clone()
+        self.keys.lock().clone()
     }
 
     /// The public key of this node.
@@ -56,7 +57,7 @@ impl Known {
 
     /// Adds keys. They are on disk before any entry uses them.
     pub(crate) fn learn(&self, more: &Keys) -> Result<()> {
-        let mut known = lock(&self.keys);
+        let mut known = self.keys.lock();
         let mut held = known.as_ref().map(|keys| keys.held.clone()).unwrap_or_default();
         let is_new = |secret: &&Secret| held.iter().all(|known| known.id != secret.id);
         let new: Vec<_> = more.held.iter().filter(is_new).cloned().collect();
@@ -66,9 +67,7 @@ impl Known {
         held.extend(new);
         let keys = Keys { held, lost: Vec::new(), seed: None };
         let wrapped = json::encode(&Wrapped::new(&self.realm, &keys, &[self.node()])?);
-        write_whole(&self.file, &wrapped).map_err(|error| {
-            Error::unavailable(format!("{}: {error}; check this disk", self.file.display()))
-        })?;
+        write_whole(&self.file, &wrapped)?;
         *known = Some(Arc::new(keys));
         Ok(())
     }

@@ -1,6 +1,6 @@
 //! The realm keys as the state holds them: the newest key wrapped for each member, and all keys under the newest.
 
-use super::{Keys, Secret};
+use super::{Keys, Secret, carried};
 use althing_protocol::{PublicKey, RealmId, Result, SecretKey};
 use curve25519_dalek::{MontgomeryPoint, edwards::CompressedEdwardsY};
 use data_encoding::BASE64;
@@ -21,8 +21,7 @@ pub(super) struct Wrapped {
 
 impl Wrapped {
     pub(super) fn new(realm: &RealmId, keys: &Keys, nodes: &[PublicKey]) -> Result<Self> {
-        let all: Zeroizing<Vec<u8>> =
-            Zeroizing::new(keys.held.iter().flat_map(|key| *key.bytes).collect());
+        let all = carried::expose(keys);
         let ids = keys.lost.iter().cloned().chain(keys.held.iter().map(Secret::id)).collect();
         let sealed = BASE64.encode(&keys.seal(&realm.0, &all)?);
         let mut wrapped = Self { ids, keys: sealed, nodes: BTreeMap::new() };
@@ -39,10 +38,9 @@ impl Wrapped {
     ) -> Result<bool> {
         let before = self.nodes.len();
         for node in nodes {
-            if self.is_for(node) {
-                continue;
-            }
-            if let Some(wrap) = wrap_key(node, &realm.0, keys.newest().expose())? {
+            if !self.is_for(node)
+                && let Some(wrap) = wrap_key(node, &realm.0, keys.newest().expose())?
+            {
                 self.nodes.insert(node.to_string(), wrap);
             }
         }

@@ -1,7 +1,7 @@
 //! The items that mounts add to a list. A contract is asked only when the list has come as far as its mount.
 
-use super::{Item, fault, internal};
-use crate::{Capsules, Selection, limits::PAGE_ITEMS_MAX, path};
+use super::{Item, fault};
+use crate::{Capsules, Selection, halted, limits::PAGE_ITEMS_MAX, path};
 use althing_machine::capsules::{self as machine, Mount};
 use althing_protocol::{Error, Result};
 use althing_realm::View;
@@ -46,7 +46,7 @@ impl<'a> Mounted<'a> {
         selection: &'a Selection,
     ) -> Result<Self> {
         let (prefix, after) = (&selection.prefix, selection.after.clone().unwrap_or_default());
-        let mounts = machine::mounts(view).map_err(internal)?;
+        let mounts = machine::mounts(view).map_err(halted)?;
         let mut mounts: Vec<_> =
             mounts.into_iter().map(|it| (format!("{}/", it.path), it)).collect();
         mounts.retain(|(top, _)| {
@@ -54,17 +54,8 @@ impl<'a> Mounted<'a> {
                 && (after < *top || after.starts_with(top))
         });
         mounts.sort_by(|a, b| a.0.cmp(&b.0));
-        let (mounts, items) = (mounts.into(), VecDeque::new());
-        Ok(Self {
-            capsules,
-            view,
-            selection,
-            mounts,
-            items,
-            is_last_page: false,
-            after,
-            since: None,
-        })
+        let (mounts, items, since) = (mounts.into(), VecDeque::new(), None);
+        Ok(Self { capsules, view, selection, mounts, items, is_last_page: false, after, since })
     }
 
     /// The next item, if it comes before the ordinary path `bound`. Blocks.

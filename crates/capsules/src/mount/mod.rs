@@ -9,7 +9,7 @@ mod listing;
 
 pub(crate) use listing::Mounted;
 
-use crate::{Capsules, Found, Rule, json, record::Record};
+use crate::{Capsules, Found, Rule, halted, json, record::Record};
 use althing_machine::capsules::{self as machine, Mount};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::View;
@@ -27,13 +27,9 @@ pub(crate) struct Item {
     revision: u64,
 }
 
-fn internal(halt: impl ToString) -> Error {
-    Error::internal(halt.to_string())
-}
-
 /// The mount that `path` lies below. Blocks.
 pub(crate) fn of(view: &View, path: &str) -> Result<Option<Mount>> {
-    machine::mount_of(view, path).map_err(internal)
+    machine::mount_of(view, path).map_err(halted)
 }
 
 /// Whether `path` lies below a mount. Blocks.
@@ -112,7 +108,7 @@ impl Capsules {
     ) -> Result<Option<Found>> {
         let id = item.id.as_deref().and_then(|id| id.parse::<Hash>().ok());
         let held = id.map(|id| machine::held_by(view, &mount.program, &id)).transpose();
-        let held = held.map_err(internal)?.flatten().ok_or_else(|| {
+        let held = held.map_err(halted)?.flatten().ok_or_else(|| {
             fault(mount, format_args!("holds no capsule for its file {:?}", item.path))
         })?;
         let Some(keys) = self.keyring.get(view)? else { return Ok(None) };
@@ -152,10 +148,7 @@ impl Capsules {
             return Ok(None);
         }
         let answer = self.realm.query(view, &mount.program, method, &json::encode(args));
-        let answer = answer.map_err(|error| Error {
-            message: format!("mount {}: {}", mount.path, error.message),
-            ..error
-        })?;
+        let answer = answer.map_err(|error| error.at(format_args!("mount {}", mount.path)))?;
         serde_json::from_slice(&answer)
             .map(Some)
             .map_err(|error| fault(mount, format_args!("gives a bad answer to {method} ({error})")))

@@ -3,7 +3,7 @@
 use super::{capsule::Uploaded, on_sys, with};
 use crate::{Announced, Capsules, Found, UploadId, access::need, body_of, collect, path::rooted};
 use althing_operations::{Context, Need, Operation, text};
-use althing_protocol::{Error, Result};
+use althing_protocol::{Result, limits::within};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -71,10 +71,7 @@ impl Capsules {
         offset: u64,
         length: Option<usize>,
     ) -> Result<Piece> {
-        let length = length.unwrap_or(PIECE_BYTES_MAX);
-        if !(1..=PIECE_BYTES_MAX).contains(&length) {
-            return Err(Error::invalid(format!("length {length}: use 1 to {PIECE_BYTES_MAX}")));
-        }
+        let length = within("length", length.unwrap_or(PIECE_BYTES_MAX), 1..=PIECE_BYTES_MAX)?;
         // The size of a transformed capsule may be unknown. One byte more tells whether the piece is the last one.
         let end = offset.saturating_add(length as u64);
         let body = self.read(context, found, offset..end.saturating_add(1)).await?;

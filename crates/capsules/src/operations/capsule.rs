@@ -1,20 +1,18 @@
 //! Operations on capsules. The bytes travel by HTTP, or by the operations of [`bytes`](super::bytes).
 
-use super::{Nothing, on_sys, with};
+use super::{on_sys, with};
 use crate::{
     Attributes, Capsule, Capsules, Concluded, Selection, UploadId,
     access::{SEAL, need, write_need},
-    limits::{PAGE_ITEMS_MAX, PATHS_SHOWN_MAX},
+    limits::PATHS_SHOWN_MAX,
     path::rooted,
 };
-use althing_operations::{Context, Operation};
+use althing_operations::{Context, Nothing, Operation};
 use althing_protocol::{Error, Kind, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
-
-const PAGE_ITEMS_DEFAULT: usize = 100;
 
 pub(super) fn queries(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
@@ -150,10 +148,7 @@ pub struct CapsulePage {
 }
 
 async fn list(capsules: Arc<Capsules>, context: Context, input: ListInput) -> Result<CapsulePage> {
-    let limit = input.limit.unwrap_or(PAGE_ITEMS_DEFAULT);
-    if !(1..=PAGE_ITEMS_MAX).contains(&limit) {
-        return Err(Error::invalid(format!("limit {limit}: use 1 to {PAGE_ITEMS_MAX}")));
-    }
+    let limit = Selection::limit(input.limit)?;
     let delimiter = (!input.recursive).then(|| "/".to_owned());
     let selection =
         Selection { prefix: input.prefix, delimiter, after: input.after, limit, raw: false };
@@ -183,9 +178,8 @@ pub struct Uploaded {
 }
 
 async fn upload(capsules: Arc<Capsules>, context: Context, input: UploadInput) -> Result<Uploaded> {
-    Ok(Uploaded {
-        offset: capsules.uploads.offset(&UploadId::new(&context, &input.path, &input.upload)?),
-    })
+    let id = UploadId::new(&context, &input.path, &input.upload)?;
+    Ok(Uploaded { offset: capsules.uploads.offset(&id) })
 }
 
 /// An upload that is complete, and the attributes of its capsule.
@@ -217,16 +211,12 @@ async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Resu
     let received = capsules.uploads.finish(&id, input.size).await?;
     let write = async {
         let change = capsules.seal(&context, &received, attributes).await?;
-        capsules
-            .conclude(&context, change.expect(&rooted(&input.path), input.if_revision), input.sign)
-            .await
+        let change = change.expect(&rooted(&input.path), input.if_revision);
+        capsules.conclude(&context, change, input.sign).await
     };
     let written = write.await;
     // After an election, the client need not send the bytes again.
-    if !written
-        .as_ref()
-        .is_err_and(|error| matches!(error.kind, Kind::Unavailable | Kind::Exhausted))
-    {
+    if !matches!(written, Err(Error { kind: Kind::Unavailable | Kind::Exhausted, .. })) {
         capsules.uploads.forget(&id);
     }
     written

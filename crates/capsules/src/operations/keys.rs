@@ -1,8 +1,8 @@
 //! Operations on the realm keys.
 
-use super::{Nothing, of_owner, with};
+use super::{of_owner, with};
 use crate::{Capsules, Concluded, access::write_need, keys::Secret, path::RESERVED};
-use althing_operations::{Context, Operation};
+use althing_operations::{Context, Nothing, Operation};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
@@ -51,10 +51,8 @@ async fn rotate(
     context: Context,
     input: RotateInput,
 ) -> Result<Concluded> {
-    match capsules
-        .look(Freshness::Linearizable, |this, view| this.keyring.rotate(view, Vec::new()))
-        .await?
-    {
+    let rotate = |this: &Capsules, view: &_| this.keyring.rotate(view, Vec::new());
+    match capsules.look(Freshness::Linearizable, rotate).await? {
         Some(change) => capsules.conclude(&context, change, input.sign).await,
         None => Ok(Concluded::default()),
     }
@@ -100,20 +98,12 @@ async fn import(
     }
     // The error of the parser would repeat the secret.
     let parse = |text: &String| text.parse().ok().map(|Hash(bytes)| Secret::new(bytes));
-    let secrets = input
-        .export
-        .keys
-        .iter()
-        .map(parse)
-        .collect::<Option<Vec<_>>>()
-        .filter(|all| !all.is_empty());
-    let secrets = secrets.ok_or_else(|| {
+    let secrets: Option<Vec<_>> = input.export.keys.iter().map(parse).collect();
+    let secrets = secrets.filter(|all| !all.is_empty()).ok_or_else(|| {
         Error::invalid("keys: wants keys of 64 hexadecimal digits; the export is damaged")
     })?;
-    let change = capsules
-        .look(Freshness::Linearizable, |this, view| this.keyring.rotate(view, secrets))
-        .await?;
-    let change = change.ok_or_else(|| {
+    let rotate = |this: &Capsules, view: &_| this.keyring.rotate(view, secrets);
+    let change = capsules.look(Freshness::Linearizable, rotate).await?.ok_or_else(|| {
         Error::conflict("keys: this state has no capsules; restore a later snapshot first")
     })?;
     capsules.conclude(&context, change, input.sign).await

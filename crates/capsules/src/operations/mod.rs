@@ -14,8 +14,6 @@ pub mod trust;
 use crate::Capsules;
 use althing_operations::{GrantNeeded, Operation, with};
 use althing_protocol::SYS;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 
 /// All operations of this crate.
@@ -32,10 +30,6 @@ pub fn all(capsules: &Arc<Capsules>) -> Vec<Operation> {
     ];
     lists.into_iter().flat_map(|list| list(capsules)).collect()
 }
-
-#[derive(Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 fn on_sys(method: &str) -> GrantNeeded {
     GrantNeeded::new(SYS, method)

@@ -6,7 +6,6 @@ use crate::{
     access::{self, need},
     decide::{Draw, Placed, Recorded},
     layout::Form,
-    limits::PAGE_ITEMS_MAX,
     path::rooted,
 };
 use althing_operations::{Context, Operation};
@@ -23,7 +22,7 @@ use std::{collections::BTreeMap, sync::Arc};
 const CHUNKS_MAX: usize = 4_096;
 /// Members that `explain` asks at once.
 const QUESTIONS_MAX: usize = 8;
-const PAGE_ITEMS_DEFAULT: usize = 100;
+
 /// The facts have the labels of all members.
 const MEMBERS: &str = "members";
 
@@ -133,8 +132,8 @@ async fn explain(
     let (chunks, members) = keepers(&capsules, &found).await?;
     let reads = capsules.reads_a_day().await.get(&found.record.details.id).copied();
     let explained = capsules.look(context.read, move |this, view| {
-        let in_force = this.placed(view, &found.record)?;
-        let chosen = in_force.placed.as_ref().and_then(|placed| placed.layout.clone());
+        let row = this.row(view, &found.record)?;
+        let (chosen, is_settled) = (row.layout().cloned(), row.is_settled());
         let now = found.rule.policy.placement.as_ref().map(|Placement { program, args }| {
             let facts = facts(&found, reads, this.nodes(view)?, args.clone());
             let draw = Draw { seed: found.record.details.id, old: chosen.as_ref(), silent: &[] };
@@ -142,11 +141,11 @@ async fn explain(
             Result::<Run>::Ok(this.place(program, image, &facts, draw).into())
         });
         let now = now.transpose()?;
-        let decided = in_force.placed.map(|placed| shown(placed.into(), &found, &context));
+        let decided = row.placed.map(|placed| shown(placed.into(), &found, &context));
         Ok(Explanation {
             path: found.path,
             layout: chosen.map_or_else(|| default_layout(this), Ok)?,
-            is_settled: in_force.is_settled,
+            is_settled,
             again: decided.as_ref().map(|run| again(this, run)),
             decided,
             now,
@@ -281,10 +280,7 @@ pub struct Forecast {
 async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Result<Forecasts> {
     context.allow(&need(MEMBERS, "")).await?;
     let TestInput { image, prefix, args, after, limit } = input;
-    let (image, limit) = (image.parse::<Hash>()?, limit.unwrap_or(PAGE_ITEMS_DEFAULT));
-    if !(1..=PAGE_ITEMS_MAX).contains(&limit) {
-        return Err(Error::invalid(format!("limit {limit}: use 1 to {PAGE_ITEMS_MAX}")));
-    }
+    let (image, limit) = (image.parse::<Hash>()?, Selection::limit(limit)?);
     Placement::check_args(args.as_ref().unwrap_or(&Labels::new()))?;
     let selection = Selection { prefix, after, limit, ..Selection::default() };
     let listing = capsules.list(&context, selection).await?;
@@ -297,13 +293,8 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
             let own = || Some(found.rule.policy.placement.as_ref()?.args.clone());
             let args = args.clone().or_else(own).unwrap_or_default();
             let reads = reads.get(&found.record.details.id).copied();
-            all.push(forecast(
-                this,
-                view,
-                found,
-                image,
-                &facts(found, reads, nodes.clone(), args),
-            )?);
+            let facts = facts(found, reads, nodes.clone(), args);
+            all.push(forecast(this, view, found, image, &facts)?);
         }
         Ok(Forecasts { capsules: all, next: listing.next })
     });
@@ -319,8 +310,7 @@ fn forecast(
     facts: &Facts,
 ) -> Result<Forecast> {
     let default = default_layout(capsules)?;
-    let chosen = capsules.placed(view, &found.record)?.placed.and_then(|placed| placed.layout);
-    let before = chosen.unwrap_or_else(|| default.clone());
+    let before = capsules.row(view, &found.record)?.layout().unwrap_or(&default).clone();
     let draw = Draw { seed: found.record.details.id, old: Some(&before), silent: &[] };
     let answer = capsules.ask_image(&image, facts)?.map_err(|error| error.message);
     let after = answer.clone().and_then(|decision| draw.layout(&decision, facts));

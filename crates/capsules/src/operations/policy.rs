@@ -1,6 +1,6 @@
 //! Operations on policies.
 
-use super::{Nothing, of_owner, on_sys, with};
+use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Concluded, Found, Rule, UploadId, WHOLE,
     access::{self, GET_RAW, need, write_need},
@@ -8,7 +8,7 @@ use crate::{
     path::{self, IMAGES, POLICIES, RESERVED, rooted},
     pin::{self, Pinned},
 };
-use althing_operations::{Context, Operation};
+use althing_operations::{Context, Nothing, Operation};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
 use althing_transforms::{Policy, Trigger};
@@ -16,7 +16,7 @@ use futures::{TryStreamExt, future};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::{collections::BTreeMap, ops::ControlFlow, sync::Arc};
+use std::{collections::BTreeMap, sync::Arc};
 
 /// Capsules on which a test runs the transforms.
 const SAMPLES_MAX: usize = 10;
@@ -216,13 +216,9 @@ pub struct Policies {
 }
 
 async fn list(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Policies> {
-    let all = capsules.look(context.read, |_, view| {
-        let mut policies = Vec::new();
-        kv::each(view, &Rule::key("/"), None, |key, stored| {
-            policies.push(json::decode(&String::from_utf8_lossy(&key), &stored.value)?);
-            Ok(ControlFlow::Continue(()))
-        })?;
-        Ok(Policies { policies })
-    });
-    all.await
+    let all = capsules.look(context.read, |_, view| kv::below(view, &Rule::key("/"))).await?;
+    let rule = |(prefix, stored): (String, kv::Stored)| {
+        json::decode(&Rule::key(&format!("/{prefix}")), &stored.value)
+    };
+    Ok(Policies { policies: all.into_iter().map(rule).collect::<Result<_>>()? })
 }

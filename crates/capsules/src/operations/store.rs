@@ -1,20 +1,18 @@
 //! Operations that ask the store of every member.
 
-use super::{Nothing, on_sys, with};
+use super::{on_sys, with};
 use crate::{
     Capsules, Checked, Collected, Drained, Health, Report,
     access::{may, need},
+    care::Question,
     path,
-    tasks::turn,
-    wire::Request,
 };
-use althing_operations::{Context, GrantNeeded, Need, Operation};
-use althing_protocol::{Error, Result, SYS};
-use futures::future::{join, join_all};
+use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation};
+use althing_protocol::{Result, SYS};
+use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use std::{sync::Arc, time::Duration};
-use tokio::time::timeout;
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 /// The program in the grants for acts on one node.
 const NODE: &str = "node";
@@ -41,10 +39,9 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
             "action:capsule.drain.v1",
             "Moves the data of a member to other members, for as long as it is called once a minute.",
             GrantNeeded::new(NODE, "leave, or sys/member_remove for another member"),
-            |input: &DrainInput| {
-                Ok(input
-                    .member
-                    .map_or_else(|| Need::new(NODE, "leave"), |_| Need::new(SYS, "member_remove")))
+            |input: &DrainInput| match input.member {
+                None => Ok(Need::new(NODE, "leave")),
+                Some(_) => Ok(Need::new(SYS, "member_remove")),
             },
             with(capsules, drain),
         ),
@@ -85,26 +82,17 @@ pub struct Answer<T> {
     pub error: Option<String>,
 }
 
-/// Sends `request` to the other members, while this node does the same work `here`.
+/// Asks all members. This node answers even before the realm knows its label.
 async fn ask_all<T: DeserializeOwned>(
-    capsules: &Capsules,
-    request: &Request,
+    capsules: &Arc<Capsules>,
+    question: Question,
     wait: Duration,
-    here: impl Future<Output = Result<T>>,
 ) -> Result<Answers<T>> {
     capsules.keyring.check_is_member()?;
-    let (me, mut others) = (capsules.realm.me(), capsules.store.placement()?.members);
-    others.retain(|member| *member != me);
-    let ask = |member| async move {
-        let answer = timeout(wait, async {
-            let _place = turn(&capsules.store.questions, "questions to other nodes").await?;
-            capsules.store.ask(member, request).await?.hear_at_last().await
-        });
-        (member, answer.await.unwrap_or_else(|_| Err(Error::unavailable("does not answer"))))
-    };
-    let (mut answers, own) = join(join_all(others.into_iter().map(ask)), here).await;
-    answers.push((me, own));
-    answers.sort_by_key(|(member, _)| *member);
+    let mut members = BTreeSet::from_iter(capsules.store.placement()?.members);
+    members.insert(capsules.realm.me());
+    let ask = |member| Arc::clone(capsules).ask_one(member, question.clone(), wait);
+    let answers = join_all(members.into_iter().map(ask)).await;
     let members = answers.into_iter().map(|(member, answer)| match answer {
         Ok(answer) => Answer { member, answer: Some(answer), error: None },
         Err(error) => Answer { member, answer: None, error: Some(error.message) },
@@ -114,7 +102,7 @@ async fn ask_all<T: DeserializeOwned>(
 
 async fn status(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Answers<Report>> {
     let index = capsules.realm.view(context.read).await?.applied().index;
-    ask_all(&capsules, &Request::Report { index }, REPORT_WAIT, capsules.report_at(index)).await
+    ask_all(&capsules, Question::Report { index }, REPORT_WAIT).await
 }
 
 async fn health(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Health> {
@@ -163,10 +151,9 @@ async fn verify(
     input: VerifyInput,
 ) -> Result<Answers<Checked>> {
     let prefix = path::prefix(&input.prefix)?;
-    let request = Request::Verify { prefix: prefix.clone() };
-    ask_all(&capsules, &request, Duration::MAX, capsules.verify(&prefix, None)).await
+    ask_all(&capsules, Question::Verify { prefix }, Duration::MAX).await
 }
 
 async fn collect(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Answers<Collected>> {
-    ask_all(&capsules, &Request::Collect, Duration::MAX, capsules.collect()).await
+    ask_all(&capsules, Question::Collect, Duration::MAX).await
 }

@@ -1,18 +1,18 @@
 //! Operations on the publishers whose signatures the realm accepts for transforms.
 
-use super::{Nothing, of_owner, on_sys, with};
+use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Change, Concluded,
     access::{need, write_need},
     path::{PUBLISHERS, RESERVED},
 };
-use althing_operations::{Context, Operation, text};
+use althing_operations::{Context, Nothing, Operation, text};
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Freshness, View, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::{ops::ControlFlow, sync::Arc};
+use std::sync::Arc;
 
 const NAME_BYTES_MAX: usize = 128;
 
@@ -89,9 +89,8 @@ async fn remove(
             "publisher {key}: is not trusted; `althing trust list` shows all"
         )));
     }
-    capsules
-        .conclude(&context, Change::default().delete(&format!("{PUBLISHERS}{key}")), input.sign)
-        .await
+    let change = Change::default().delete(&format!("{PUBLISHERS}{key}"));
+    capsules.conclude(&context, change, input.sign).await
 }
 
 /// All trusted publishers.
@@ -115,12 +114,11 @@ async fn list(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<T
 }
 
 fn publishers(view: &View) -> Result<Vec<Publisher>> {
-    let (mut all, text) = (Vec::new(), |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned());
-    kv::each(view, PUBLISHERS, None, |key, stored| {
-        all.push(Publisher { key: text(&key[PUBLISHERS.len()..]), name: text(&stored.value) });
-        Ok(ControlFlow::Continue(()))
-    })?;
-    Ok(all)
+    let publisher = |(key, stored): (_, kv::Stored)| Publisher {
+        key,
+        name: String::from_utf8_lossy(&stored.value).into(),
+    };
+    Ok(kv::below(view, PUBLISHERS)?.into_iter().map(publisher).collect())
 }
 
 /// The keys of the trusted publishers. Blocks.

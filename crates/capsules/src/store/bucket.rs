@@ -84,13 +84,9 @@ impl Bucket {
 
     /// Some servers take a `+` in a key for a space, so a `-` stands for it.
     fn object(&self, Part { name, form }: Part) -> Path {
-        match form {
-            Form::Copy => format!("{}/{name}", self.folder).into(),
-            Form::Shard { .. } => {
-                format!("{}/{}", self.shards_folder(name), form.to_string().replace('+', "-"))
-                    .into()
-            }
-        }
+        let shard =
+            || format!("{}/{}", self.shards_folder(name), form.to_string().replace('+', "-"));
+        Path::from(if form == Form::Copy { format!("{}/{name}", self.folder) } else { shard() })
     }
 
     fn shards_folder(&self, name: Hash) -> String {
@@ -115,10 +111,8 @@ impl Bucket {
         let put = |(part, bytes): (Part, Bytes)| async move {
             self.client.put(&self.object(part), bytes.into()).await
         };
-        future::try_join_all(parts.into_iter().map(put))
-            .await
-            .map(drop)
-            .map_err(|error| self.failed(&error))
+        let done = future::try_join_all(parts.into_iter().map(put)).await;
+        done.map(drop).map_err(|error| self.failed(&error))
     }
 
     pub(super) async fn get(&self, part: Part) -> Result<Option<Vec<u8>>> {

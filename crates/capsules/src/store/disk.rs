@@ -15,7 +15,7 @@ use tempfile::NamedTempFile;
 
 #[derive(Clone)]
 pub(crate) struct Disk {
-    dir: PathBuf,
+    pub(super) dir: PathBuf,
     free_bytes_min: u64,
 }
 
@@ -59,17 +59,13 @@ impl Disk {
     }
 
     pub(super) fn clear_scratch(&self) -> Result<()> {
-        found(fs::remove_dir_all(self.scratch())).map(drop).map_err(|error| self.failed(&error))
+        found(fs::remove_dir_all(self.scratch())).map(drop).map_err(failed(&self.dir))
     }
 
     /// A file that goes when it is dropped.
     pub(crate) fn temporary(&self) -> io::Result<NamedTempFile> {
         make_folder(&self.scratch())?;
         NamedTempFile::new_in(self.scratch())
-    }
-
-    pub(crate) fn failed(&self, error: &io::Error) -> Error {
-        Error::unavailable(format!("{}: {error}; check this disk", self.dir.display()))
     }
 
     pub(crate) fn free_bytes(&self) -> Option<u64> {
@@ -79,22 +75,19 @@ impl Disk {
 
     /// The log may lie on the same disk, and a leader whose disk runs low gives up. So chunks stop earlier.
     pub(crate) fn check_room(&self, bytes: u64) -> Result<()> {
-        match self.free_bytes() {
-            Some(free) if free.saturating_sub(bytes) < self.free_bytes_min => {
-                Err(Error::exhausted(format!(
-                    "disk under {}: is too full for capsules, which leave {} bytes free; remove capsules and run \
-                 `althing capsule gc`, or lower capsules.reserve_bytes",
-                    self.dir.display(),
-                    self.free_bytes_min
-                )))
-            }
-            _ => Ok(()),
+        if self.free_bytes().is_none_or(|free| free.saturating_sub(bytes) >= self.free_bytes_min) {
+            return Ok(());
         }
+        let (dir, reserve) = (self.dir.display(), self.free_bytes_min);
+        Err(Error::exhausted(format!(
+            "disk under {dir}: is too full for capsules, which leave {reserve} bytes free; remove capsules and run \
+             `althing capsule gc`, or lower capsules.reserve_bytes"
+        )))
     }
 
     pub(crate) fn put(&self, parts: &[(Part, Bytes)]) -> Result<()> {
         self.check_room(parts.iter().map(|(_, bytes)| bytes.len() as u64).sum())?;
-        self.write(parts).map_err(|error| self.failed(&error))
+        self.write(parts).map_err(failed(&self.dir))
     }
 
     /// Flushes a copy of the chunk with these stored bytes.
@@ -123,12 +116,7 @@ impl Disk {
 
     /// The bytes are not checked.
     pub(crate) fn get(&self, part: Part) -> Result<Option<Vec<u8>>> {
-        let read = File::open(self.file(part)).and_then(|file| {
-            let length = file.metadata()?.len().min(PART_BYTES_MAX as u64);
-            let mut bytes = Vec::with_capacity(length as usize);
-            file.take(length).read_to_end(&mut bytes).map(|_| bytes)
-        });
-        found(read).map_err(|error| self.failed(&error))
+        found(read_part(&self.file(part))).map_err(failed(&self.dir))
     }
 
     /// Drops the part from the page cache, so that the next read shows the bytes on the disk.
@@ -144,13 +132,13 @@ impl Disk {
 
     /// The forms in which this disk has each of `names`.
     pub(crate) fn forms(&self, names: &[Hash]) -> Result<Vec<Vec<Form>>> {
-        let all = self.all_forms().map_err(|error| self.failed(&error))?;
+        let all = self.all_forms().map_err(failed(&self.dir))?;
         let forms = |name| all.iter().copied().filter(move |&form| self.has(Part { name, form }));
         Ok(names.iter().map(|name| forms(*name).collect()).collect())
     }
 
     pub(crate) fn remove(&self, part: Part) -> Result<()> {
-        found(fs::remove_file(self.file(part))).map(drop).map_err(|error| self.failed(&error))
+        found(fs::remove_file(self.file(part))).map(drop).map_err(failed(&self.dir))
     }
 
     pub(crate) fn list(&self) -> io::Result<Vec<(Part, u64)>> {
@@ -170,6 +158,19 @@ impl Disk {
     }
 }
 
+/// The bytes of a file, up to the size of the largest part.
+pub(crate) fn read_part(file: &Path) -> io::Result<Vec<u8>> {
+    let file = File::open(file)?;
+    let length = file.metadata()?.len().min(PART_BYTES_MAX as u64);
+    let mut bytes = Vec::with_capacity(length as usize);
+    file.take(length).read_to_end(&mut bytes).map(|_| bytes)
+}
+
+/// Names `path` in an error of its disk.
+pub(crate) fn failed(path: &Path) -> impl Fn(io::Error) -> Error + Copy {
+    move |error| Error::unavailable(format!("{}: {error}; check this disk", path.display()))
+}
+
 /// None for a file or folder that is not there.
 pub(crate) fn found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     match result {
@@ -187,12 +188,15 @@ fn make_folder(folder: &Path) -> io::Result<()> {
 }
 
 /// Writes a small file, whole or not at all.
-pub(crate) fn write_whole(path: &Path, bytes: &[u8]) -> io::Result<()> {
+pub(crate) fn write_whole(path: &Path, bytes: &[u8]) -> Result<()> {
     let folder = path.parent().unwrap_or(path);
-    make_folder(folder)?;
-    let mut file = NamedTempFile::new_in(folder)?;
-    file.write_all(bytes)?;
-    file.as_file().sync_data()?;
-    file.persist(path)?;
-    File::open(folder)?.sync_all()
+    let write = || {
+        make_folder(folder)?;
+        let mut file = NamedTempFile::new_in(folder)?;
+        file.write_all(bytes)?;
+        file.as_file().sync_data()?;
+        file.persist(path)?;
+        File::open(folder)?.sync_all()
+    };
+    write().map_err(failed(path))
 }

@@ -3,7 +3,6 @@
 use super::{BATCH_BYTES, BATCHES_MAX, Part, Store, workers::compute};
 use crate::{
     layout::Form,
-    tasks::lock,
     wire::{Line, Request, of_member},
 };
 use althing_protocol::{Error, Hash, Result};
@@ -28,8 +27,8 @@ pub(crate) enum PartRequest {
     Fetch(Part),
     /// Say in which forms you have each of these chunks.
     Forms(Vec<String>),
-    /// Read these parts back, and say the size of each whole one.
-    Check(Vec<Part>),
+    /// Read this part back, and say its size if it is whole.
+    Check(Part),
 }
 
 impl Store {
@@ -44,7 +43,7 @@ impl Store {
                 let names = names.iter().map(|name| name.parse()).collect::<Result<_>>()?;
                 line.say(&self.shelf.forms(names).await?).await
             }
-            PartRequest::Check(parts) => line.say(&self.read_back(&parts).await?).await,
+            PartRequest::Check(part) => line.say(&self.shelf.read_back(part).await?).await,
         }
     }
 
@@ -56,7 +55,7 @@ impl Store {
         parts: Vec<(Part, Bytes)>,
     ) -> Result<()> {
         let new_lane = || Arc::new(Semaphore::new(LANE_BYTES_MAX));
-        let lane = Arc::clone(lock(&self.lanes).entry(member).or_insert_with(new_lane));
+        let lane = Arc::clone(self.lanes.lock().entry(member).or_insert_with(new_lane));
         let bytes: usize = parts.iter().map(|(_, bytes)| bytes.len()).sum();
         let cost = bytes.clamp(LANE_BYTES_MAX / LANE_BATCHES_MAX, BATCH_BYTES);
         let (place, this) = (lane.acquire_many_owned(cost as u32).await, Arc::clone(&self));
@@ -142,47 +141,32 @@ impl Store {
         if member == self.realm.me() {
             return self.shelf.forms(names.to_vec()).await;
         }
-        let request =
-            |names: &[Hash]| PartRequest::Forms(names.iter().map(Hash::to_string).collect());
-        self.ask_about_each(member, names, request).await
-    }
-
-    /// Has `member` read `parts` back from its medium. Gives the size of each whole one.
-    pub(crate) async fn check_at(&self, member: u64, parts: &[Part]) -> Result<Vec<Option<u64>>> {
-        if member == self.realm.me() {
-            return self.read_back(parts).await;
-        }
-        self.ask_about_each(member, parts, |parts| PartRequest::Check(parts.to_vec())).await
-    }
-
-    async fn read_back(&self, parts: &[Part]) -> Result<Vec<Option<u64>>> {
-        let mut sizes = Vec::new();
-        for part in parts {
-            sizes.push(self.shelf.read_back(*part).await?);
-        }
-        Ok(sizes)
-    }
-
-    /// One answer for each of `items`.
-    async fn ask_about_each<T, A: DeserializeOwned>(
-        &self,
-        member: u64,
-        items: &[T],
-        request: fn(&[T]) -> PartRequest,
-    ) -> Result<Vec<A>> {
         let mut all = Vec::new();
-        for items in items.chunks(ASKED_MAX) {
-            let request = Request::Parts(request(items));
-            let answers = async { self.ask(member, &request).await?.hear::<Vec<A>>().await }.await;
-            self.pulses.note(member, &answers);
-            let answers = answers.map_err(of_member(member))?;
-            if answers.len() != items.len() {
-                let error = Error::invalid("answer about chunks: has the wrong length");
-                return Err(of_member(member)(error));
+        for names in names.chunks(ASKED_MAX) {
+            let request = PartRequest::Forms(names.iter().map(Hash::to_string).collect());
+            let forms: Vec<_> = self.answer_of(member, request).await?;
+            if forms.len() != names.len() {
+                return Err(of_member(member)(Error::invalid(
+                    "answer about chunks: has the wrong length",
+                )));
             }
-            all.extend(answers);
+            all.extend(forms);
         }
         Ok(all)
+    }
+
+    /// Has `member` read `part` back from its medium. Gives the size of a whole part.
+    pub(crate) async fn check_at(&self, member: u64, part: Part) -> Result<Option<u64>> {
+        if member == self.realm.me() {
+            return self.shelf.read_back(part).await;
+        }
+        self.answer_of(member, PartRequest::Check(part)).await
+    }
+
+    async fn answer_of<T: DeserializeOwned>(&self, member: u64, request: PartRequest) -> Result<T> {
+        let answer = async { self.ask(member, &Request::Parts(request)).await?.hear().await }.await;
+        self.pulses.note(member, &answer);
+        answer.map_err(of_member(member))
     }
 }
 

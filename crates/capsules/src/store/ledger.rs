@@ -3,14 +3,12 @@
 //! One lock covers both. So a put finds and holds a chunk in one step, and a collection either sees the hold or has
 //! taken the chunk out of reach before. `docs/internals/capsules.md` has the whole argument.
 
-use crate::{
-    chunk::{Link, Print},
-    tasks::lock,
-};
+use crate::chunk::{Link, Print};
 use althing_protocol::Hash;
+use parking_lot::Mutex;
 use std::{
     collections::{HashMap, HashSet},
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 
 #[derive(Clone, Default)]
@@ -40,7 +38,7 @@ impl Pages {
 
 impl Ledger {
     pub(crate) fn hold(&self, links: &[Link]) -> Arc<Hold> {
-        let mut pages = lock(&self.0);
+        let mut pages = self.0.lock();
         let id = pages.id();
         pages.holds.insert(id, links.to_vec());
         Arc::new(Hold { ledger: self.clone(), id })
@@ -48,7 +46,7 @@ impl Ledger {
 
     /// Lets puts share the chunks of a record in the state at entry `index`. False if that state is too old.
     pub(crate) fn learn(&self, links: &[Link], index: u64) -> bool {
-        let mut pages = lock(&self.0);
+        let mut pages = self.0.lock();
         let is_fresh = index >= pages.collected_at;
         if is_fresh {
             pages.learn(links);
@@ -58,7 +56,7 @@ impl Ledger {
 
     /// Notes all holds from now on, for a collection.
     pub(crate) fn witness(&self) -> Witness {
-        let mut pages = lock(&self.0);
+        let mut pages = self.0.lock();
         let id = pages.id();
         pages.witnesses.insert(id, HashSet::new());
         Witness { ledger: self.clone(), id }
@@ -73,12 +71,12 @@ pub(crate) struct Hold {
 
 impl Hold {
     pub(super) fn add(&self, link: Link) {
-        lock(&self.ledger.0).holds.entry(self.id).or_default().push(link);
+        self.ledger.0.lock().holds.entry(self.id).or_default().push(link);
     }
 
     /// Finds and holds a chunk that has this plaintext.
     pub(super) fn find(&self, print: Print, size: u64) -> Option<Link> {
-        let mut pages = lock(&self.ledger.0);
+        let mut pages = self.ledger.0.lock();
         let link =
             Link { name: *pages.by_print.get(&print)?, print: Some(print), size, is_list: false };
         pages.holds.entry(self.id).or_default().push(link);
@@ -87,13 +85,13 @@ impl Hold {
 
     /// Lets other puts share chunks of this hold.
     pub(super) fn share(&self, links: &[Link]) {
-        lock(&self.ledger.0).learn(links);
+        self.ledger.0.lock().learn(links);
     }
 }
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        let mut pages = lock(&self.ledger.0);
+        let mut pages = self.ledger.0.lock();
         let links = pages.holds.remove(&self.id).unwrap_or_default();
         pages.witnesses.values_mut().for_each(|seen| seen.extend(&links));
     }
@@ -108,19 +106,19 @@ pub(crate) struct Witness {
 impl Witness {
     /// Takes `unused`, which no record names at entry `index`, out of the reach of puts. Gives the links that were
     /// held at any time since the witness began.
-    pub(crate) fn retire(self, unused: &HashSet<Hash>, index: u64) -> Vec<Link> {
-        let mut pages = lock(&self.ledger.0);
+    pub(crate) fn retire(self, unused: &HashSet<Hash>, index: u64) -> HashSet<Link> {
+        let mut pages = self.ledger.0.lock();
         pages.collected_at = pages.collected_at.max(index);
         pages.by_print.retain(|_, name| !unused.contains(name));
         let mut held = pages.witnesses.remove(&self.id).unwrap_or_default();
         held.extend(pages.holds.values().flatten());
-        held.into_iter().collect()
+        held
     }
 }
 
 impl Drop for Witness {
     fn drop(&mut self) {
-        lock(&self.ledger.0).witnesses.remove(&self.id);
+        self.ledger.0.lock().witnesses.remove(&self.id);
     }
 }
 
@@ -137,14 +135,14 @@ mod tests {
         ledger.learn(&[LINK], 1);
         let witness = ledger.witness();
         assert_eq!(ledger.hold(&[]).find(PRINT, 3), Some(LINK));
-        assert_eq!(witness.retire(&[LINK.name].into(), 2), [LINK]);
+        assert_eq!(witness.retire(&[LINK.name].into(), 2), [LINK].into());
     }
 
     #[test]
     fn a_retired_chunk_is_not_found_and_no_old_state_brings_it_back() {
         let ledger = Ledger::default();
         ledger.learn(&[LINK], 1);
-        assert_eq!(ledger.witness().retire(&[LINK.name].into(), 2), []);
+        assert_eq!(ledger.witness().retire(&[LINK.name].into(), 2), [].into());
         assert!(!ledger.learn(&[LINK], 1));
         assert_eq!(ledger.hold(&[]).find(PRINT, 3), None);
     }

@@ -28,7 +28,7 @@ mod workers;
 mod write;
 
 pub use bucket::BucketOptions;
-pub(crate) use disk::{Disk, found, write_whole};
+pub(crate) use disk::{Disk, failed, found, read_part, write_whole};
 pub(crate) use exchange::PartRequest;
 pub(crate) use ledger::{Hold, Witness};
 pub(crate) use part::Part;
@@ -50,12 +50,10 @@ use althing_realm::Realm;
 use bytes::Bytes;
 use gather::Trail;
 use ledger::Ledger;
+use parking_lot::Mutex;
 use part::PART_BYTES_MAX;
 use pulse::Pulses;
-use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex},
-};
+use std::{collections::HashMap, sync::Arc};
 use tokio::sync::Semaphore;
 
 /// A put cuts, sends and flushes about this many bytes at once.

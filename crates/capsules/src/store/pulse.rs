@@ -1,8 +1,8 @@
 //! How promptly each member answers. So a silent member costs one wait, and not one wait for each chunk.
 
-use crate::tasks::lock;
 use althing_protocol::{Kind, Result};
-use std::{collections::HashMap, sync::Mutex, time::Duration};
+use parking_lot::Mutex;
+use std::{collections::HashMap, time::Duration};
 use tokio::time::Instant;
 
 /// A read asks other members too after this time, plus [`SLOWDOWN_MAX`] times the member's last fetch.
@@ -26,7 +26,7 @@ struct Pulse {
 
 impl Pulses {
     fn with<T>(&self, member: u64, work: impl FnOnce(&mut Pulse) -> T) -> T {
-        work(lock(&self.0).entry(member).or_default())
+        work(self.0.lock().entry(member).or_default())
     }
 
     pub(crate) fn is_suspect(&self, member: u64) -> bool {

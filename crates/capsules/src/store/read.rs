@@ -36,12 +36,8 @@ impl Store {
         let trail = self.trail.branch();
         let loads = leaves.try_flatten().map_ok(move |(link, range)| {
             let _until_the_stream_ends = &hold;
-            store.tasks.spawn(Arc::clone(&store).load(
-                Arc::clone(&keys),
-                trail.clone(),
-                link,
-                range,
-            ))
+            let load = Arc::clone(&store).load(Arc::clone(&keys), trail.clone(), link, range);
+            store.tasks.spawn(load)
         });
         loads.try_buffered(AHEAD).boxed()
     }

@@ -2,7 +2,7 @@
 //!
 //! With a bucket, new chunks go there, and the disk still serves the chunks from before.
 
-use super::{Part, bucket::Bucket, disk::Disk};
+use super::{Part, bucket::Bucket, disk::Disk, disk::failed};
 use crate::{Options, layout::Form};
 use althing_protocol::{Hash, RealmId, Result};
 use althing_realm::blocking;
@@ -60,7 +60,7 @@ impl Shelf {
     }
 
     /// The size of the part, if the medium itself gives it back whole.
-    pub(super) async fn read_back(&self, part: Part) -> Result<Option<u64>> {
+    pub(crate) async fn read_back(&self, part: Part) -> Result<Option<u64>> {
         self.pardon(vec![part]).await;
         let uncache = move |disk: &Disk| {
             disk.uncache(part);
@@ -85,9 +85,8 @@ impl Shelf {
     /// Those of `parts` that are not here. No part is read.
     pub(crate) async fn lacking(&self, parts: Vec<Part>) -> Result<Vec<Part>> {
         self.pardon(parts.clone()).await;
-        let parts: Vec<_> = self
-            .on_disk(|disk| Ok(parts.into_iter().filter(|part| !disk.has(*part)).collect()))
-            .await?;
+        let absent = |disk: &Disk| Ok(parts.into_iter().filter(|part| !disk.has(*part)).collect());
+        let parts: Vec<_> = self.on_disk(absent).await?;
         let Some(bucket) = &self.bucket else { return Ok(parts) };
         let mut lacking = Vec::new();
         for part in parts {
@@ -127,7 +126,7 @@ impl Shelf {
 
     /// Each part, with its stored size.
     pub(crate) async fn list(&self) -> Result<Vec<(Part, u64)>> {
-        let mut all = self.on_disk(|disk| disk.list().map_err(|error| disk.failed(&error))).await?;
+        let mut all = self.on_disk(|disk| disk.list().map_err(failed(&disk.dir))).await?;
         if let Some(bucket) = &self.bucket {
             all.extend(bucket.list().await?);
         }

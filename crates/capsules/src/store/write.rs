@@ -28,13 +28,12 @@ pub struct Content {
     pub(crate) hash: Hash,
     pub(crate) hold: Arc<Hold>,
     pub(crate) keys: Arc<Keys>,
-    size: u64,
 }
 
 impl Content {
     /// The number of bytes.
     pub fn size(&self) -> u64 {
-        self.size
+        self.links.iter().map(|link| link.size).sum()
     }
 }
 
@@ -71,8 +70,8 @@ impl Store {
             }
         }
         let links = writer.store_lists(links).await?;
-        let (hash, size) = (Hash(cutter.hasher.finalize().into()), cutter.hasher.count());
-        Ok(Content { links, hash, size, hold: writer.hold, keys: writer.keys })
+        let hash = Hash(cutter.hasher.finalize().into());
+        Ok(Content { links, hash, hold: writer.hold, keys: writer.keys })
     }
 
     /// A collection asks only the members with the label for their holds.
@@ -151,7 +150,7 @@ impl Writer {
             }
             links.push(link);
         }
-        self.store.spread(self.layout.as_ref(), chunks).await?;
+        self.store.spread(self.layout.as_ref(), false, chunks).await?;
         self.hold.share(&links);
         Ok(links)
     }
@@ -185,7 +184,7 @@ impl Writer {
             let size = part.iter().map(|link| link.size).sum();
             let link = Link { name: chunk.name, print: None, size, is_list: true };
             self.hold.add(link);
-            self.store.spread_list(self.layout.as_ref(), chunk).await?;
+            self.store.spread(self.layout.as_ref(), true, vec![chunk]).await?;
             lists.push(link);
         }
         Ok(lists)

@@ -52,11 +52,27 @@ pub(crate) struct Args {
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    args.place.as_deref().map_or(Ok(()), check_is_no_verb)?;
     if !args.list && !args.check {
         return take(context, args).await;
     }
     let place = place(context, args.place.as_deref())?;
     if args.list { list(context, place).await } else { check(context, place, args.id).await }
+}
+
+/// Other commands have such verbs. Here, the verb would become a file with the whole realm in it.
+fn check_is_no_verb(place: &str) -> Result<()> {
+    let meant = match place {
+        "list" | "ls" | "show" => "althing backup PLACE --list",
+        "check" | "verify" => "althing backup PLACE --check",
+        "status" => "althing doctor",
+        "restore" => "althing restore PLACE",
+        "new" | "create" | "now" | "run" | "save" | "take" | "help" => "althing backup --help",
+        _ => return Ok(()),
+    };
+    Err(Error::invalid(format!(
+        "backup: takes a place, and has no command {place}; try `{meant}`, or write ./{place} for a file of this name"
+    )))
 }
 
 async fn take(context: &Context, args: Args) -> Outcome {

@@ -14,7 +14,6 @@ use althing_node::outputs::programs::{Image, Program, Programs};
 use althing_operations::sys::Done;
 use althing_protocol::{Error, Result};
 use althing_sandbox::Kind;
-use indicatif::{ProgressBar, ProgressStyle};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::path::PathBuf;
@@ -302,16 +301,8 @@ fn is_of(info: &Image, package: &Package) -> bool {
 }
 
 pub(super) async fn upload(context: &Context, remote: &Remote, package: &Package) -> Result<()> {
-    let bar = if context.out.json() {
-        ProgressBar::hidden()
-    } else {
-        ProgressBar::new(package.image.len() as u64)
-    };
-    if let Ok(style) =
-        ProgressStyle::with_template("{msg} {bar:30} {bytes}/{total_bytes} {bytes_per_sec}")
-    {
-        bar.set_style(style);
-    }
+    let bar = context.out.bar("{msg} {bar:30} {bytes}/{total_bytes} {bytes_per_sec}");
+    bar.set_length(package.image.len() as u64);
     bar.set_message(format!("uploading {}", package.program));
     let result = remote.client.upload(&package.image, |sent| bar.set_position(sent)).await;
     bar.finish_and_clear();

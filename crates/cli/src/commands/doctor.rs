@@ -136,8 +136,12 @@ fn shown(diagnosis: &Diagnosis) -> String {
     let Diagnosis { checks, findings, .. } = diagnosis;
     let width = checks.iter().map(|checked| checked.check.len()).max().unwrap_or(0);
     let line = |Checked { check, seen }: &Checked| {
-        let mark = if findings.iter().any(|it| it.check == *check) { "PROBLEM" } else { "ok" };
-        format!("{check:width$}  {mark:7}  {seen}")
+        let own = findings.iter().filter(|it| it.check == *check);
+        // The facts of a check may all be good, and still belong to a finding.
+        match Vec::from_iter(own.map(|it| it.id.as_str())).join(", ").as_str() {
+            "" => format!("{check:width$}  ok       {seen}"),
+            ids => format!("{check:width$}  PROBLEM  See {ids} below. {seen}"),
+        }
     };
     let mut lines = Vec::from_iter(checks.iter().map(line));
     for Finding { id, finding, remedy, command, .. } in findings {

@@ -1,6 +1,6 @@
 //! `althing grant`, `revoke`, `grants`: who may do what, and where.
 
-use super::names::Names;
+use super::{doubts, names::Names};
 use crate::{
     answer::Answer,
     context::{Context, Remote},
@@ -60,7 +60,13 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     let (program, method) = split(&args.method)?;
     let remote = context.remote().await?;
     let mut input = Map::new();
-    let subject = subject(&Names::of(context, &remote).await, &args.subject)?;
+    let names = Names::of(context, &remote).await;
+    let subject = subject(&names, &args.subject)?;
+    let doubts = [
+        doubts::of_subject(&names, &args.subject),
+        doubts::of_methods(&remote, program, method).await,
+        args.prefix.as_deref().and_then(|prefix| doubts::of_prefix(program, method, prefix)),
+    ];
     input.insert("subject".into(), subject.as_str().into());
     input.insert("program".into(), program.into());
     input.insert("method".into(), method.into());
@@ -84,6 +90,7 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         input.insert("expires_us".into(), expires_us.into());
     }
     let mut output: Answer<AddOutput> = remote.ask("action:grant.add.v1", input.into()).await?;
+    doubts.iter().flatten().for_each(|doubt| context.out.note(doubt));
     if !has_program(&remote, program).await {
         notes.push(format!(
             "the realm has no program {program:?} yet; if that is a mistake: althing revoke {}",

@@ -13,6 +13,7 @@ use std::path::Path;
 
 /// Name that the founder's key gets in the keystore.
 const FOUNDER: &str = "founder";
+const NO_WORDS: &str = "the new realm has no recovery key, because no terminal shows its words; `althing key recovery` makes one";
 const WORDS_LOST: &str =
     "the realm is made; start its node, and run: althing key recovery --replace";
 
@@ -79,7 +80,10 @@ pub(super) fn for_up(context: &Context, data: &Path, name: &str, settings: &Sett
     let options = InitOptions { dir, name, founder: founder(context)?, settings };
     let paper = Paper::for_terminal(context)?;
     althing_node::init_at(&options, SEMANTICS, paper.as_ref().map(Paper::public).as_ref())?;
-    let Some(paper) = paper else { return Ok(()) };
+    let Some(paper) = paper else {
+        tracing::warn!("{NO_WORDS}");
+        return Ok(());
+    };
     let shown = context.out.bytes(format!("{}\n", *paper.sheet()?).as_bytes());
     shown.map_err(|stop| Paper::unseen(stop, WORDS_LOST))
 }

@@ -1,10 +1,9 @@
 //! `althing join`.
 
 use super::{settings::Settings, up};
-use crate::{context::Context, exit::Outcome, output::fields, values::Source};
+use crate::{context::Context, exit::Outcome, output::bar_style, output::fields, values::Source};
 use althing_node::{JoinOptions, Joined, Node, Overrides};
 use althing_protocol::{Error, JoinToken, Result, limits};
-use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 use std::{
     path::Path,
@@ -86,16 +85,10 @@ fn token(source: &Source) -> Result<JoinToken> {
 /// `denied` when the members do not let the node in: it was removed, and keeps its old directory.
 async fn catch_up(context: &Context, node: &Node) -> Result<()> {
     let mut let_in = Instant::now();
-    let bar = match context.out.json() {
-        true => ProgressBar::hidden(),
-        false => ProgressBar::new_spinner(),
-    };
-    let style = |template: &str| {
-        ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar())
-    };
-    let entries = style("{msg} {bar:30} {human_pos}/{human_len} entries, {elapsed}");
-    let snapshot = style("{msg} {bar:30} {bytes}/{total_bytes} of a snapshot, {elapsed}");
-    let waiting = style("{spinner} {msg}, {elapsed}");
+    let bar = context.out.bar("{spinner}");
+    let entries = bar_style("{msg} {bar:30} {human_pos}/{human_len} entries, {elapsed}");
+    let snapshot = bar_style("{msg} {bar:30} {bytes}/{total_bytes} of a snapshot, {elapsed}");
+    let waiting = bar_style("{spinner} {msg}, {elapsed}");
     loop {
         let at = node.realm().catch_up().await;
         if at.is_done() {

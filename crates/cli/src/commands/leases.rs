@@ -42,6 +42,10 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         ]
     };
     context.out.show(&json!({ "leases": leases, "now_us": now_us }), || {
-        table(&["NAME", "HOLDER", "FENCE", "ENDS IN", "NOTE"], leases.iter().map(row), "no leases")
+        let none = match args.prefix.as_str() {
+            "" => "no leases".to_owned(),
+            prefix => format!("no leases begin with {prefix:?}"),
+        };
+        table(&["NAME", "HOLDER", "FENCE", "ENDS IN", "NOTE"], leases.iter().map(row), &none)
     })
 }

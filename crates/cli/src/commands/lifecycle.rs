@@ -16,7 +16,6 @@ use crate::{
 use althing_node::outputs::programs::{Image, Program, Shown};
 use althing_operations::sys::{Done, RemoveOutput};
 use althing_protocol::{Error, Result};
-use indicatif::{ProgressBar, ProgressStyle};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -236,13 +235,8 @@ async fn remove_all(
     program: &str,
     shown: &Shown,
 ) -> Result<(u64, u64)> {
-    let bar = match context.out.json() {
-        true => ProgressBar::hidden(),
-        false => ProgressBar::new(shown.keys.unwrap_or(0)),
-    };
-    if let Ok(style) = ProgressStyle::with_template("{msg} {bar:30} {human_pos} keys") {
-        bar.set_style(style);
-    }
+    let bar = context.out.bar("{msg} {bar:30} {human_pos} keys");
+    bar.set_length(shown.keys.unwrap_or(0));
     bar.set_message(format!("removing {program}"));
     let (mut keys, mut grants) = (0, 0);
     loop {

@@ -8,7 +8,7 @@ use crate::{
 };
 use althing_operations::actor::ShownUpgrade;
 use althing_protocol::{Error, Kind, Result};
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use serde::Serialize;
 use std::time::Duration;
 
@@ -126,14 +126,8 @@ fn standing(told: &ShownUpgrade, program: &str, image: &str, begun: u64) -> Stan
 }
 
 fn bar(context: &Context, program: &str) -> ProgressBar {
-    if context.out.json() {
-        return ProgressBar::hidden();
-    }
-    let bar = ProgressBar::new(0).with_message(format!("upgrading the actors of {program}"));
-    match ProgressStyle::with_template("{msg} {bar:30} migrated {human_pos} of {human_len}") {
-        Ok(style) => bar.with_style(style),
-        Err(_) => bar,
-    }
+    let bar = context.out.bar("{msg} {bar:30} migrated {human_pos} of {human_len}");
+    bar.with_message(format!("upgrading the actors of {program}"))
 }
 
 #[cfg(test)]

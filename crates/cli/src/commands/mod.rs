@@ -15,6 +15,7 @@ pub(crate) mod credentials;
 pub(crate) mod deploy;
 pub(crate) mod describe;
 pub(crate) mod doctor;
+mod doubts;
 pub(crate) mod entry;
 pub(crate) mod events;
 pub(crate) mod explain;

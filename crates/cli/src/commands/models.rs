@@ -12,7 +12,6 @@ use althing_ocr::{
 };
 use althing_protocol::Result;
 use futures::stream;
-use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 
 const PIECE_BYTES: usize = 1 << 20;
@@ -93,11 +92,8 @@ async fn install(
     let mut fetched = Vec::new();
     for file in &model.files {
         context.out.note(&format!("getting {} ({})", origin.place(model, file), size(file.size)));
-        let style = ProgressStyle::with_template("{wide_bar} {bytes} of {total_bytes}");
-        let bar = match style {
-            Ok(style) if !context.out.json() => ProgressBar::new(file.size).with_style(style),
-            _ => ProgressBar::hidden(),
-        };
+        let bar = context.out.bar("{wide_bar} {bytes} of {total_bytes}");
+        bar.set_length(file.size);
         fetched.push((model.path(file), origin.fetch(model, file, |bytes| bar.inc(bytes)).await?));
     }
     // An upload would expire during a slow download. So all downloads come first.

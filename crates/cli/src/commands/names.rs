@@ -80,6 +80,13 @@ impl Names {
         }
     }
 
+    /// Another key of the name `wanted` than the one that [`Self::key`] gives.
+    pub(super) fn namesake(&self, wanted: &str) -> Option<&Named> {
+        let mut found = self.0.iter().filter(|named| named.name == wanted);
+        let first = found.next()?;
+        found.find(|other| other.key != first.key)
+    }
+
     /// As [`Self::key`], but also takes the beginning that lists print of a key with a name or a grant.
     ///
     /// # Errors

@@ -7,7 +7,7 @@ use crate::{
 use althing_node::outputs::programs::{ImageState, ImageStatus};
 use althing_packaging::Patience;
 use althing_protocol::{Error, Result};
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use serde_json::json;
 use std::time::Duration;
 
@@ -35,15 +35,8 @@ pub(super) async fn prepare(context: &Context, remote: &Remote, package: &Packag
 }
 
 fn bar(context: &Context, package: &Package) -> ProgressBar {
-    if context.out.json() {
-        return ProgressBar::hidden();
-    }
-    let bar = ProgressBar::new(0).with_message(format!("compiling {}", package.program));
-    let style = ProgressStyle::with_template("{msg} {bar:30} {pos}/{len} functions, {elapsed}");
-    match style {
-        Ok(style) => bar.with_style(style),
-        Err(_) => bar,
-    }
+    let bar = context.out.bar("{msg} {bar:30} {pos}/{len} functions, {elapsed}");
+    bar.with_message(format!("compiling {}", package.program))
 }
 
 /// What became of it.

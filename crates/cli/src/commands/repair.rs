@@ -8,7 +8,6 @@ use crate::{
 };
 use althing_node::{Config, Overrides};
 use althing_protocol::{Contact, Error, PublicKey, Result, check_address};
-use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::json;
 
 /// Replace the damaged or diverged state of a stopped node by another member's state
@@ -54,7 +53,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let overrides =
         Overrides { file: context.globals.config.clone(), ..Overrides::from_environment() };
     let config = Config::load(&data, &overrides)?;
-    let bar = bar(context);
+    let bar = context.out.bar("{bar:30} {bytes}/{total_bytes} of the state, {elapsed}");
     let progress = |have, all| {
         bar.set_length(all);
         bar.set_position(have);
@@ -85,16 +84,6 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             ("next", format!("{} up", up::command(context, &data))),
         ])
     })
-}
-
-fn bar(context: &Context) -> ProgressBar {
-    let bar = match context.out.json() {
-        true => ProgressBar::hidden(),
-        false => ProgressBar::new(0),
-    };
-    let style =
-        ProgressStyle::with_template("{bar:30} {bytes}/{total_bytes} of the state, {elapsed}");
-    bar.with_style(style.unwrap_or_else(|_| ProgressStyle::default_bar()))
 }
 
 #[cfg(test)]

@@ -48,7 +48,7 @@ pub(crate) struct Save {
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Restore {
-    /// The snapshot
+    /// The snapshot: its file, or the name that `snapshot save` got
     file: PathBuf,
     /// Only check the snapshot; change nothing
     #[arg(long)]
@@ -91,8 +91,12 @@ async fn save(context: &Context, args: Save) -> Outcome {
     })
 }
 
-async fn restore(context: &Context, args: Restore) -> Outcome {
+async fn restore(context: &Context, mut args: Restore) -> Outcome {
     let data = context.data()?;
+    let named = data.join(format!("realm/snapshots/{}.snapshot", args.file.display()));
+    if !args.file.exists() && named.exists() {
+        args.file = named;
+    }
     if !args.dry_run && !args.yes {
         let question =
             format!("Replace the state in {} by {}?", data.display(), args.file.display());

@@ -23,7 +23,7 @@ use crate::{context::Remote, output::Output};
 use althing_protocol::{Error, Result};
 use diff::{Change, Diff, Kept};
 use futures::{Stream, StreamExt as _};
-use indicatif::{ProgressBar, ProgressStyle};
+use indicatif::ProgressBar;
 use send::{Batch, Done, Sender};
 use std::{
     path::{Path, PathBuf},
@@ -32,6 +32,8 @@ use std::{
 };
 use walk::{Problem, Walk};
 use watch::Reach;
+
+const BAR: &str = "{spinner} {human_pos} files  {per_sec}  {elapsed}";
 
 /// What to ingest, and how.
 #[derive(Debug)]
@@ -78,9 +80,7 @@ pub(crate) struct Ingest {
 impl Ingest {
     pub(crate) fn new(options: Options, remote: Arc<Remote>, out: Output) -> Self {
         let sender = Sender::new(Arc::clone(&remote), options.tags);
-        // indicatif hides a bar by itself where stderr is no terminal.
-        let bar = if out.json() { ProgressBar::hidden() } else { bar() };
-        Self { options, remote, sender, out, bar }
+        Self { options, remote, sender, out, bar: out.bar(BAR) }
     }
 
     /// Makes the realm's records those of the whole tree.
@@ -222,14 +222,4 @@ impl Ingest {
         let _ = self.bar.suspend(|| self.out.say(line));
         Ok(())
     }
-}
-
-fn bar() -> ProgressBar {
-    let bar = ProgressBar::new_spinner();
-    if let Ok(style) =
-        ProgressStyle::with_template("{spinner} {human_pos} files  {per_sec}  {elapsed}")
-    {
-        bar.set_style(style);
-    }
-    bar
 }

@@ -223,12 +223,7 @@ impl Shared {
         }
         let stream = self.stream.get_or_try_init(|| self.remote.client.submit_stream()).await?;
         let outcomes = stream.send(instructions).await?.await?;
-        let outputs = outcomes.into_iter().map(|outcome| match outcome.result {
-            Some(v1::outcome::Result::Failure(failure)) => Err(Error::from(&failure)),
-            Some(v1::outcome::Result::Output(output)) => Ok(output),
-            None => Ok(Vec::new()),
-        });
-        outputs.collect()
+        outcomes.into_iter().map(v1::Outcome::into_output).collect()
     }
 }
 

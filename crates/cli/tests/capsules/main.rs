@@ -11,6 +11,7 @@ mod languages;
 mod policies;
 mod resume;
 mod sidecars;
+mod slips;
 mod zfs;
 
 use common::{Ran, Running, User};

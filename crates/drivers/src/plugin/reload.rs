@@ -51,18 +51,13 @@ impl Plugin {
             Err(mistake) => return self.refuse(&mistake),
         };
         let card = Arc::clone(&self.card);
-        let spawned =
-            thread::Builder::new().name(format!("{} starts", self.name)).spawn(move || {
-                let begun = Instant::now();
-                let version = reach.shared.loader.load(plan, Arc::clone(&reach));
-                let instance = version.and_then(|version| Instance::start(&Arc::new(version)));
-                card.order(Order::Loaded(Box::new(Loaded {
-                    reach,
-                    instance,
-                    took: begun.elapsed(),
-                })));
-            });
-        match spawned {
+        let start = move || {
+            let begun = Instant::now();
+            let version = reach.shared.loader.load(plan, Arc::clone(&reach));
+            let instance = version.and_then(|version| Instance::start(&Arc::new(version)));
+            card.order(Order::Loaded(Box::new(Loaded { reach, instance, took: begun.elapsed() })));
+        };
+        match thread::Builder::new().name(format!("{} starts", self.name)).spawn(start) {
             Ok(_) => self.is_loading = true,
             Err(error) => self.refuse(&format!("no thread to start it: {error}")),
         }
@@ -125,11 +120,8 @@ impl Plugin {
         }
         let reason = self.in_short(reason);
         self.card.lines.add(Level::Error, &format!("not reloaded: {reason}"));
-        tracing::warn!(
-            plugin = self.name,
-            reason,
-            "a plugin is not reloaded; the old version stays"
-        );
+        let plugin = &self.name;
+        tracing::warn!(plugin, reason, "a plugin is not reloaded; the old version stays");
         self.shown.reload_error = Some(reason);
     }
 }

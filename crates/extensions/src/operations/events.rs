@@ -9,7 +9,7 @@ use crate::{
 };
 use althing_neighbours::events::{Announcement, KEY};
 use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
-use althing_protocol::{EXTENSION_ROLE, Error, Result, sys, v1};
+use althing_protocol::{EXTENSION_ROLE, Error, Result, limits::within, sys};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -37,9 +37,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             "action:events.publish.v1",
             "Writes an event into the log, for the subscribers of its topic.",
             GrantNeeded::new(NODE, topic::PUBLISH).at("topic"),
-            |input: &PublishInput| {
-                topic::check(&input.topic).map(|()| topic::need(topic::PUBLISH, &input.topic))
-            },
+            |PublishInput { topic, .. }: &_| topic::checked_need(topic::PUBLISH, Some(topic)),
             with(extensions, publish),
         )
         .example(json!({"topic": "door/opened", "payload": {"room": "hall"}})),
@@ -47,10 +45,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             SUBSCRIBE,
             "Gives the next events of a topic and of the topics below it. It can wait for them.",
             GrantNeeded::new(NODE, topic::SUBSCRIBE).at("topic"),
-            |input: &SubscribeInput| {
-                input.topic.as_deref().map_or(Ok(()), topic::check)?;
-                Ok(topic::need(topic::SUBSCRIBE, input.topic.as_deref().unwrap_or_default()))
-            },
+            |input: &SubscribeInput| topic::checked_need(topic::SUBSCRIBE, input.topic.as_deref()),
             with(extensions, subscribe),
         )
         .example(json!({"topic": "door"})),
@@ -116,11 +111,8 @@ async fn publish(
     let put = sys::put(KEY, Announcement { topic, publisher, payload }.encode()?);
     let outcome =
         realm.submit_as(&extensions.site.node, vec![put]).await?.pop().unwrap_or_default();
-    match &outcome.result {
-        Some(v1::outcome::Result::Output(_)) => Ok(EventLogged { index: outcome.index }),
-        Some(v1::outcome::Result::Failure(failure)) => Err(failure.into()),
-        None => Err(Error::internal("event: the instruction has no outcome")),
-    }
+    let logged = EventLogged { index: outcome.index };
+    outcome.into_output().map(|_| logged)
 }
 
 fn check_payload(payload: &Value) -> Result<()> {
@@ -152,12 +144,9 @@ async fn subscribe(
     input: SubscribeInput,
 ) -> Result<EventPage> {
     extensions.check_is_member()?;
-    let (topic, limit) = (input.topic.unwrap_or_default(), input.limit.unwrap_or(EVENTS_MAX));
-    if input.wait_ms > WAIT_MS_MAX || !(1..=EVENTS_MAX).contains(&limit) {
-        return Err(Error::invalid(format!(
-            "subscription: use a wait_ms of 0 to {WAIT_MS_MAX}, and a limit of 1 to {EVENTS_MAX}"
-        )));
-    }
+    let topic = input.topic.unwrap_or_default();
+    let limit = within("limit", input.limit.unwrap_or(EVENTS_MAX), 1..=EVENTS_MAX)?;
+    within("wait_ms", input.wait_ms, 0..=WAIT_MS_MAX)?;
     let ends = Instant::now() + Duration::from_millis(input.wait_ms);
     let newest = extensions.realm().view(context.read).await?.applied().index;
     let after = input.after.unwrap_or(newest);
@@ -176,12 +165,11 @@ async fn subscribe(
     context.allow(&need).await?;
     let (letters, next) = queue.take(limit);
     let mut page = EventPage { events: Vec::new(), next, gap: false };
+    // An exclusive grant may hide a topic below the subscriber's.
+    let may_hear = |need: &_| context.authority.allow(&context.caller, need).is_ok();
     for letter in letters {
         match &letter.cause {
-            // An exclusive grant may hide a topic below the subscriber's.
-            Cause::Published { need, .. }
-                if context.authority.allow(&context.caller, need).is_ok() =>
-            {
+            Cause::Published { need, .. } if may_hear(need) => {
                 page.events.push(decode("event", letter.payload.as_bytes())?);
             }
             Cause::Resync(_) => page.gap = true,

@@ -1,13 +1,12 @@
 //! The grants of an extension, by its name. The caller's key signs each change of the grant table.
 
-use super::Nothing;
 use crate::{
     Extension, Extensions, Permit,
     limits::PERMITS_MAX,
     record::Record,
     signer::{Signer, grants_of},
 };
-use althing_operations::{Context, Freshness, Operation};
+use althing_operations::{Context, Freshness, Nothing, Operation};
 use althing_protocol::{Error, Result, limits::BATCH_PAYLOADS_MAX, sys, v1};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -58,9 +57,8 @@ async fn revoke(
     };
     let is_wider =
         |held: &Permit| !is_named(held) && named.iter().any(|named| held.covers(&named.need()));
-    if let Some(wider) =
-        extensions.show(name).await?.grants.iter().find(|held| is_wider(&held.grant))
-    {
+    let shown = extensions.show(name).await?;
+    if let Some(wider) = shown.grants.iter().find(|held| is_wider(&held.grant)) {
         return Err(Error::conflict(format!(
             "extension {name}: could still {}; revoke that wider grant, then grant the parts that it should keep",
             wider.words
@@ -102,11 +100,8 @@ impl Extensions {
     ) -> Result<Vec<Permit>> {
         let (mut permits, (signer, grants)) = (singles(permits)?, self.signer(name).await?);
         permits.iter().try_for_each(Permit::check)?;
-        for (_, held) in
-            grants_of(&grants, &signer.key().public()).filter(|(_, held)| held.expires_us == 0)
-        {
-            permits.remove(&Permit::of(held));
-        }
+        let lasting = grants_of(&grants, &signer.key().public()).filter(|it| it.1.expires_us == 0);
+        lasting.for_each(|(_, held)| _ = permits.remove(&Permit::of(held)));
         let lacking = Vec::from_iter(permits);
         submit(context, &signer.giving(&lacking)).await.map(|()| lacking)
     }
@@ -122,12 +117,9 @@ impl Extensions {
         // A grant that an old key kept would come back with the next move.
         let keys: BTreeSet<_> =
             signer.holders().into_iter().chain([signer.key().public()]).collect();
-        let revocations: Vec<_> = keys
-            .iter()
-            .flat_map(|key| grants_of(&grants, key))
-            .filter(|(_, held)| is_meant(&Permit::of(held)))
-            .map(|(id, _)| sys::revoke(*id))
-            .collect();
+        let held = keys.iter().flat_map(|key| grants_of(&grants, key));
+        let meant = held.filter(|(_, held)| is_meant(&Permit::of(held)));
+        let revocations = Vec::from_iter(meant.map(|(id, _)| sys::revoke(*id)));
         submit(context, &revocations).await.map(|()| revocations.len())
     }
 
@@ -163,9 +155,7 @@ impl Extensions {
 async fn submit(context: &Context, instructions: &[v1::Instruction]) -> Result<()> {
     for batch in instructions.chunks(BATCH_PAYLOADS_MAX) {
         for outcome in context.authority.submit(&context.caller, batch.to_vec()).await? {
-            if let Some(v1::outcome::Result::Failure(failure)) = &outcome.result {
-                return Err(failure.into());
-            }
+            outcome.into_output()?;
         }
     }
     Ok(())

@@ -1,13 +1,13 @@
 //! Activating, reloading, rolling back, disabling and removing an extension.
 
-use super::{Named, Nothing};
+use super::Named;
 use crate::{
     Extension, Extensions, Permit,
     desk::Question,
     record::{Progress, Record, Version},
 };
 use althing_neighbours::credentials;
-use althing_operations::{Context, Freshness, Operation};
+use althing_operations::{Context, Freshness, Nothing, Operation};
 use althing_protocol::{Error, Kind, Result};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -62,8 +62,9 @@ impl Extensions {
         let swapped = async {
             while applied.changed().await.is_ok() {
                 let name = name.to_owned();
-                let progress =
-                    self.capsules.look(Freshness::Local, move |_, view| Progress::get(view, &name));
+                let progress = self
+                    .capsules
+                    .look(Freshness::Local, move |_, view| Progress::resumed(view, &name, None));
                 if matches!(progress.await, Ok(Some(progress)) if progress.run == new.run) {
                     break;
                 }
@@ -240,9 +241,6 @@ async fn remove(
     extensions.cancel_jobs(&context, &name).await?;
     credentials::remove_of(&extensions.site, &name).await?;
     // The record goes last. If a step fails, the owner can repeat the command.
-    extensions
-        .capsules
-        .commit(&context, Record::default().replacing(&old, &name))
-        .await
-        .map(|_| Nothing {})
+    let removal = Record::default().replacing(&old, &name);
+    extensions.capsules.commit(&context, removal).await.map(|_| Nothing {})
 }

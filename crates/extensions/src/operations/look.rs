@@ -22,7 +22,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             "Gives the last calls of an extension, from the journal of the node that runs it.",
             GrantNeeded::new(SYS, "log_read"),
             |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
-            with(extensions, audit),
+            with(extensions, |this, _, input| ask::<Audit>(this, input, Question::Audit)),
         )
         .example(json!({"name": "receipts"})),
         Operation::query(
@@ -30,7 +30,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             "Gives the last lines that an extension logged on the node that runs it.",
             GrantNeeded::new(SYS, "log_read"),
             |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
-            with(extensions, logs),
+            with(extensions, |this, _, input| ask::<Logs>(this, input, Question::Logs)),
         )
         .example(json!({"name": "receipts"})),
     ]
@@ -71,16 +71,8 @@ async fn list(
     Ok(ExtensionList { extensions: shown })
 }
 
-async fn audit(extensions: Arc<Extensions>, _: Context, input: InstanceInput) -> Result<Audit> {
-    ask(&extensions, input, Question::Audit).await
-}
-
-async fn logs(extensions: Arc<Extensions>, _: Context, input: InstanceInput) -> Result<Logs> {
-    ask(&extensions, input, Question::Logs).await
-}
-
 async fn ask<T: DeserializeOwned>(
-    extensions: &Extensions,
+    extensions: Arc<Extensions>,
     InstanceInput { name, member }: InstanceInput,
     question: Question,
 ) -> Result<T> {

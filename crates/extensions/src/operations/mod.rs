@@ -38,10 +38,6 @@ struct Named {
     name: String,
 }
 
-#[derive(Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
-
 impl Extensions {
     /// An action for the owners of the realm.
     fn action<I, O, F>(
@@ -57,20 +53,13 @@ impl Extensions {
         F: Future<Output = Result<O>> + Send + 'static,
     {
         let grant = GrantNeeded::new(SYS, format!("put at {RESERVED}"));
-        Operation::local_action(
-            name,
-            summary,
-            grant,
-            |_: &I| Ok(write_need(RESERVED, false)),
-            with(self, run),
-        )
-        .example(example)
+        let need = |_: &I| Ok(write_need(RESERVED, false));
+        Operation::local_action(name, summary, grant, need, with(self, run)).example(example)
     }
 
     async fn record(&self, name: &str) -> Result<Record> {
         let name = name.to_owned();
-        self.capsules
-            .look(Freshness::Linearizable, move |_, view| Record::require(view, &name))
-            .await
+        let require = move |_: &_, view: &_| Record::require(view, &name);
+        self.capsules.look(Freshness::Linearizable, require).await
     }
 }

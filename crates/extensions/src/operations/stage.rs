@@ -1,6 +1,6 @@
 //! The first step of an install: the realm takes a package, and runs none of it.
 
-use super::{Named, Nothing};
+use super::Named;
 use crate::{
     Extension, Extensions, Manifest,
     limits::EXTENSIONS_MAX,
@@ -9,7 +9,7 @@ use crate::{
     signer::{self, Signer},
 };
 use althing_capsules::{Capsules, Upload, collect};
-use althing_operations::{Context, Freshness, Operation, text};
+use althing_operations::{Context, Freshness, Nothing, Operation, text};
 use althing_protocol::{Error, Hash, ImageClaim, Result, limits::IMAGE_BYTES_MAX, v1};
 use althing_realm::{View, blocking};
 use data_encoding::HEXLOWER_PERMISSIVE;
@@ -92,11 +92,8 @@ async fn stage(
     extensions.compile(turn, &manifest, bytes).await?;
 
     let (name, looked_for) = (manifest.name.clone(), manifest.name.clone());
-    let old = capsules
-        .look(Freshness::Linearizable, move |capsules, view| {
-            old_or_new(capsules, view, &looked_for)
-        })
-        .await?;
+    let find = move |capsules: &_, view: &_| old_or_new(capsules, view, &looked_for);
+    let old = capsules.look(Freshness::Linearizable, find).await?;
     let version = Version { manifest, image: image.to_string(), publisher, asked };
     let component = capsules.keep(&received, &version.component_path())?;
     let record = Record { staged: Some(version), ..old.clone() };

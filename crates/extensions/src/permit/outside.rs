@@ -149,11 +149,8 @@ pub(super) fn check_place(permit: &Permit) -> Result<()> {
     if permit.program == NODE && method == PRIVATE {
         let is_place =
             prefix.is_empty() || prefix.contains("://") || prefix.parse::<IpAddr>().is_ok();
-        return if is_place {
-            Ok(())
-        } else {
-            refused("a prefix like http://nas:8080, or an IP address")
-        };
+        let right = "a prefix like http://nas:8080, or an IP address";
+        return if is_place { Ok(()) } else { refused(right) };
     }
     if !is_request(permit) {
         return Ok(());
@@ -183,10 +180,8 @@ pub(super) fn words_for_requests(permits: &[&Permit]) -> Vec<String> {
     }
     let sentence = |(place, methods): (&str, BTreeSet<String>)| {
         let place = if place.is_empty() { "every host" } else { place };
-        format!(
-            "send {} to {place}, and so pass on anything that it can read",
-            super::listed(methods)
-        )
+        let methods = super::listed(methods);
+        format!("send {methods} to {place}, and so pass on anything that it can read")
     };
     by_place.into_iter().map(sentence).collect()
 }

@@ -4,7 +4,7 @@
 //! is later. So the worker gives up first, unless the log's clock jumps ahead.
 
 use super::Attempt;
-use crate::{lock, uptime};
+use crate::uptime;
 use althing_protocol::{Error, Kind, Result, jobs, v1};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -56,7 +56,7 @@ impl Attempt {
     async fn keep_renewing(&self) -> Error {
         loop {
             sleep(NEWS_EVERY.min(self.worker.settings.lease() / 6)).await;
-            let progress = lock(&self.news).take(self.held, uptime::now());
+            let progress = self.news.lock().take(self.held, uptime::now());
             if let Some(progress) = progress {
                 // A realm with a full disk refuses progress, but takes a plain renewal.
                 let _ = self.renew(jobs::progress(&progress)).await;

@@ -8,16 +8,13 @@ mod transfer;
 
 pub(crate) use news::Tail;
 
-use crate::{Worker, blocking, lock, settings::at, signer::Verdict, workspace};
+use crate::{Worker, blocking, signer::Verdict, workspace};
 use althing_protocol::{Error, Kind, Result, jobs, v1};
 use futures::FutureExt as _;
 use news::News;
+use parking_lot::Mutex;
 use std::{
-    collections::BTreeMap,
-    fs::File,
-    panic::AssertUnwindSafe,
-    path::PathBuf,
-    sync::{Arc, Mutex},
+    collections::BTreeMap, fs::File, panic::AssertUnwindSafe, path::PathBuf, sync::Arc,
     time::Duration,
 };
 use tokio::{
@@ -150,9 +147,9 @@ impl Attempt {
     async fn work(self: &Arc<Self>) -> Result<v1::JobComplete> {
         let (worker, name) = (&self.worker, &self.spec.job_type);
         if self.job.attempt > 1 {
-            lock(&self.news).log.push(format!("\n[attempt {}]\n", self.job.attempt).as_bytes());
+            self.news.lock().log.push(format!("\n[attempt {}]\n", self.job.attempt).as_bytes());
         }
-        let product = match worker.commands.get(name) {
+        let product = match worker.commands.offered.get(name) {
             Some(command) => command.run(self).boxed().await?,
             None => worker.tasks.run(self).boxed().await?,
         };
@@ -194,10 +191,10 @@ impl Attempt {
 
     async fn complete(&self, result: v1::JobComplete) -> Result<(), Failure> {
         // If the realm refuses the result, the failure carries the same text.
-        let log = lock(&self.news).log.clone().take();
+        let log = self.news.lock().log.clone().take();
         let complete = jobs::complete(&v1::JobComplete { held: Some(self.held), log, ..result });
         let verdict = self.report(complete, Some(self.held)).await;
-        verdict.map_err(|error| at("the result was refused", &error))?;
+        verdict.map_err(|error| error.at("the result was refused"))?;
         tracing::debug!(job = self.held.id, "done");
         Ok(())
     }
@@ -205,7 +202,7 @@ impl Attempt {
     async fn fail(&self, Failure(cause, error): Failure) {
         tracing::info!(job = self.held.id, attempt = self.job.attempt, reason = ?error, "no result");
         let held = Some(self.held);
-        let News { mut log, checkpoint, advance, .. } = std::mem::take(&mut *lock(&self.news));
+        let News { mut log, checkpoint, advance, .. } = std::mem::take(&mut *self.news.lock());
         // If the realm refuses these reports, the attempt is over, or its lease ends it.
         if checkpoint.is_some() {
             let last = v1::JobProgress { held, advance, log: String::new(), checkpoint };

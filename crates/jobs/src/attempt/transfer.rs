@@ -6,8 +6,6 @@ use super::Attempt;
 use crate::{
     blocking,
     link::{ask, within},
-    lock,
-    settings::at,
     workspace::disk_error,
 };
 use althing_client::{Bytes, Client, Upload};
@@ -81,7 +79,7 @@ impl Attempt {
             file.flush().await.map_err(disk_error)
         };
         let done = self.unless_halted(self.worker.link.persist(OUTAGE_MAX, request)).await;
-        done.map_err(|error| at(&format!("reading {path}"), &error))
+        done.map_err(|error| error.at(format!("reading {path}")))
     }
 
     /// Uploads `files`, and gives the transaction that writes their records and `keys`.
@@ -94,15 +92,12 @@ impl Attempt {
         self.check_output(sizes.iter().copied().fold(0, u64::saturating_add))?;
         for ((path, file), size) in files.into_iter().zip(sizes) {
             let txn = self.store(&Upload::new(&path, false), &Arc::new(file), size).await;
-            let txn = txn.map_err(|error| at(&format!("writing {path}"), &error))?;
+            let txn = txn.map_err(|error| error.at(format!("writing {path}")))?;
             for Op::Put { key, value_base64 } in txn.success {
                 keys.insert(key, decode_base64("record", &value_base64)?);
             }
         }
-        let put = |(key, value): (String, _)| v1::Op {
-            op: Some(v1::op::Op::Put(v1::Put { key: key.into(), value })),
-        };
-        let success = Vec::from_iter(keys.into_iter().map(put));
+        let success = Vec::from_iter(keys.into_iter().map(|(key, value)| v1::Op::put(key, value)));
         Ok((!success.is_empty()).then(|| v1::Txn { success, ..Default::default() }))
     }
 
@@ -114,7 +109,7 @@ impl Attempt {
             match self.worker.link.persist(OUTAGE_MAX, request).await {
                 Err(full) if full.kind == Kind::Exhausted && full.message.contains("disk ") => {
                     let line = format!("the result waits for room: {}\n", full.message);
-                    lock(&self.news).log.push(line.as_bytes());
+                    self.news.lock().log.push(line.as_bytes());
                     tokio::time::sleep(Duration::from_secs(1 << round)).await;
                 }
                 decided => return decided,
@@ -139,13 +134,13 @@ impl Attempt {
             Kind::Conflict => error.retry_after_ms(0),
             _ => error,
         })?;
-        lock(&self.tickets).push(Ticket { node, ticket: unsigned.ticket, path });
+        self.tickets.lock().push(Ticket { node, ticket: unsigned.ticket, path });
         Ok(unsigned.txn)
     }
 
     /// Returns the tickets, also after a failure: a node has only so many.
     pub(super) async fn confirm(&self, is_done: bool) {
-        let tickets = std::mem::take(&mut *lock(&self.tickets));
+        let tickets = std::mem::take(&mut *self.tickets.lock());
         for Ticket { node, ticket, path } in tickets {
             let input = json!({ "ticket": ticket });
             let call = node.call("action:capsule.confirm.v1", input, Freshness::Local);

@@ -1,6 +1,5 @@
 //! The typed arguments of a command. Their values come from the log, so the worker trusts none of them.
 
-use crate::settings::at;
 use althing_operations::text::on_one_line;
 use althing_protocol::{Error, Result};
 use regex_lite::Regex;
@@ -200,7 +199,7 @@ pub(super) fn texts(
         let value = given.get(name).or(argument.default.as_ref());
         let value = value.ok_or_else(|| Error::invalid("is missing; see `althing job types`"));
         let text = value.and_then(|value| argument.text_of(value));
-        Ok((name.clone(), text.map_err(|error| at(&format!("argument {name}"), &error))?))
+        Ok((name.clone(), text.map_err(|error| error.at(format!("argument {name}")))?))
     };
     all.iter().map(text).collect()
 }

@@ -30,8 +30,9 @@ use std::{collections::BTreeMap, env, ffi::OsString, path::PathBuf, sync::Arc};
 const SCRATCH: &str = "tmp";
 
 pub(crate) struct Commands {
-    offered: BTreeMap<String, Command>,
-    notes: Vec<String>,
+    pub(crate) offered: BTreeMap<String, Command>,
+    /// Lines for the owner about the programs and their limits.
+    pub(crate) notes: Vec<String>,
 }
 
 pub(crate) struct Command {
@@ -72,14 +73,6 @@ impl Commands {
             Err(why) => format!("no cgroup limits memory and processes of a whole job: {why}"),
         });
         Ok(Self { offered, notes })
-    }
-
-    pub(crate) fn get(&self, name: &str) -> Option<&Command> {
-        self.offered.get(name)
-    }
-
-    pub(crate) fn describe(&self) -> Vec<String> {
-        self.notes.clone()
     }
 
     pub(crate) fn types(&self) -> impl Iterator<Item = v1::JobType> {

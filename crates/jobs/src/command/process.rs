@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     attempt::{Attempt, Tail, halted},
-    lock, workspace,
+    workspace,
 };
 use althing_operations::text::on_one_line;
 use althing_protocol::{Error, Kind, Result};
@@ -141,17 +141,11 @@ impl Command {
             false => Kind::GuestFailed,
         };
         let last_line = stderr.rsplit(['\n', '\r']).find(|line| !line.trim().is_empty());
-        let reason = match (status.signal().and_then(Signal::from_named_raw), last_line) {
-            (Some(Signal::XCPU), _) => {
-                "used up its processor time; raise its cpu_seconds_max".into()
-            }
-            (Some(Signal::XFSZ), _) => {
-                "wrote too large a file; raise worker.output_bytes_max".into()
-            }
-            (_, Some(line)) => {
-                format!("ended with {status}: {}", on_one_line(line, REASON_CHARS_MAX))
-            }
-            (_, None) => format!("ended with {status}"),
+        let last_line = last_line.map(|line| format!(": {}", on_one_line(line, REASON_CHARS_MAX)));
+        let reason = match status.signal().and_then(Signal::from_named_raw) {
+            Some(Signal::XCPU) => "used up its processor time; raise its cpu_seconds_max".into(),
+            Some(Signal::XFSZ) => "wrote too large a file; raise worker.output_bytes_max".into(),
+            _ => format!("ended with {status}{}", last_line.unwrap_or_default()),
         };
         Error::new(kind, format!("command: {reason}"))
     }
@@ -168,7 +162,7 @@ async fn copy_to_log(
     let copy = async {
         while let Ok(length @ 1..) = pipe.read(&mut buffer).await {
             tail.push(&buffer[..length]);
-            lock(&attempt.news).log.push(&buffer[..length]);
+            attempt.news.lock().log.push(&buffer[..length]);
             // The renewals run in the same task, and a flood would use up its turn each time.
             tokio::task::yield_now().await;
         }

@@ -6,7 +6,7 @@ use super::{
     Argument, argument,
     usage::{Inputs, Usage},
 };
-use crate::{CommandSettings, settings::at, workspace::OUT};
+use crate::{CommandSettings, workspace::OUT};
 use althing_protocol::{Error, Result, v1};
 use serde_json::{Value, json};
 use std::{
@@ -69,7 +69,7 @@ impl Template {
         let CommandSettings { run, stdout, arguments, .. } = settings;
         let split = run.split_first().filter(|(first, _)| is_program(first));
         let (program, rest) = split.ok_or_else(|| no_program(run.first()))?;
-        let word = |text: &String| word(text, arguments).map_err(|e| at(&format!("{text:?}"), &e));
+        let word = |text: &String| word(text, arguments).map_err(|e| e.at(format!("{text:?}")));
         let template = Self {
             program: program.clone(),
             words: rest.iter().map(word).collect::<Result<_>>()?,
@@ -84,7 +84,7 @@ impl Template {
             } else {
                 argument.check()
             };
-            checked.map_err(|error| at(&format!("arguments.{name}"), &error))?;
+            checked.map_err(|error| error.at(format!("arguments.{name}")))?;
         }
         Ok(template)
     }
@@ -176,7 +176,7 @@ fn word(text: &str, arguments: &Arguments) -> Result<Word> {
 }
 
 fn stdout_word(name: &str, arguments: &Arguments) -> Result<Word> {
-    let word = word(&format!("{{out}}/{name}"), arguments).map_err(|error| at("stdout", &error))?;
+    let word = word(&format!("{{out}}/{name}"), arguments).map_err(|error| error.at("stdout"))?;
     let is_path = |part: &Part| matches!(part, Part::Out | Part::Input | Part::Literal('/'));
     if is_dots(name) || word[2..].iter().any(is_path) {
         return Err(Error::invalid("stdout: is no name of a file; write it like \"{stem}.txt\""));

@@ -3,7 +3,7 @@
 //! Clients repeat a query by themselves. So the mail decides the path, and only a free path is written.
 
 use super::message::File;
-use althing_capsules::{Attributes, Capsules, body_of, path};
+use althing_capsules::{Announced, Attributes, Capsules, body_of, path};
 use althing_operations::{Context, Need};
 use althing_protocol::{Hash, Kind, Result, SYS};
 use althing_realm::{Freshness, kv};
@@ -35,7 +35,8 @@ pub(super) async fn keep(
     if is_taken(capsules, path).await? {
         return Ok(());
     }
-    let received = capsules.receive(context, path, false, body_of(file.bytes)).await?;
+    let received =
+        capsules.receive(context, path, false, Announced::default(), body_of(file.bytes)).await?;
     let attributes = Attributes { content_type: Some(file.content_type), ..Attributes::default() };
     let change = capsules.seal(context, &received, attributes).await?;
     match capsules.commit(context, change.expect(path, Some(0))).await {

@@ -19,11 +19,12 @@ use crate::{
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, kv, now_us};
 use futures::FutureExt as _;
+use parking_lot::Mutex;
 use serde_json::json;
 use std::{
     collections::HashMap,
     pin::pin,
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Weak},
     time::Duration,
 };
 use tokio::{
@@ -52,7 +53,7 @@ pub(crate) struct Refreshes {
 
 impl Refreshes {
     fn turn(&self, name: &str) -> Arc<Turn<()>> {
-        let mut turns = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut turns = self.turns.lock();
         turns.retain(|_, turn| turn.strong_count() > 0);
         let turn = turns.get(name).and_then(Weak::upgrade).unwrap_or_default();
         turns.insert(name.to_owned(), Arc::downgrade(&turn));

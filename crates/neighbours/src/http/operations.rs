@@ -16,12 +16,13 @@ use althing_capsules::{Announced, Attributes, Body, collect, path, write_need};
 use althing_operations::{Context, GrantNeeded, Need, Operation, RateLimit, text, with};
 use althing_protocol::{Error, PublicKey, Result};
 use futures::{StreamExt, stream};
+use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Weak},
 };
 use tokio::sync::Semaphore;
 
@@ -171,7 +172,7 @@ impl Http {
     }
 
     fn turns_of(&self, caller: PublicKey) -> Arc<Semaphore> {
-        let mut all = self.turns.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.turns.lock();
         all.get(&caller).and_then(Weak::upgrade).unwrap_or_else(|| {
             let turns = Arc::new(Semaphore::new(OPEN_PER_CALLER_MAX));
             all.retain(|_, turns| turns.strong_count() > 0);
@@ -193,7 +194,7 @@ impl Http {
         let attributes = if typed.check().is_ok() { typed } else { Attributes::default() };
         let announced = Announced { attributes: attributes.clone(), ..Announced::default() };
         let capsules = &self.gateway.site.capsules;
-        let received = capsules.receive_announced(context, path, false, announced, body).await?;
+        let received = capsules.receive(context, path, false, announced, body).await?;
         capsules
             .commit(context, capsules.seal(context, &received, attributes).await?)
             .await

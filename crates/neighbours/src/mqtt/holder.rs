@@ -8,7 +8,7 @@ use super::{
     status::{self, LEASE, REPORT, Report},
 };
 use crate::{lease::Lease, neighbours::Site, stored};
-use althing_protocol::Result;
+use althing_protocol::{Backoff, Result};
 use althing_realm::{Freshness, now_us};
 use std::{
     convert::Infallible,
@@ -118,16 +118,13 @@ async fn talk(
         };
         let changed = async { drop(later.wait_for(|now| now.revision != revision).await) };
         let tries = async {
-            let mut pause = PAUSE_MIN;
+            let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
             loop {
                 let begun = Instant::now();
                 let Err(trouble) =
                     session::run(site, settings, inbox, |rest| tell(true, rest)).await;
                 tell(false, Some(trouble));
-                // A broker that drops each connection at once must not get a storm of them.
-                pause = if begun.elapsed() > PAUSE_MAX { PAUSE_MIN } else { pause };
-                sleep(pause).await;
-                pause = PAUSE_MAX.min(pause * 2);
+                sleep(backoff.pause_after(begun.elapsed())).await;
             }
         };
         tokio::select! {

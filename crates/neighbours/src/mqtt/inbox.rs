@@ -13,10 +13,10 @@ use althing_capsules::Change;
 use althing_protocol::Result;
 use althing_readings::{Measurement, Quality, Recorder};
 use althing_realm::{Freshness, now_us};
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     convert::Infallible,
-    sync::{Mutex, PoisonError},
     time::Duration,
 };
 use tokio::{
@@ -47,7 +47,7 @@ impl Inbox {
     pub(super) fn put(&self, topic: &str, payload: &[u8]) {
         // One byte more than the limit is enough to see that there are too many.
         let payload = payload[..payload.len().min(PAYLOAD_BYTES_MAX + 1)].to_vec();
-        let mut all = self.messages.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.messages.lock();
         let messages = all.entry(topic.to_owned()).or_default();
         messages.push_front((now_us(), payload));
         messages.truncate(MESSAGES_MAX);
@@ -55,7 +55,7 @@ impl Inbox {
     }
 
     fn take(&self) -> Messages {
-        std::mem::take(&mut self.messages.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut self.messages.lock())
     }
 
     /// Records the messages, cycle by cycle.

@@ -9,12 +9,12 @@ use super::{
     settings::Settings,
 };
 use crate::{neighbours::Site, stored::quoted};
+use parking_lot::{Mutex, MutexGuard};
 use rumqttc::Publish;
 use std::{
     collections::{BTreeMap, BTreeSet},
     convert::Infallible,
     mem,
-    sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 use tokio::{sync::watch, time::sleep};
@@ -61,7 +61,7 @@ pub(super) async fn run(
 
 impl Session<'_> {
     fn heard(&self) -> MutexGuard<'_, Heard> {
-        self.heard.lock().unwrap_or_else(PoisonError::into_inner)
+        self.heard.lock()
     }
 
     async fn receive(&self, mut receiver: Receiver, inbox: &Inbox) -> Result<Infallible, Trouble> {

@@ -17,7 +17,7 @@ use crate::{
     tokens::PROGRAM,
 };
 use althing_capsules::Capsules;
-use althing_operations::{GrantNeeded, Need, Operation};
+use althing_operations::{GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{PublicKey, Result, SYS};
 use althing_realm::{Examined, Freshness, Realm, blocking, now_us};
 use schemars::JsonSchema;
@@ -31,10 +31,6 @@ use tokio::sync::Mutex;
 const ACCEPT: &str = "clock_accept";
 /// A probe of the disk serves all callers for so long. A caller that may only read must not wear the disk out.
 const PROBE_SHARED: Duration = Duration::from_secs(10);
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 /// A clock that a person has accepted.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]

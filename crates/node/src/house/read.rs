@@ -4,15 +4,13 @@ use super::{Facts, House, MemberFacts};
 use crate::features::Features;
 use crate::names;
 use crate::observer::Observer;
-use althing_operations::{Freshness, GrantNeeded, Need, Operation};
+use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Silence;
-use althing_realm::{MemberList, Realm, Status};
-use schemars::JsonSchema;
-use serde::Deserialize;
+use althing_realm::{MemberList, Realm, Status, now_us};
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 
 /// All streams share a house that is no older.
@@ -21,10 +19,6 @@ const SHARED: Duration = Duration::from_millis(900);
 const SAME_US: u64 = 2_000_000;
 /// Nothing ends and begins again between two looks that are no further apart.
 const UNSEEN_US_MAX: u64 = 4_000_000;
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Nothing {}
 
 /// The grant that seeing the house takes: the one for the realm's status.
 pub(crate) fn need() -> Need {
@@ -240,11 +234,6 @@ impl Beginnings {
         self.0.insert(id, Beginning { at_us, looked_us: now_us });
         Some(at_us)
     }
-}
-
-fn now_us() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

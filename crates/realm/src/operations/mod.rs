@@ -71,6 +71,15 @@ fn page_limit(wanted: Option<u64>, max: usize) -> Result<usize> {
     }
 }
 
+/// As [`blocking`], for work on a value that several tasks share.
+pub async fn blocking_with<S: Send + Sync + 'static, T: Send + 'static>(
+    shared: &Arc<S>,
+    run: impl FnOnce(&S) -> Result<T> + Send + 'static,
+) -> Result<T> {
+    let shared = Arc::clone(shared);
+    blocking(move || run(&shared)).await
+}
+
 /// Runs what reads the disk or a guest, off the reactor.
 pub async fn blocking<T: Send + 'static>(
     run: impl FnOnce() -> Result<T> + Send + 'static,

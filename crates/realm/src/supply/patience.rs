@@ -1,7 +1,7 @@
 //! How a thread waits for bytes of other nodes. Apply tries until the node stops. All other threads try once.
 
 use crate::halt::{internal, stopped};
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::{Backoff, Error, Kind, Result};
 use std::{
     pin::pin,
     sync::{Arc, Mutex, OnceLock, PoisonError},
@@ -69,7 +69,7 @@ impl Waits {
         thing: &str,
         mut attempt: impl FnMut() -> F,
     ) -> Result<T> {
-        let mut pause = PAUSE_MIN;
+        let mut backoff = Backoff::new(PAUSE_MIN, PAUSE_MAX);
         loop {
             let mut tried = pin!(attempt());
             let outcome = match timeout(SLOW, &mut tried).await {
@@ -86,8 +86,7 @@ impl Waits {
                 }
                 Err(error) => self.say(Some(format!("it waits for {thing}: {}", error.message))),
             }
-            sleep(pause).await;
-            pause = PAUSE_MAX.min(pause * 2);
+            sleep(backoff.pause()).await;
         }
     }
 

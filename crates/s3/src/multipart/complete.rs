@@ -43,8 +43,7 @@ pub(crate) async fn complete(
     let body = if claims.is_empty() { body } else { payload.watch(body) };
     let (place, attributes) = (&write.place, plan.attributes.clone());
     let announced = Announced { size: Some(size), attributes, upload: Some(name.id.clone()) };
-    let received =
-        capsules.receive_announced(context, &place.path, place.is_raw, announced, body).await?;
+    let received = capsules.receive(context, &place.path, place.is_raw, announced, body).await?;
     payload.verify()?;
     let attributes = Attributes { etag: Some(etag.clone()), ..plan.attributes };
     write.commit(&call, capsules.seal(context, &received, attributes).await?).await?;

@@ -7,10 +7,11 @@ use crate::{
 };
 use althing_capsules::{Attributes, Content};
 use althing_protocol::PublicKey;
+use parking_lot::{Mutex, MutexGuard};
 use s3s::S3ErrorCode as Code;
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::Arc,
     time::{Instant, SystemTime},
 };
 
@@ -104,7 +105,7 @@ impl<P> Uploads<P> {
     }
 
     fn all(&self) -> MutexGuard<'_, HashMap<Name, Upload<P>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

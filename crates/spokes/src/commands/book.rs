@@ -201,13 +201,8 @@ impl Book {
             .await?
             .pop()
             .unwrap_or_default();
-        match &outcome.result {
-            Some(v1::outcome::Result::Failure(failure)) => Err(failure.into()),
-            Some(v1::outcome::Result::Output(output)) => {
-                Ok(decode::<v1::TxnResult>("output", output)?.succeeded.then_some(outcome.index))
-            }
-            None => Ok(None),
-        }
+        let index = outcome.index;
+        Ok(decode::<v1::TxnResult>("output", &outcome.into_output()?)?.succeeded.then_some(index))
     }
 }
 

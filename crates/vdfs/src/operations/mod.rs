@@ -8,7 +8,7 @@ pub use read::EntryPage;
 pub use sidecars::{Sidecar, Sidecars};
 
 use crate::tree::Tree;
-use althing_capsules::{Received, Upload, body_of};
+use althing_capsules::{Announced, Received, Upload, body_of};
 use althing_operations::{Context, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
@@ -67,7 +67,15 @@ async fn receive(
 ) -> Result<Received> {
     match (data, upload) {
         (data, None) => {
-            tree.capsules.receive(context, path, false, body_of(data.unwrap_or_default())).await
+            tree.capsules
+                .receive(
+                    context,
+                    path,
+                    false,
+                    Announced::default(),
+                    body_of(data.unwrap_or_default()),
+                )
+                .await
         }
         (None, Some(upload)) => tree.capsules.uploaded(context, path, &upload).await,
         (Some(_), Some(_)) => Err(Error::invalid("data and upload: both are given; leave one out")),

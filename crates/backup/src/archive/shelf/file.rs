@@ -3,6 +3,7 @@
 use super::{Group, Object, Reserve, Shelf, failed, flush_folder, read_range};
 use crate::archive::{Place, Plan, manifest::MANIFEST_BYTES_MAX};
 use althing_protocol::{Error, Hash, Result};
+use parking_lot::{Mutex, MutexGuard};
 use rustix::fs::OFlags;
 use std::{
     collections::BTreeMap,
@@ -11,7 +12,6 @@ use std::{
     ops::Range,
     os::unix::fs::{FileExt, OpenOptionsExt},
     path::{Path, PathBuf},
-    sync::{Mutex, MutexGuard, PoisonError},
 };
 
 const FIRST_LINE: &[u8] = b"althing backup file 1\n";
@@ -98,7 +98,7 @@ impl OneFile {
     }
 
     fn contents(&self) -> MutexGuard<'_, Contents> {
-        self.contents.lock().unwrap_or_else(PoisonError::into_inner)
+        self.contents.lock()
     }
 
     /// Gives the start of the bytes.

@@ -20,7 +20,7 @@ fn note(port: &Log, number: u32) -> Result<Vec<u32>, Fault> {
 
 fn until(port: &Log, holds: impl Fn(&Queue) -> bool) {
     let begun = Instant::now();
-    while !holds(&lock(&port.turns.queue)) {
+    while !holds(&port.turns.queue.lock()) {
         assert!(begun.elapsed() < LONG);
         thread::sleep(Duration::from_millis(1));
     }
@@ -35,7 +35,7 @@ fn behind_a_transfer_that_hangs_nothing_piles_up() {
     for number in 0..1000 {
         assert_eq!(note(&port, number), Err(fault.clone()));
     }
-    assert!(lock(&port.turns.queue).waiting.is_empty());
+    assert!(port.turns.queue.lock().waiting.is_empty());
     assert_eq!(Arc::strong_count(&port.device), 2, "the port, and one thread");
     drop(release);
     until(&port, |queue| queue.running.is_none());

@@ -8,16 +8,17 @@ mod choice;
 use super::{Chunk, Part, Store, pulse::until, shard};
 use crate::{
     layout::{Form, Stripe},
-    tasks::{lock, turn},
+    tasks::turn,
 };
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::blocking;
 use bytes::Bytes;
 use choice::{Offer, choose};
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
+use parking_lot::Mutex;
 use std::{
     collections::{BTreeMap, HashMap},
-    sync::{Arc, Mutex},
+    sync::Arc,
 };
 use tokio::time::Instant;
 
@@ -31,7 +32,7 @@ pub(super) struct Trail(Arc<Mutex<Vec<Offer>>>);
 impl Trail {
     /// A trail that begins where this one is. Parity is left out: the member with the data may be back.
     pub(super) fn branch(&self) -> Self {
-        let mut offers = lock(&self.0).clone();
+        let mut offers = self.0.lock().clone();
         offers.retain(|offer| !offer.form.is_parity());
         Self(Arc::new(Mutex::new(offers)))
     }
@@ -116,7 +117,7 @@ impl<'a> Search<'a> {
 
     async fn run(mut self, trail: &Trail) -> Result<Option<Gathered>> {
         let damaged = self.read_here().await;
-        self.offers.clone_from(&lock(&trail.0));
+        self.offers.clone_from(&trail.0.lock());
         self.offers.retain(|offer| !self.store.pulses.is_suspect(offer.member));
         loop {
             if let Some((bytes, stripe)) = self.assemble().await? {
@@ -187,8 +188,8 @@ impl<'a> Search<'a> {
         let me = self.store.realm.me();
         let used: Vec<_> =
             offers.filter(|offer| offer.member != me && offer.form.stripe() == stripe).collect();
-        lock(&self.store.trail.0).clone_from(&used);
-        *lock(&trail.0) = used;
+        self.store.trail.0.lock().clone_from(&used);
+        *trail.0.lock() = used;
     }
 
     /// Asks for as many parts as are missing, and no more.

@@ -69,11 +69,8 @@ impl Goal {
         }
         let fit = || self.reserve.iter().copied().filter(|member| is_fit(*member));
         let idle = fit().filter(|member| hoped.iter().all(|seat| seat.0 != *member));
-        let missing = self
-            .seats
-            .iter()
-            .map(|seat| seat.1)
-            .filter(|form| *form != Form::Copy && hoped.iter().all(|seat| seat.1 != *form));
+        let is_missing = |form: &Form| *form != Form::Copy && hoped.iter().all(|it| it.1 != *form);
+        let missing = self.seats.iter().map(|seat| seat.1).filter(is_missing);
         let shards: Vec<_> = idle.zip(missing).collect();
         if !shards.is_empty() && self.is_met(&[hoped, &shards].concat()) {
             return shards.first().copied();

@@ -13,25 +13,8 @@ use tokio::time::Instant;
 
 impl Store {
     /// Returns once any one member may die without loss. Without a layout, a majority of the keepers is enough.
-    /// A member that misses its parts fetches them later.
+    /// A member that misses its parts fetches them later. A list of chunks is never cut into shards.
     pub(super) async fn spread(
-        self: &Arc<Self>,
-        layout: Option<&Layout>,
-        chunks: Vec<Chunk>,
-    ) -> Result<()> {
-        self.spread_as(layout, false, chunks).await
-    }
-
-    /// The same for a list of chunks, which is never cut into shards.
-    pub(super) async fn spread_list(
-        self: &Arc<Self>,
-        layout: Option<&Layout>,
-        list: Chunk,
-    ) -> Result<()> {
-        self.spread_as(layout, true, vec![list]).await
-    }
-
-    async fn spread_as(
         self: &Arc<Self>,
         layout: Option<&Layout>,
         is_list: bool,

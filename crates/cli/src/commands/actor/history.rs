@@ -14,7 +14,6 @@ use crate::{
 use althing_node::outputs::actors::{self, Difference, HistoryPage};
 use althing_operations::actor::{ShownStep, ShownStepKind};
 use althing_protocol::{Kind, Result};
-use indicatif::{ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 
 /// Characters of a message on a line.
@@ -131,14 +130,8 @@ pub(super) async fn run(
     (from, to): (Option<u64>, Option<u64>),
     state: Option<Value>,
 ) -> Result<Replayed> {
-    let bar = match context.out.json() {
-        true => ProgressBar::hidden(),
-        false => ProgressBar::new(0).with_message(format!("replaying {actor}")),
-    };
-    if let Ok(style) = ProgressStyle::with_template("{msg} {bar:30} {human_pos}/{human_len} steps")
-    {
-        bar.set_style(style);
-    }
+    let bar = context.out.bar("{msg} {bar:30} {human_pos}/{human_len} steps");
+    bar.set_message(format!("replaying {actor}"));
     let mut input = json!({ "actor": actor, "from": from, "to": to });
     if let Some(state) = state {
         input["state"] = state;

@@ -6,7 +6,7 @@ use crate::{
 };
 use althing_protocol::{Error, Kind, Result};
 use futures::{StreamExt as _, stream};
-use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use indicatif::ProgressBar;
 use serde::Serialize;
 use std::{cell::Cell, time::Duration};
 
@@ -39,20 +39,16 @@ pub(crate) struct Batch {
 impl Batch {
     /// A batch of `bytes` in all, if that number is known.
     pub(crate) fn new(out: Output, bytes: Option<u64>) -> Self {
-        // indicatif hides a bar by itself where stderr is no terminal.
-        let bar = if out.json() { ProgressBar::hidden() } else { ProgressBar::no_length() };
         let template = match bytes {
             Some(_) => "{wide_bar} {bytes} of {total_bytes}  {bytes_per_sec}  {eta}  {msg}",
             None => "{spinner} {bytes}  {bytes_per_sec}  {elapsed}  {msg}",
         };
-        if let Ok(style) = ProgressStyle::with_template(template) {
-            bar.set_style(style);
-        }
+        let bar = out.bar(template);
         if let Some(bytes) = bytes {
             bar.set_length(bytes);
         }
         bar.enable_steady_tick(Duration::from_millis(200));
-        Self { out, bar: bar.with_finish(ProgressFinish::AndClear) }
+        Self { out, bar }
     }
 
     /// The part of the bar for one more capsule.

@@ -9,7 +9,7 @@ use crate::{
 };
 use althing_capsules::{Affected, Health, Presence, State};
 use althing_protocol::{Error, Kind, Result};
-use indicatif::{ProgressBar, ProgressFinish};
+use indicatif::ProgressBar;
 use serde_json::json;
 use std::time::Duration;
 use tokio::time::{Instant, sleep};
@@ -87,9 +87,7 @@ pub(super) struct Meter(ProgressBar);
 
 impl Meter {
     pub(super) fn new(context: &Context) -> Self {
-        let bar =
-            if context.out.json() { ProgressBar::hidden() } else { ProgressBar::new_spinner() };
-        Self(bar.with_finish(ProgressFinish::AndClear))
+        Self(context.out.bar("{spinner} {msg}"))
     }
 
     pub(super) fn show(&self, health: &Health) {
@@ -161,11 +159,10 @@ fn text(health: &Health, machines: &[String]) -> String {
         let (count, program) = (counted(it.count, "capsule"), &it.program);
         let example =
             if it.path.is_empty() { String::new() } else { format!(", like {}", it.path) };
-        printable(&format!(
-            "warning for {count}{example}: placement program {program}: {}",
-            it.warning
-        ))
-        .into()
+        let warning =
+            it.warning.strip_prefix(&format!("program {program}: ")).unwrap_or(&it.warning);
+        let line = format!("warning for {count}{example}: placement program {program}: {warning}");
+        printable(&line).into()
     }));
     blocks.join("\n\n")
 }

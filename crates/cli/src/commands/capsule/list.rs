@@ -4,6 +4,7 @@ use super::select;
 use crate::{
     context::{Context, Remote},
     exit::Outcome,
+    output::printable,
     output::{counted, fields, size, table, time},
 };
 use althing_capsules::{
@@ -46,7 +47,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         let folders = all.folders.iter().map(|folder| vec![folder.clone()]);
         let rows = folders.chain(all.capsules.iter().map(row));
         let more = if all.next.is_some() { "\n(there are more: --limit, --after)" } else { "" };
-        table(&["PATH", "SIZE", "MODIFIED", "TYPE"], rows, "no capsules") + more
+        let none = format!("no capsules in {}", printable(&args.folder));
+        table(&["PATH", "SIZE", "MODIFIED", "TYPE"], rows, &none) + more
     })
 }
 

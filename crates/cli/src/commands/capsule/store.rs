@@ -8,7 +8,6 @@ use crate::{
 };
 use althing_capsules::{Checked, Collected, Report, operations::store::Answers};
 use althing_protocol::{Error, Result};
-use indicatif::ProgressBar;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use std::{collections::BTreeSet, time::Duration};
@@ -118,11 +117,8 @@ struct Survey<T> {
 
 impl<T: Serialize + DeserializeOwned> Survey<T> {
     async fn of(context: &Context, remote: &Remote, operation: &str, input: Value) -> Result<Self> {
-        let spinner = ProgressBar::new_spinner();
-        if !context.out.json() {
-            spinner.set_message("waiting for the machines");
-            spinner.enable_steady_tick(Duration::from_millis(200));
-        }
+        let spinner = context.out.bar("{spinner} waiting for the machines");
+        spinner.enable_steady_tick(Duration::from_millis(200));
         let answers: Answers<T> = remote.ask(operation, input).await?;
         let ids = answers.members.iter().map(|answer| answer.member).collect();
         let machines = machines(context, remote, ids).await;

@@ -8,7 +8,7 @@ use crate::{
 use althing_client::shell_word;
 use althing_operations::jobs::JobCounts;
 use althing_protocol::{Error, Kind};
-use indicatif::{ProgressBar, ProgressFinish, ProgressStyle};
+use indicatif::ProgressBar;
 use serde::Serialize;
 use std::{
     cell::RefCell,
@@ -98,10 +98,7 @@ impl Bar {
     }
 
     fn styled(out: Output, template: &str) -> Self {
-        let (false, Ok(style)) = (out.json(), ProgressStyle::with_template(template)) else {
-            return Self::hidden(out);
-        };
-        let line = ProgressBar::no_length().with_style(style).with_finish(ProgressFinish::AndClear);
+        let line = out.bar(template);
         line.enable_steady_tick(Duration::from_millis(200));
         Self { line, ..Self::hidden(out) }
     }

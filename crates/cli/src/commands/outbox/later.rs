@@ -40,7 +40,7 @@ pub(crate) fn check(context: &Context) -> Result<()> {
     if !context.globals.later {
         return Ok(());
     }
-    let matches = Cli::command().get_matches();
+    let matches = crate::cli::command().get_matches();
     let path = std::iter::successors(matches.subcommand(), |(_, below)| below.subcommand());
     let name = Vec::from_iter(path.map(|(name, _)| name)).join(" ");
     if COMMANDS.contains(&name.as_str()) {

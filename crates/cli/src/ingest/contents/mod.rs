@@ -7,7 +7,7 @@ mod held;
 mod local;
 mod plan;
 
-use super::{Options, Summary, Touched, bar, walk::Problem, watch::Reach};
+use super::{Options, Summary, Touched, walk::Problem, watch::Reach};
 use crate::{
     commands::capsule::send_file,
     context::Remote,
@@ -17,7 +17,7 @@ use althing_client::Upload;
 use althing_protocol::{Error, Kind, Result};
 use futures::{StreamExt as _, stream};
 use held::{Held, Marks};
-use indicatif::{ProgressBar, ProgressFinish};
+use indicatif::ProgressBar;
 use local::{Folder, Stamp};
 use plan::{Plan, Put};
 use serde_json::json;
@@ -157,8 +157,7 @@ struct Tally {
 
 impl Tally {
     fn new(&Contents { options, out, .. }: &Contents<'_>, is_whole: bool) -> Self {
-        let bar = if out.json() { ProgressBar::hidden() } else { bar() };
-        let bar = bar.with_finish(ProgressFinish::AndClear);
+        let bar = out.bar(super::BAR);
         Self { summary: options.summary(), out, bar, lists: options.list, is_whole }
     }
 

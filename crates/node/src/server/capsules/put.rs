@@ -77,7 +77,7 @@ pub(super) async fn put(
             let length = head.headers.get(header::CONTENT_LENGTH);
             let size = length.and_then(|length| length.to_str().ok()?.parse().ok());
             let announced = Announced { size, attributes: attributes.clone(), upload: None };
-            let received = capsules.receive_announced(&context, path, raw, announced, body).await?;
+            let received = capsules.receive(&context, path, raw, announced, body).await?;
             let change =
                 capsules.seal(&context, &received, attributes).await?.expect(path, if_revision);
             Ok(Json(capsules.conclude(&context, change, false).await?).into_response())

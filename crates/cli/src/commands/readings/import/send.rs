@@ -4,7 +4,6 @@ use super::series::{Series, Value, hours};
 use crate::context::Context;
 use althing_node::outputs::readings::Imported;
 use althing_protocol::{Error, Result};
-use indicatif::ProgressBar;
 use serde_json::json;
 
 /// Values of a request, unless a single hour has more.
@@ -13,7 +12,8 @@ const HOURS_MAX: usize = 200;
 
 pub(super) async fn all(context: &Context, series: &[Series]) -> Result<Imported> {
     let remote = context.remote().await?;
-    let bar = ProgressBar::new(series.iter().map(|series| series.values.len() as u64).sum());
+    let bar = context.out.bar("{wide_bar} {pos}/{len}");
+    bar.set_length(series.iter().map(|series| series.values.len() as u64).sum());
     let mut sum = Imported::default();
     for series in series {
         let (means, points) = series.values.split_at(series.means());

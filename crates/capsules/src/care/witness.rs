@@ -1,0 +1,68 @@
+//! Before a node deletes parts, the other members note the chunks that their running work holds.
+//!
+//! The node calls the witnesses, reads the records, and then hears the witnesses. So it misses no hold in between.
+
+use super::saved;
+use crate::{
+    Capsules,
+    chunk::Link,
+    store::{Store, Witness},
+    wire::{Line, Request},
+};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::{Freshness, blocking_with};
+use std::{collections::HashSet, sync::Arc};
+
+/// For a collection: an entry, and the chunks that no record has at that entry. A pass over the surplus has neither.
+pub(super) type Unrecorded<'a> = Option<(u64, &'a [Hash])>;
+
+/// Makes `member` a witness, until the line is heard or dropped.
+pub(super) async fn call(store: Arc<Store>, member: u64) -> Result<Line> {
+    let mut line = store.ask(member, &Request::Witness).await?;
+    line.hear::<()>().await.map(|()| line)
+}
+
+/// The links that the witness at `line` needs.
+pub(super) async fn hear(mut line: Line, unrecorded: Unrecorded<'_>) -> Result<Vec<Link>> {
+    let (index, names) = unrecorded.unzip();
+    line.say(&index).await?;
+    line.send_list(Vec::from_iter(names.unwrap_or_default().iter().flat_map(|it| it.0))).await?;
+    line.hear_at_last::<()>().await?;
+    let links = Link::decode_all(&line.list().await?);
+    links.ok_or_else(|| Error::invalid("list of chunks: is cut off"))
+}
+
+impl Capsules {
+    /// The other side of [`call`] and [`hear`].
+    pub(crate) async fn serve_witness(self: &Arc<Self>, line: &mut Line) -> Result<()> {
+        let witness = self.store.ledger.witness();
+        line.say(&()).await?;
+        let (index, list): (Option<u64>, _) = (line.hear_at_last().await?, line.list().await?);
+        let names = list.chunks(size_of::<Hash>()).map(Hash::try_from);
+        let names = names.collect::<Result<Vec<_>>>()?;
+        let links = self.testify(witness, index.zip(Some(&names[..]))).await?;
+        line.say(&()).await?;
+        line.send_list(Link::encode_all(&Vec::from_iter(links))).await
+    }
+
+    /// The links that this node's work needs. In a collection, the links of its snapshots too.
+    pub(super) async fn testify(
+        self: &Arc<Self>,
+        witness: Witness,
+        unrecorded: Unrecorded<'_>,
+    ) -> Result<HashSet<Link>> {
+        let Some((index, names)) = unrecorded else {
+            return Ok(witness.retire(&HashSet::new(), 0));
+        };
+        let names = names.iter().copied().collect();
+        // A snapshot that is saved from now on has no record that the collection has not seen.
+        self.realm.view(Freshness::AtLeast(index)).await?;
+        let testify = blocking_with(self, move |this| {
+            this.realm.wait_for_snapshots();
+            let mut links = saved::links(&this.options.snapshot_dirs)?;
+            links.extend(witness.retire(&names, index));
+            Ok(links)
+        });
+        testify.await
+    }
+}

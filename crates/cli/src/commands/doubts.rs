@@ -1,0 +1,46 @@
+//! The realm takes any grant. These notes name a grant that probably opens something else than its giver means.
+
+use super::names::Names;
+use crate::context::Remote;
+use althing_operations::Descriptors;
+use althing_protocol::SYS;
+use serde_json::json;
+
+/// Methods of `sys` whose grants hold at keys.
+const ON_KEYS: [&str; 6] = ["get", "put", "list", "delete", "get_raw", "put_raw"];
+
+/// A name of the keystore hides a token or a machine of the same name.
+pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
+    let name = subject.strip_prefix("key:").unwrap_or(subject);
+    let other = names.namesake(name)?;
+    Some(format!(
+        "this grant is for the key {name} of your keystore; for the {} {name}, write key:{}",
+        other.is, other.key
+    ))
+}
+
+/// Commands for files add a missing slash to a path, but a grant compares bytes.
+pub(super) fn of_prefix(program: &str, methods: &str, prefix: &str) -> Option<String> {
+    let is_on_keys = program == SYS && methods.split('|').any(|method| ON_KEYS.contains(&method));
+    (is_on_keys && !prefix.is_empty() && !prefix.starts_with('/')).then(|| {
+        format!("the prefix {prefix} has no slash in front, so it does not cover /{prefix}")
+    })
+}
+
+/// The operations do not name every method. So only a method that is nearly one of theirs is a slip.
+pub(super) async fn of_methods(remote: &Remote, program: &str, methods: &str) -> Option<String> {
+    let is_usual = |method: &str| method == "*" || (program == SYS && ON_KEYS.contains(&method));
+    if ![SYS, "node"].contains(&program) || methods.split('|').all(is_usual) {
+        return None;
+    }
+    let all: Descriptors = remote.ask("query:operation.list.v1", json!({})).await.ok()?;
+    let grants = all.operations.iter().map(|it| &it.grant).filter(|it| it.program == program);
+    let known = Vec::from_iter(grants.flat_map(|grant| grant.methods()));
+    let mut unknown = methods.split('|').filter(|it| !is_usual(it) && !known.contains(it));
+    unknown.find_map(|method| {
+        let is_near =
+            |it: &&&str| strsim::damerau_levenshtein(method, it) == 1 || it.starts_with(method);
+        let near = known.iter().find(is_near)?;
+        Some(format!("no operation needs {program}/{method}; did you mean {program}/{near}?"))
+    })
+}

@@ -1,0 +1,41 @@
+//! Commands as new users have typed them. Each slip used to succeed without a word.
+
+use crate::House;
+
+#[test]
+fn a_verb_behind_backup_becomes_no_file_with_the_realm_in_it() {
+    let house = House::new();
+    house.ends("backup list", 2, "althing backup PLACE --list");
+    assert!(!house.user.path("list").exists());
+    house.says("backup ./list");
+    assert!(house.user.path("list").exists());
+}
+
+#[test]
+fn a_grant_that_opens_something_else_gets_a_note() {
+    let house = House::new();
+    house.says("key new phone");
+    let quiet = house.command("grant phone sys/put|jobs.claim --prefix /notes").output().unwrap();
+    assert!(quiet.status.success() && quiet.stderr.is_empty(), "{quiet:?}");
+    house.ends("grant phone sys/get --prefix texts", 0, "does not cover /texts");
+    house.ends("grant phone sys/put|del", 0, "did you mean sys/delete?");
+    house.ends("grant phone node/event_publish", 0, "did you mean node/events_publish?");
+    house.says("token new phone --out phone.token");
+    house.ends("grant key:phone sys/list", 0, "for the token phone, write key:");
+}
+
+#[test]
+fn an_empty_list_names_the_place_that_it_searched() {
+    let house = House::new();
+    house.ends("capsule ls /bakup", 0, "no capsules in /bakup");
+    house.ends("leases list", 0, "no leases begin with \"list\"");
+}
+
+#[test]
+fn a_snapshot_is_found_by_the_name_that_saved_it() {
+    let house = House::new();
+    house.says("snapshot save one");
+    let House { node, user, .. } = house;
+    drop(node);
+    assert!(user.says(&["snapshot", "restore", "one", "--dry-run"]).contains("dry run"));
+}

@@ -1,0 +1,64 @@
+//! Asks a page plugin for its HTML.
+
+use crate::{
+    drivers::Drivers,
+    latest::now_us,
+    limits::PAGE_BYTES_MAX,
+    plan::rank,
+    plugin::Order,
+    world::{Measured, Quality},
+};
+use althing_protocol::{Error, Result};
+use serde_json::{Value, json};
+use std::{
+    sync::mpsc::{self, RecvTimeoutError},
+    time::{Duration, Instant},
+};
+
+/// A reader waits this long for a page, which waits for a poll of its plugin.
+const RENDER_MAX: Duration = Duration::from_secs(5);
+
+impl Drivers {
+    /// HTML of the page plugin `name`. It waits for the plugin, so it is not for an async task.
+    ///
+    /// # Errors
+    /// `not-found` when no page plugin of this name runs, `guest-failed` when it fails.
+    pub fn render(&self, name: &str) -> Result<String> {
+        let missing = || Error::not_found("no page plugin of this name runs on this machine");
+        let named = |error: Error| error.at(format_args!("plugin {name}"));
+        let card = self.shared.told.lock().cards.get(&rank(name)).cloned();
+        let card = card.ok_or_else(missing).map_err(named)?;
+        let readings: Vec<Value> = self.shared.latest.all().iter().map(shown).collect();
+        let node = &self.shared.options.node;
+        let json = json!({ "node": node, "now_us": now_us(), "readings": readings }).to_string();
+        let (html, rendered) = mpsc::channel();
+        card.order(Order::Render { json, until: Instant::now() + RENDER_MAX, html });
+        Err(named(match rendered.recv_timeout(RENDER_MAX) {
+            Ok(Ok(html)) if html.len() <= PAGE_BYTES_MAX => return Ok(html),
+            Ok(Ok(html)) => Error::exhausted(format!(
+                "its page has {} bytes, the limit is {PAGE_BYTES_MAX}",
+                html.len()
+            )),
+            Ok(Err(reason)) => Error::guest_failed(reason),
+            Err(RecvTimeoutError::Disconnected) => missing(),
+            Err(RecvTimeoutError::Timeout) => {
+                Error::guest_failed(format!("gave no page within {} s", RENDER_MAX.as_secs()))
+            }
+        }))
+    }
+}
+
+/// A reading with the fields of the list of readings.
+fn shown(measured: &Measured) -> Value {
+    let Measured { node, plugin, reading, simulated, stale } = measured;
+    let (quality, reason) = match &reading.quality {
+        Quality::Good => ("good", None),
+        Quality::Uncertain(reason) => ("uncertain", Some(reason)),
+        Quality::Bad(reason) => ("bad", Some(reason)),
+    };
+    json!({
+        "series": format!("{node}/{plugin}/{}", reading.name), "node": node, "plugin": plugin,
+        "name": reading.name, "value": reading.value, "unit": reading.unit, "quality": quality,
+        "reason": reason, "time_us": reading.time_us, "simulated": simulated, "stale": stale,
+    })
+}

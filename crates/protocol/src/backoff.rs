@@ -1,0 +1,52 @@
+//! The pauses between the tries of work that keeps failing.
+
+use std::time::Duration;
+
+/// Pauses that double, up to a limit. The caller does the waiting.
+#[derive(Clone, Copy, Debug)]
+pub struct Backoff {
+    first: Duration,
+    max: Duration,
+    next: Duration,
+}
+
+impl Backoff {
+    /// Pauses from `first` up to `max`.
+    pub const fn new(first: Duration, max: Duration) -> Self {
+        Self { first, max, next: first }
+    }
+
+    /// The pause after one more failure.
+    pub fn pause(&mut self) -> Duration {
+        let doubled = self.max.min(self.next.saturating_mul(2));
+        std::mem::replace(&mut self.next, doubled)
+    }
+
+    /// The pause after a connection that has `lasted` this long. Only a long connection counts as a success, so a
+    /// server that drops each connection at once gets no storm of them.
+    pub fn pause_after(&mut self, lasted: Duration) -> Duration {
+        if lasted > self.max {
+            self.reset();
+        }
+        self.pause()
+    }
+
+    /// The work has succeeded, so the next pause is the first one again.
+    pub fn reset(&mut self) {
+        self.next = self.first;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn pauses_double_up_to_the_limit_and_begin_anew_after_a_success() {
+        let seconds = Duration::from_secs;
+        let mut backoff = Backoff::new(seconds(2), seconds(10));
+        assert_eq!([(); 5].map(|()| backoff.pause().as_secs()), [2, 4, 8, 10, 10]);
+        let pauses = [10, 11, 0].map(|lasted| backoff.pause_after(seconds(lasted)).as_secs());
+        assert_eq!(pauses, [10, 2, 4]);
+    }
+}

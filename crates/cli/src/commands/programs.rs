@@ -116,7 +116,7 @@ pub(crate) async fn programs(context: &Context, args: Programs) -> Outcome {
         table(
             &titles,
             output.programs.iter().map(row),
-            "no programs; `althing deploy FILE` adds one",
+            "no programs; `althing deploy FILE` adds one, and `althing packages list` shows samples",
         )
     })
 }

@@ -9,6 +9,7 @@ fn a_verb_behind_backup_becomes_no_file_with_the_realm_in_it() {
     assert!(!house.user.path("list").exists());
     house.says("backup ./list");
     assert!(house.user.path("list").exists());
+    house.ends("backup ./list/", 3, "a part of the path is a file");
 }
 
 #[test]

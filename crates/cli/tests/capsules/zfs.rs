@@ -167,6 +167,7 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     assert!((SIZE..2 * SIZE).contains(&house.stored_bytes()));
     assert!(house.bytes("zfs get p@one/big") == bytes);
 
+    house.ends("zfs rm -r p@one --yes", 2, "`althing zfs destroy` removes a snapshot");
     house.ends("zfs destroy p --yes", 8, "has the snapshot p@one");
     house.says("zfs destroy p --recursive --yes");
     house.says("capsule gc");

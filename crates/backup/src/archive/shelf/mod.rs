@@ -129,9 +129,10 @@ pub(super) fn failed(path: &Path) -> impl Fn(io::Error) -> Error + '_ {
                 "the disk is full, so free some space or choose another place",
             )),
             FileTooLarge => Error::exhausted(said("back up to a folder, whose files are small")),
-            NotFound | NotADirectory => {
-                Error::not_found(said("check the path, and whether its disk is mounted"))
-            }
+            NotFound => Error::not_found(said("check the path, and whether its disk is mounted")),
+            NotADirectory => Error::not_found(said(
+                "a part of the path is a file, so choose another name for the folder",
+            )),
             PermissionDenied | ReadOnlyFilesystem => {
                 Error::denied(said("give the node's user access, or choose another place"))
             }

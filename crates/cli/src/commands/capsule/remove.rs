@@ -22,7 +22,7 @@ const REMOVE: &str = "action:capsule.remove.v1";
 pub(crate) struct Args {
     /// The path
     #[arg(value_parser = NonEmptyStringValueParser::new())]
-    path: String,
+    pub(crate) path: String,
     /// Remove all capsules below PATH too; asks first
     #[arg(short, long)]
     recursive: bool,

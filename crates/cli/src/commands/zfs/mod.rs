@@ -9,6 +9,7 @@ mod volumes;
 
 use super::capsule::{self, copy, get, list, put, remove};
 use crate::{context::Context, exit::Outcome};
+use althing_protocol::Error;
 use clap::Arg;
 
 /// The program, and the name of its mount.
@@ -101,6 +102,17 @@ fn volume(text: &str) -> Result<String, String> {
     is_name.then(|| name.to_owned()).ok_or_else(|| "wants a name without a slash".into())
 }
 
+/// The program's own refusal would suggest a clone, which is the remedy for a file in the snapshot.
+fn refuse_snapshot(path: &str) -> Outcome {
+    match volume(path) {
+        Ok(name) if name.contains('@') => Err(Error::invalid(format!(
+            "{name}: is a snapshot; `althing zfs destroy` removes a snapshot"
+        ))
+        .into()),
+        _ => Ok(()),
+    }
+}
+
 pub(crate) async fn run(context: &Context, Args { command, yes }: Args) -> Outcome {
     let remote = context.remote().await?;
     setup::provide(context, &remote, yes).await?;
@@ -112,7 +124,10 @@ pub(crate) async fn run(context: &Context, Args { command, yes }: Args) -> Outco
         }
         Command::List(args) => capsule::Command::List(args),
         Command::Move(args) => capsule::Command::Mv(args),
-        Command::Remove(args) => capsule::Command::Rm(args),
+        Command::Remove(args) => {
+            refuse_snapshot(&args.path)?;
+            capsule::Command::Rm(args)
+        }
         Command::Adopt(args) => return adopt::run(context, &remote, &args).await,
         Command::Volumes(command) => return volumes::run(context, &remote, command, yes).await,
     };

@@ -165,7 +165,8 @@ mod tests {
     fn a_node_without_an_answer_is_a_finding_and_a_refusal_is_an_error() {
         let diagnosis = unanswered(Error::unavailable("it\u{1b}[2J waits")).unwrap();
         let text = shown(&diagnosis);
-        assert!(text.starts_with("node  PROBLEM  No check has run.\n\nno-answer: "), "{text}");
+        let start = "node  PROBLEM  See no-answer below. No check has run.\n\nno-answer: ";
+        assert!(text.starts_with(start), "{text}");
         assert!(text.contains("it\\u{1b}[2J waits.\n  Remedy: ") && text.ends_with("\n1 finding."));
         assert!(unanswered(Error::denied("token: revoked")).is_err());
     }

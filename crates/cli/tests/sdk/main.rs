@@ -58,7 +58,7 @@ fn a_mistake_in_the_manifest_stops_the_build_before_the_compiler() {
         ("events =", "evnets =", "unknown field `evnets`"),
         ("reason =", "why =", "unknown field `why`"),
         ("[settings]", "[limits]\nfuel_max = 1\n[settings]", "unknown field `fuel_max`"),
-        ("[settings]", "[limits]\ncpu_ms_max = 0\n[settings]", "limits.cpu_ms_max is 0"),
+        ("[settings]", "[limits]\ncpu_ms_max = 0\n[settings]", "limits.cpu_ms_max 0: use 1 to"),
     ] {
         fs::write(dir.join("althing.toml"), manifest.replace(right, wrong)).unwrap();
         let (_, kind, message) = user.fails(&["build", dir.to_str().unwrap()]);

@@ -31,7 +31,7 @@ mod tests {
         assert!(plugins["cellar"].is_enabled() && !plugins["dashboard"].is_enabled());
         for (text, words) in [
             ("[plugins.Cellar]", "a-z"),
-            ("[plugins.a]\ninterval_seconds = 0", "[plugins.a]: interval_seconds = 0"),
+            ("[plugins.a]\ninterval_seconds = 0", "[plugins.a]: interval_seconds 0: use 1 to"),
             ("[plugins.a]\naddress = 0xEE", "write 0x77"),
             ("[plugins.a]\nallow_i2c = [1]", "line 2"),
         ] {

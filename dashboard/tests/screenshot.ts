@@ -8,7 +8,7 @@ import { launch, visitor } from "./support/browser.ts";
 import { Machine } from "./support/node.ts";
 import { openIn } from "./support/world.ts";
 
-const VIEW = { width: 1120, height: 1215 };
+const VIEW = { width: 1120, height: 1055 };
 /** What the owner of the home wants to see first. */
 const CHOSEN = [
   "aht20/temperature",
@@ -46,6 +46,7 @@ async function main(file: string | undefined): Promise<void> {
       .locator(".sensor")
       .nth(CHOSEN.length - 1)
       .waitFor();
+    await page.getByRole("link", { name: "The store" }).waitFor();
     await page.screenshot({ path: resolve(file) });
   } finally {
     await browser.close();

@@ -4,7 +4,7 @@ import type { ComponentChildren } from "preact";
 import { type Answered, useAnswer } from "../answer.ts";
 import { Away } from "../api.ts";
 import { useHealth } from "../capsules/ask.ts";
-import { stateOf } from "../capsules/health.ts";
+import { stateOf, summaryOf } from "../capsules/health.ts";
 import { useCell } from "../cell.ts";
 import type { Extension } from "../extensions.ts";
 import { useJobs } from "../jobs/ask.ts";
@@ -13,7 +13,7 @@ import { waiting } from "../jobs/words.ts";
 import { applied, link } from "../live.ts";
 import { to } from "../route.ts";
 import type { House, Programs } from "../types.ts";
-import { number, size } from "../words.ts";
+import { number } from "../words.ts";
 
 /** The question about capsules goes to all members. */
 const HEALTH_EVERY_MS = 15_000;
@@ -54,12 +54,12 @@ export function MemberNumbers({ now }: { now: House }) {
       <Numbers now={now}>
         {jobs && <Card name="Jobs run" value={jobs.running} />}
         {jobs && <Card name="Jobs wait" value={waiting(jobs)} />}
-        {health && <Card name="Capsules" value={health.capsules} unit={size(health.bytes)} />}
+        {health && <Card name="Capsules" value={health.capsules} />}
         {running && <Card name="Extensions" value={running.length} unit="run" />}
       </Numbers>
       {health && health.capsules > 0 && (
         <p class="more">
-          <a href={to.store}>The store</a>: {stateOf(health)[1]}
+          <a href={to.store}>The store</a>: {summaryOf(health)} {stateOf(health)[1]}
         </p>
       )}
     </>

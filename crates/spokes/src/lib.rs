@@ -31,8 +31,6 @@ use althing_readings::transfer;
 use althing_realm::{Realm, blocking};
 use commands::Book;
 use parking_lot::{Mutex, MutexGuard};
-use schemars::JsonSchema;
-use serde::Deserialize;
 use std::sync::Arc;
 use tokio::task::JoinSet;
 

@@ -132,7 +132,7 @@ function Machines({ machines }: { machines: Machine[] }) {
               {plain(machine.name)}
               {machine.here && <small>this one</small>}
             </th>
-            <td>{plain(machine.says)}</td>
+            <td class="part">{plain(machine.says)}</td>
             <td class="wide soft">{plain(machine.version ?? "")}</td>
             <td>
               <Heard machine={machine} />

@@ -72,6 +72,14 @@ export function connection(world: World): void {
       await needs.getByText("is away").first().waitFor({ timeout: 30_000 });
       await needs.getByRole("button", { name: "What to do" }).first().click();
       await needs.getByText("althing remove 3").waitFor();
+      await page.setViewportSize(SIZES.phone);
+      const lines = await page.getByRole("cell", { name: "silent" }).evaluate((cell) => {
+        const text = document.createRange();
+        text.selectNodeContents(cell);
+        return text.getClientRects().length;
+      });
+      assert.equal(lines, 1, "the long time beside it breaks no word");
+      await page.setViewportSize(SIZES.desktop);
 
       await first.kill();
       await needs

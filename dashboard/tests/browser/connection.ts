@@ -79,6 +79,11 @@ export function connection(world: World): void {
         return text.getClientRects().length;
       });
       assert.equal(lines, 1, "the long time beside it breaks no word");
+      const [table, list] = [
+        await page.getByRole("table").boundingBox(),
+        await needs.boundingBox(),
+      ];
+      assert.equal(table?.width, list?.width, "the table keeps the margin of the page");
       await page.setViewportSize(SIZES.desktop);
 
       await first.kill();

@@ -9,6 +9,7 @@ use crate::{
 use althing_capsules::Capsules;
 use althing_operations::Context;
 use althing_protocol::Error;
+use futures::future::BoxFuture;
 use s3s::{S3, S3Request, S3Response, S3Result, dto};
 use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
@@ -27,13 +28,15 @@ pub(crate) struct Call {
     pub(crate) permit: OwnedSemaphorePermit,
 }
 
+type Function<I, O> = fn(Call, S3Request<I>) -> BoxFuture<'static, Answer<O>>;
+
 impl Api {
     /// Runs `function` in the name of the token that signed the request.
-    async fn run<I: Send, O: Send, F: Future<Output = Answer<O>> + Send>(
+    async fn run<I: Send, O: Send>(
         &self,
         name: &str,
         request: S3Request<I>,
-        function: fn(Call, S3Request<I>) -> F,
+        function: Function<I, O>,
     ) -> S3Result<S3Response<O>> {
         let secret = request.credentials.as_ref().map(|signer| signer.secret_key.expose());
         let caller =
@@ -65,7 +68,12 @@ macro_rules! functions {
         #[async_trait::async_trait]
         impl S3 for Api {
             $(async fn $name(&self, request: S3Request<dto::$input>) -> S3Result<S3Response<dto::$output>> {
-                self.run(concat!("s3.", stringify!($name)), request, $function).await
+                // Inside a method of `async_trait`, the compiler caches no proof that a type is `Send`.
+                // Without this function, each method takes seconds to check.
+                fn boxed(call: Call, request: S3Request<dto::$input>) -> BoxFuture<'static, Answer<dto::$output>> {
+                    Box::pin($function(call, request))
+                }
+                self.run(concat!("s3.", stringify!($name)), request, boxed).await
             })*
         }
     };

@@ -3,9 +3,10 @@
 use crate::{Result, command::run, node};
 use std::{
     env,
-    ffi::OsStr,
+    ffi::{OsStr, OsString},
     path::{Path, PathBuf},
     process::Command,
+    sync::OnceLock,
 };
 
 /// The checkout that `xtask` was built from.
@@ -23,7 +24,11 @@ pub(crate) fn target_dir() -> PathBuf {
 /// The cargo that runs `xtask`, in the checkout. The build script of the page finds Node.js in its
 /// path.
 pub(crate) fn cargo() -> Command {
-    cargo_at(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+    cargo_at(cargo_program())
+}
+
+pub(crate) fn cargo_program() -> OsString {
+    env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
 }
 
 /// As [`cargo`], with the cargo of another toolchain.
@@ -49,9 +54,18 @@ pub(crate) fn release_althing() -> Result<PathBuf> {
     Ok(target_dir().join("release/althing"))
 }
 
-/// Builds the workspace as its tests need it. Lints apart, every step of the tests uses these files.
+/// Builds the `althing` of the tests without the tests.
+pub(crate) fn build_althing_alone() -> Result<()> {
+    // There are no examples. The flag selects the features of the tests, so they compile no crate a second time.
+    run(cargo().args(["build", "--locked", "--workspace", "--bin", "althing", "--examples"]))
+}
+
+/// Builds the workspace as its tests need it, once in a run of `xtask`. Lints apart, every step of the tests uses
+/// these files.
 pub(crate) fn build_for_tests() -> Result<()> {
-    run(cargo().args(["build", "--locked", "--workspace", "--all-targets"]))
+    static BUILT: OnceLock<Result<()>> = OnceLock::new();
+    let build = || run(cargo().args(["build", "--locked", "--workspace", "--all-targets"]));
+    BUILT.get_or_init(build).clone()
 }
 
 /// Builds `althing` as the tests use it, and gives its path.

@@ -1,6 +1,7 @@
 //! `cargo xtask test`: everything that must hold before a change is merged.
 
 mod clients;
+mod lints;
 pub(crate) mod mail;
 mod mcp;
 pub(crate) mod neighbours;
@@ -40,11 +41,14 @@ const STEPS: &[(&str, Step)] = &[
     ("clients", clients::test),
     ("s3", s3::test),
     ("mcp", mcp::test),
-    ("lints", lints),
+    ("bench, a glimpse", bench),
+    ("lints", lints::check),
     ("licences and advisories", deny),
     ("patches of the engine", patches),
-    ("bench, a glimpse", bench),
 ];
+
+/// From this step up to the lints, no step needs cargo's lock on the workspace, and most leave a core idle.
+const HEAD_START_OF_LINTS: &str = "tests of the guests";
 
 /// The cargo workspaces beside the main one.
 const GUEST_WORKSPACES: [&str; 4] = ["guests", "transforms", "extensions", "tasks"];
@@ -75,7 +79,11 @@ pub(crate) fn run(filter: Option<&str>) -> Result<ExitCode> {
         return Err(format!("no step has such a name; there are: {}", names.join(", ")));
     }
     let (start, mut sum) = (Instant::now(), Tested::default());
+    let mut _head_start = None;
     for (at, (name, step)) in chosen.iter().enumerate() {
+        if filter.is_none() && *name == HEAD_START_OF_LINTS {
+            _head_start = lints::HeadStart::begin();
+        }
         eprintln!("\n== {}/{} {name}", at + 1, chosen.len());
         let begun = Instant::now();
         let done = step();
@@ -132,15 +140,6 @@ fn build() -> Result<Tested> {
 
 fn build_guests() -> Result<Tested> {
     guests::build(&debug_althing()?).map(|_| Tested::default())
-}
-
-fn lints() -> Result<Tested> {
-    let clippy = ["clippy", "--locked", "--workspace", "--all-targets"];
-    untested(cargo().args(clippy).args(["--", "-D", "warnings"]))?;
-    for workspace in GUEST_WORKSPACES {
-        untested(guests::cargo_in(workspace).args(clippy).args(["--", "-D", "warnings"]))?;
-    }
-    plugins::lint().map(|()| Tested::default())
 }
 
 fn tests() -> Result<Tested> {

@@ -2,20 +2,22 @@
 
 use crate::{
     Result,
-    checkout::{release_althing, root, target_dir},
+    checkout::{build_althing_alone, release_althing, root, target_dir},
     node,
 };
 use std::{
     env,
     ffi::{OsStr, OsString},
-    os::unix::process::CommandExt as _,
+    fs, io,
+    os::unix::{fs::symlink, process::CommandExt as _},
+    path::{Path, PathBuf},
     process::Command,
 };
 
 const STEPS: &str = "\
 Althing, from its sources, in three steps:
   1. tools that build the page (Node.js)
-  2. althing, optimised: takes minutes the first time, seconds from then on
+  2. althing: takes about a quarter of an hour on 2 cores the first time, seconds from then on
   3. the node, which prints the address of its page, and then builds the sample programs
 ";
 
@@ -31,7 +33,7 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
         eprintln!("    Until then the node serves a plain page. Everything else works.");
     }
     eprintln!("2/3 building althing");
-    let binary = release_althing()?;
+    let binary = build()?;
     eprintln!("3/3 starting the node");
     let bin = target_dir().join("release");
     eprintln!("    in other terminals, first: export PATH=\"{}:$PATH\"\n", bin.display());
@@ -54,7 +56,68 @@ pub(crate) fn run_node(mut args: Vec<OsString>) -> Result<()> {
     Err(format!("{}: cannot be started: {error}", binary.display()))
 }
 
+/// A checkout that has an optimised binary keeps it current. Any other checkout gets the build that ends soonest.
+fn build() -> Result<PathBuf> {
+    let binary = target_dir().join("release/althing");
+    if is_optimised(&binary) {
+        eprintln!("    optimised, as before; for a quicker build, remove {}", binary.display());
+        return release_althing();
+    }
+    eprintln!("    this build is quick, and its node is slow; for a fast node, run once:");
+    eprintln!("    cargo build --release --package althing-cli");
+    build_althing_alone()?;
+    link_to_debug(&binary).map_err(|error| format!("{}: {error}", binary.display()))?;
+    Ok(binary)
+}
+
+fn is_optimised(binary: &Path) -> bool {
+    binary.symlink_metadata().is_ok_and(|it| it.is_file())
+}
+
+/// Scripts of users find the binary of `up` in `target/release`. An optimised build replaces the link.
+fn link_to_debug(binary: &Path) -> io::Result<()> {
+    if binary.is_symlink() {
+        return Ok(());
+    }
+    binary.parent().map_or(Ok(()), fs::create_dir_all)?;
+    symlink("../debug/althing", binary)
+}
+
 fn names_data(args: &[OsString]) -> bool {
     let is_data = |arg: &OsStr| arg == "--data" || arg.to_string_lossy().starts_with("--data=");
     args.iter().any(|arg| is_data(arg))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::checkout::cargo;
+
+    #[test]
+    fn the_link_counts_as_not_optimised_until_cargo_replaces_it() -> io::Result<()> {
+        let project = target_dir().join("tmp/link-of-up");
+        let _ = fs::remove_dir_all(&project);
+        fs::create_dir_all(project.join("src"))?;
+        let manifest = "[workspace]\n[package]\nname = 'althing'\nedition = '2024'";
+        fs::write(project.join("Cargo.toml"), manifest)?;
+        let main = r#"fn main() { print!("{}", cfg!(debug_assertions)) }"#;
+        fs::write(project.join("src/main.rs"), main)?;
+        let build = |profile: &str| {
+            let mut cargo = cargo();
+            cargo.current_dir(&project).args(["build", "--target-dir", "target", "--profile"]);
+            assert!(cargo.arg(profile).status().is_ok_and(|status| status.success()));
+        };
+        let is_debug = |path: &Path| Command::new(path).output().map(|it| it.stdout == b"true");
+        let binary = project.join("target/release/althing");
+
+        build("dev");
+        link_to_debug(&binary)?;
+        link_to_debug(&binary)?;
+        assert!(!is_optimised(&binary) && is_debug(&binary)?);
+
+        build("release");
+        assert!(is_optimised(&binary) && !is_debug(&binary)?);
+        assert!(is_debug(&project.join("target/debug/althing"))?);
+        Ok(())
+    }
 }

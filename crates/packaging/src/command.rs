@@ -3,6 +3,7 @@
 use crate::Patience;
 use althing_protocol::{Error, Result};
 use std::{
+    ffi::OsStr,
     io::{IsTerminal as _, stderr},
     path::Path,
     process::{Command, Stdio},
@@ -16,12 +17,7 @@ pub(crate) fn run(command: &mut Command, remedy: &str) -> Result<()> {
     let name = name(command);
     // On a terminal, cargo shows how far it is.
     let shows_progress = name == "cargo" && stderr().is_terminal();
-    let place = command.get_current_dir().and_then(Path::file_name);
-    let what = match place {
-        Some(place) => format!("{name} in {}", place.to_string_lossy()),
-        None => name.clone(),
-    };
-    let _patience = (!shows_progress).then(|| Patience::with(what));
+    let _patience = (!shows_progress).then(|| Patience::with(name_and_place(command)));
     // stdout belongs to the answer of who called.
     let status = command
         .stdin(Stdio::null())
@@ -40,10 +36,32 @@ pub(crate) fn works(command: &mut Command) -> bool {
     command.status().is_ok_and(|status| status.success())
 }
 
+/// The name of a temporary folder would tell the user nothing.
+fn name_and_place(command: &Command) -> String {
+    let place = command.get_current_dir().and_then(Path::file_name).map(OsStr::to_string_lossy);
+    match place.filter(|place| !place.starts_with(".tmp")) {
+        Some(place) => format!("{} in {place}", name(command)),
+        None => name(command),
+    }
+}
+
 fn name(command: &Command) -> String {
     Path::new(command.get_program())
         .file_name()
         .unwrap_or(command.get_program())
         .to_string_lossy()
         .into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn progress_names_a_project_and_no_temporary_folder() -> std::io::Result<()> {
+        let (mut python, temporary) = (Command::new("/usr/bin/python"), tempfile::tempdir()?);
+        assert_eq!(name_and_place(python.current_dir("guests/counter")), "python in counter");
+        assert_eq!(name_and_place(python.current_dir(temporary.path())), "python");
+        Ok(())
+    }
 }

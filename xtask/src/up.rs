@@ -17,7 +17,7 @@ use std::{
 const STEPS: &str = "\
 Althing, from its sources, in three steps:
   1. tools that build the page (Node.js)
-  2. althing: takes about a quarter of an hour on 2 cores the first time, seconds from then on
+  2. althing: takes about 20 minutes on 2 slow cores the first time, seconds from then on
   3. the node, which prints the address of its page, and then builds the sample programs
 ";
 
@@ -63,7 +63,7 @@ fn build() -> Result<PathBuf> {
         eprintln!("    optimised, as before; for a quicker build, remove {}", binary.display());
         return release_althing();
     }
-    eprintln!("    this build is quick, and its node is slow; for a fast node, run once:");
+    eprintln!("    mostly unoptimised, so that the build ends soon; for a faster node, run once:");
     eprintln!("    cargo build --release --package althing-cli");
     build_althing_alone()?;
     link_to_debug(&binary).map_err(|error| format!("{}: {error}", binary.display()))?;

@@ -101,6 +101,7 @@ fn from_spawn_to_remove() {
     let status = &user.json(&["status"])["actors"];
     assert_eq!((&status["total"], &status["letters"]), (&json!(2), &json!(1)));
     assert!(user.says(&["status"]).contains("2; 0 messages wait, 1 dead letters, 0 timers"));
+    assert!(user.says(&["status"]).contains("One message was not delivered"));
 
     let (code, kind, text) = user.fails(&["actor", "remove", "bank/alice", "--yes"]);
     assert_eq!((code, kind.as_str()), (5, "conflict"), "{text}");

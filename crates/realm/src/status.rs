@@ -192,6 +192,12 @@ pub struct Guests {
 }
 
 impl Realm {
+    /// The time of the newest dead letter of actors, if this node can read one. Reads the disk.
+    pub fn newest_letter_us(&self) -> Option<u64> {
+        let letter = self.core.machine.newest_actor_letter(&self.core.store.view()).ok()??;
+        Some(letter.timestamp_us)
+    }
+
     /// What there is to see now. Some of it is read from the disk.
     ///
     /// # Errors

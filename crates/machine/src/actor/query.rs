@@ -166,6 +166,16 @@ impl Machine {
         Ok(ActorLetters { letters, next: last.filter(|_| more) })
     }
 
+    /// The dead letter with the highest number.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn newest_actor_letter(&self, view: &View) -> Result<Option<v1::ActorLetter>, Halt> {
+        let range = Range { order: Order::Descending, ..Range::of_prefix(b"") };
+        let page = view.range(books::LETTER, range, 1, limits::SCAN_BYTES_MAX)?;
+        Ok(decoded::<v1::ActorLetter>("dead letter", page)?.items.pop())
+    }
+
     /// The timers of an actor, by name.
     ///
     /// # Errors

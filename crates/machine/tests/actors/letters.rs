@@ -66,6 +66,16 @@ fn of_one_actor_are_found_among_those_of_others() {
 }
 
 #[test]
+fn the_newest_is_the_last_of_the_list() {
+    let mut bank = Bank::new(&["a", "b"]);
+    let newest = |bank: &Bank| bank.world.machine.newest_actor_letter(&bank.world.view()).unwrap();
+    assert_eq!(newest(&bank), None);
+    bank.send(&[("a", "?"), ("b", "?")]);
+    let listed = bank.world.machine.actor_letters(&bank.world.view(), None, None, 10).unwrap();
+    assert_eq!((listed.letters.len(), newest(&bank).as_ref()), (2, listed.letters.last()));
+}
+
+#[test]
 fn too_many_push_the_oldest_out() {
     let mut bank = Bank::new(&["a"]);
     bank.send(&[("a", "*3 x")]);

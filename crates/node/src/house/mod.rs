@@ -155,6 +155,7 @@ pub(crate) struct Facts {
     pub(crate) is_disk_low: bool,
     /// Messages of actors that could not be delivered.
     pub(crate) letters: u64,
+    pub(crate) newest_letter_us: Option<u64>,
     /// Plugins that give no readings any more.
     pub(crate) silences: Vec<Silence>,
     pub(crate) capsules: althing_capsules::Report,

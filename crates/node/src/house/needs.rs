@@ -12,6 +12,8 @@ const ELECTION_US_MAX: u64 = 5_000_000;
 const IMAGE_WAIT_US_MAX: u64 = 60_000_000;
 /// A node that starts again measures again within this time.
 const SENSOR_SILENCE_US_MAX: u64 = 120_000_000;
+/// The realm keeps dead letters until newer ones need the room. Without an end, one letter would need a person forever.
+const LETTERS_NOTICE_US: u64 = 86_400_000_000;
 
 /// All needs, the most urgent first.
 pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
@@ -29,7 +31,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
     needs.extend(capsules::needs(&facts.capsules));
     needs.extend(facts.extensions.iter().filter_map(extensions::need));
     needs.extend(super::backup::need(&facts.backups, facts.now_us));
-    needs.extend(letters(facts.letters));
+    needs.extend(letters(facts));
     needs.extend(jobs::needs(facts.jobs, facts.now_us));
     needs.extend(mqtt::need(&facts.mqtt, facts.now_us));
     needs.extend(credentials::needs(&facts.credentials, facts.now_us));
@@ -172,7 +174,11 @@ fn unfit(facts: &Facts, member: &MemberFacts) -> Option<Need> {
     ))
 }
 
-fn letters(letters: u64) -> Option<Need> {
+fn letters(facts: &Facts) -> Option<Need> {
+    if facts.now_us.saturating_sub(facts.newest_letter_us?) >= LETTERS_NOTICE_US {
+        return None;
+    }
+    let letters = facts.letters;
     let (messages, were) = match letters {
         0 => return None,
         1 => ("One message".to_owned(), "was"),
@@ -183,7 +189,9 @@ fn letters(letters: u64) -> Option<Need> {
         title: format!("{messages} {were} not delivered"),
         reason: "An actor refused it, failed, or is gone. The realm keeps such messages.".into(),
         since_us: None,
-        remedy: "See why, then send them again or leave them.".into(),
+        remedy: "See why, then send them again or leave them. This notice ends a day after the \
+                 newest one."
+            .into(),
         command: Some("althing actor letters".into()),
     })
 }

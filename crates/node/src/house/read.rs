@@ -116,14 +116,17 @@ impl Reader {
         let members = self.realm.members_now().await?;
         let realm = Arc::clone(&self.realm);
         // A status may have to be read from the disk.
-        let status = tokio::task::spawn_blocking(move || realm.status()).await;
-        let status = status.map_err(|error| Error::internal(format!("status: {error}")))??;
+        let read = tokio::task::spawn_blocking(move || (realm.status(), realm.newest_letter_us()));
+        let (status, newest_letter_us) =
+            read.await.map_err(|error| Error::internal(format!("status: {error}")))?;
+        let status = status?;
         // A realm that has stopped does not tell them, and that is worse news.
         let mut silences = althing_readings::silences(&self.realm).await.unwrap_or_default();
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
         let Features { capsules, extensions, spokes, neighbours, alarms, .. } = &self.features;
         Ok(Facts {
+            newest_letter_us,
             silences,
             capsules: capsules.report().await.unwrap_or_default(),
             extensions: extensions.list(Freshness::Local, None).await.unwrap_or_default(),
@@ -188,6 +191,7 @@ impl Last {
             disk_free_bytes: status.disk_free_bytes,
             is_disk_low: status.is_disk_low,
             letters: status.actors.map_or(0, |actors| actors.letters),
+            newest_letter_us: None,
             silences: Vec::new(),
             capsules: Default::default(),
             extensions: Vec::new(),

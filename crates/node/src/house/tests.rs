@@ -38,6 +38,7 @@ fn well(voters: u64) -> Facts {
         disk_free_bytes: Some(120_000_000),
         is_disk_low: false,
         letters: 0,
+        newest_letter_us: None,
         silences: Vec::new(),
         capsules: Default::default(),
         extensions: Vec::new(),
@@ -219,10 +220,14 @@ fn a_node_that_stopped_says_only_that() {
 }
 
 #[test]
-fn messages_that_were_not_delivered_are_counted() {
-    let letters = |n| told(move |facts| facts.letters = n, 1)[2].clone();
-    assert!(letters(1).starts_with("dead-letters: One message was not delivered. "));
-    assert!(letters(12).starts_with("dead-letters: 12 messages were not delivered. "));
+fn messages_that_were_not_delivered_need_a_person_for_a_day_after_the_newest() {
+    let letters = |count: u64, hours: u64| {
+        let newest_us = Some(NOW_US - hours * 3_600_000_000);
+        told(move |facts| (facts.letters, facts.newest_letter_us) = (count, newest_us), 1)
+    };
+    assert!(letters(1, 0)[2].starts_with("dead-letters: One message was not delivered. "));
+    assert!(letters(12, 23)[2].starts_with("dead-letters: 12 messages were not delivered. "));
+    assert_eq!(letters(12, 24), told(|_| {}, 1));
 }
 
 #[test]

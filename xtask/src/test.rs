@@ -79,10 +79,9 @@ pub(crate) fn run(filter: Option<&str>) -> Result<ExitCode> {
         return Err(format!("no step has such a name; there are: {}", names.join(", ")));
     }
     let (start, mut sum) = (Instant::now(), Tested::default());
-    let mut _head_start = None;
     for (at, (name, step)) in chosen.iter().enumerate() {
         if filter.is_none() && *name == HEAD_START_OF_LINTS {
-            _head_start = lints::HeadStart::begin();
+            lints::head_start();
         }
         eprintln!("\n== {}/{} {name}", at + 1, chosen.len());
         let begun = Instant::now();

@@ -7,7 +7,7 @@ use crate::{
     counts::Tested,
     guests, plugins,
 };
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 pub(super) fn check() -> Result<Tested> {
     for workspace in GUEST_WORKSPACES {
@@ -18,23 +18,13 @@ pub(super) fn check() -> Result<Tested> {
     untested(clippy(&mut cargo()))
 }
 
-/// Clippy of the workspace, on a core that other steps leave idle. Cargo keeps the results, and [`check`] judges them.
-pub(super) struct HeadStart(Child);
-
-impl HeadStart {
-    /// Without `nice`, there is no head start, and [`check`] does all the work.
-    pub(super) fn begin() -> Option<Self> {
-        let mut nice = cargo_at("nice");
-        nice.args(["-n", "19"]).arg(cargo_program()).env("CARGO_BUILD_JOBS", "1");
-        clippy(&mut nice).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok().map(Self)
-    }
-}
-
-impl Drop for HeadStart {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
+/// Starts clippy of the workspace on one core, at the lowest priority. Cargo keeps the results, and [`check`] judges
+/// them. If a step fails before that, clippy goes on alone, and the next run has its results.
+pub(super) fn head_start() {
+    let mut nice = cargo_at("nice");
+    nice.args(["-n", "19"]).arg(cargo_program()).env("CARGO_BUILD_JOBS", "1");
+    // Without `nice`, `check` does all the work.
+    let _ = clippy(&mut nice).stdout(Stdio::null()).stderr(Stdio::null()).spawn();
 }
 
 fn clippy(cargo: &mut Command) -> &mut Command {

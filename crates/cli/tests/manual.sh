@@ -11,7 +11,7 @@ althing() {
     case " $* " in
     *" packages install "*) deploy "$@" ;;
     *" packages build "*) copy_built "$@" ;;
-    *" new placement "* | *" new transform "*) with_macros "$@" ;;
+    *" new placement "*) with_macros "$@" ;;
     *" models install "*) timeout 300 althing models install "$3" --from "$HOME/target/models/$3" ;;
     *" extension install receipts "* | *" extension install photos "* | *" extension install vault "*)
         package="$HOME/target/extensions/$3.wasm"

@@ -4,7 +4,10 @@
 
 mod common;
 
-use common::User;
+use common::{
+    User,
+    shared::{IMAGES, share},
+};
 use serde_json::json;
 use std::{
     fs,
@@ -20,12 +23,9 @@ fn make(user: &User, new: &[&str]) -> PathBuf {
     let dir = user.path("my-book");
     let made = user.json(&[new, &["--dir", dir.to_str().unwrap()]].concat());
     assert_eq!((&made["name"], &made["language"]), (&json!("my-book"), &json!(new[4])));
-    // What cargo compiles of other crates is the same each time. One test at a time: it is one place
-    // for what it makes of this crate too.
-    let shared = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/guests/authors");
-    fs::create_dir_all(&shared).unwrap();
-    fs::create_dir(dir.join("build")).unwrap();
-    std::os::unix::fs::symlink(shared.canonicalize().unwrap(), dir.join("build/cargo")).unwrap();
+    // The SDK's dependencies are the same for all new projects.
+    share("guests/authors", &dir.join("build/cargo"));
+    share(IMAGES, &dir.join("build/compiled"));
     dir
 }
 
@@ -50,9 +50,8 @@ fn check(user: &User, language: &str, source: &str) -> PathBuf {
     assert_eq!(inspected, built["inspection"]);
     assert_eq!((&inspected["accepted"], &inspected["kind"]), (&json!(true), &json!("contract")));
 
-    // What the scenario compiled need not be compiled again.
     user.json(&["init"]);
-    fs::rename(dir.join("build/compiled"), user.path("data/realm/cache")).unwrap();
+    user.share_images();
     let _node = user.up();
     assert_eq!(user.json(&["deploy", component])["state"], "activated");
     let sign = |text: &str| {
@@ -141,6 +140,7 @@ fn actor_in_python() {
     let dir = user.path("my-book");
     let at = dir.to_str().unwrap();
     user.json(&["actor", "new", "my-book", "--lang", "python", "--dir", at]);
+    share(IMAGES, &dir.join("build/compiled"));
     let tested = user.json(&["test", at]);
     assert_eq!((&tested["passed"], &tested["unit"]["passed"]), (&json!(true), &json!(true)));
     assert_eq!(tested["scenarios"][0]["passed"], true, "{tested}");

@@ -144,6 +144,8 @@ fn shell(user: &User) -> Command {
     let own = Path::new(env!("CARGO_BIN_EXE_althing")).parent().unwrap().to_owned();
     let others = env::var_os("PATH").unwrap();
     let path = env::join_paths([own].into_iter().chain(env::split_paths(&others))).unwrap();
+    // The SDK's dependencies are most of a first build in Rust, and are the same for all new projects.
+    shell.env("CARGO_BUILD_BUILD_DIR", root().join("target/guests/authors"));
     shell.env("PATH", path).current_dir(user.path(""));
     shell
 }

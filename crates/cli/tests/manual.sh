@@ -11,7 +11,6 @@ althing() {
     case " $* " in
     *" packages install "*) deploy "$@" ;;
     *" packages build "*) copy_built "$@" ;;
-    *" new placement "*) with_macros "$@" ;;
     *" models install "*) timeout 300 althing models install "$3" --from "$HOME/target/models/$3" ;;
     *" extension install receipts "* | *" extension install photos "* | *" extension install vault "*)
         package="$HOME/target/extensions/$3.wasm"
@@ -46,14 +45,6 @@ with_interpreter() {
     ln -s "$HOME/target/plugins/compiled" "$3/compiled-plugins"
     ls "$HOME/target/plugin-sources/" | sed 's/\.py$//' >"$3/plugins/installed-once"
     in_background althing "$@"
-}
-
-# Makes a project in Rust, with the SDK's macros as the guests have compiled them. They are most of a first build.
-with_macros() {
-    command althing "$@"
-    mkdir -p "$3/build/cargo"
-    cp -a "$HOME/target/guests/cargo/release" "$3/build/cargo/"
-    cp "$HOME/target/plugin-sources/../guests/Cargo.lock" "$3/"
 }
 
 copy_built() {

@@ -1,5 +1,7 @@
 //! A user with a home of their own, and the node they run.
 
+pub(crate) mod shared;
+
 use serde_json::Value;
 use std::{
     fs,

@@ -7,10 +7,8 @@ use crate::{
 };
 use serde_json::{Value, json};
 use std::{
-    fs,
     io::{BufRead as _, BufReader, Read as _, Write as _},
     net::{TcpListener, TcpStream},
-    os::unix::fs::symlink,
     sync::mpsc::{self, Receiver},
     thread,
 };
@@ -68,14 +66,6 @@ impl Request {
     }
 }
 
-/// Compiling the actor takes seconds, so all nodes of all tests share the result.
-fn share_compiled(user: &User) {
-    let shared = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests/compiled");
-    fs::create_dir_all(shared).unwrap();
-    fs::remove_dir_all(user.path("data/realm/cache")).unwrap();
-    symlink(shared, user.path("data/realm/cache")).unwrap();
-}
-
 fn says(user: &User, line: &str) -> String {
     user.says(&line.split(' ').collect::<Vec<_>>())
 }
@@ -100,7 +90,7 @@ async fn shows(user: &User, text: &str) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
     let mut cluster = Cluster::of(3).await;
-    cluster.machines.iter().for_each(|machine| share_compiled(&machine.user));
+    cluster.machines.iter().for_each(|machine| machine.user.share_images());
     let user = &cluster.running().user;
     user.deploy("alarm");
     let webhook = Webhook::stored_by(user);
@@ -161,7 +151,7 @@ async fn an_alarm_fires_once_with_the_leader_killed_in_between() {
 async fn mistakes_are_named_and_a_failing_webhook_needs_a_person() {
     let user = User::new();
     let _node = user.up();
-    share_compiled(&user);
+    user.share_images();
     user.deploy("alarm");
     let webhook = Webhook::stored_by(&user);
     freezer_is(&user, -9.0);

@@ -1,6 +1,6 @@
 //! A driver's way from `althing new driver` to a node, and through a reload, in each language.
 
-use crate::common::{Running, User, until};
+use crate::common::{Running, User, shared::share, until};
 use serde_json::{Value, json};
 use std::{
     fs,
@@ -18,13 +18,6 @@ fn checkout() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
 }
 
-/// Makes `link` a link to a folder of the checkout, which all runs share.
-fn share(folder: &str, link: &Path) {
-    fs::create_dir_all(checkout().join(folder)).unwrap();
-    fs::create_dir_all(link.parent().unwrap()).unwrap();
-    symlink(checkout().join(folder), link).unwrap();
-}
-
 struct Author {
     user: User,
     project: String,
@@ -35,7 +28,7 @@ impl Author {
         let user = User::new();
         let project = user.path("my-cellar").to_str().unwrap().to_owned();
         user.json(&["new", "driver", "my-cellar", "--lang", language, "--dir", &project]);
-        share("target/guests/authors", &user.path("my-cellar/build/cargo"));
+        share("guests/authors", &user.path("my-cellar/build/cargo"));
         Self { user, project }
     }
 
@@ -51,7 +44,7 @@ impl Author {
         let path = |name: &str| self.user.path("data").join(name);
         self.user.json(&["init"]);
         self.user.write("data/config/permission.toml", permissions);
-        share("target/plugins/compiled", &path("compiled-plugins"));
+        share("plugins/compiled", &path("compiled-plugins"));
         fs::create_dir_all(path("plugins/interpreters")).unwrap();
         let interpreter = checkout().join("target/plugins/python.wasm");
         symlink(interpreter, path("plugins/interpreters/python.wasm")).unwrap();

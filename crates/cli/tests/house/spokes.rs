@@ -1,13 +1,12 @@
 //! A hub and a spoke, each with the three lines of `[cluster]` and no other address.
 
-use crate::common::{PATIENCE, Ran, User, until};
+use crate::common::{PATIENCE, Ran, User, shared::share, until};
 use crate::network::{Network, address};
 use serde_json::Value;
 use std::{
     fs::{self, File},
     io::{Read as _, Write as _},
     net::TcpStream,
-    os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::{Child, Command},
 };
@@ -101,10 +100,9 @@ impl<'a> Host<'a> {
             fs::read_dir(root().join("plugins")).unwrap().map(|entry| entry.unwrap().path());
         let names = shipped.map(|path| format!("{}\n", path.file_stem().unwrap().display()));
         self.user.write("data/plugins/installed-once", &names.collect::<String>());
-        let built = root().join("target/plugins");
-        fs::copy(built.join("bme280.wasm"), self.user.path("data/plugins/bme280.wasm")).unwrap();
-        fs::create_dir_all(built.join("compiled")).unwrap();
-        symlink(built.join("compiled"), self.user.path("data/compiled-plugins")).unwrap();
+        let built = root().join("target/plugins/bme280.wasm");
+        fs::copy(built, self.user.path("data/plugins/bme280.wasm")).unwrap();
+        share("plugins/compiled", &self.user.path("data/compiled-plugins"));
     }
 
     /// Runs the command that `althing status` of `spoke` names, and gives it.

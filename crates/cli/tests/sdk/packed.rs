@@ -1,14 +1,13 @@
 //! A guest builds from the packed crate alone, and runs on a node.
 
 use crate::{
-    common::{User, until},
+    common::{User, shared::share, until},
     model::ModelServer,
     root, tourist,
 };
 use serde_json::{Value, json};
 use std::{
     env, fs,
-    os::unix::fs::symlink,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -48,10 +47,7 @@ fn project(user: &User) -> PathBuf {
     fs::write(dir.join("src/tour.rs"), include_str!("tourist/tour.rs")).unwrap();
     fs::write(dir.join("src/filing.rs"), filing()).unwrap();
     fs::copy(root().join("extensions/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
-    let shared = root().join("target/guests/cargo");
-    fs::create_dir_all(&shared).unwrap();
-    fs::create_dir(dir.join("build")).unwrap();
-    symlink(shared, dir.join("build/cargo")).unwrap();
+    share("guests/cargo", &dir.join("build/cargo"));
     dir
 }
 

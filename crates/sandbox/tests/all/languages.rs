@@ -55,9 +55,9 @@ fn guest(name: &str) -> Vec<u8> {
     })
 }
 
-/// Compiling Python takes a while, so what is compiled outlives the test run.
+/// Compiling Python takes a while, so the tests of `cli` and `corpus` and later runs share the result.
 fn engine(backend: Backend) -> Engine {
-    let cache_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("languages-{backend}"));
+    let cache_dir = Path::new(env!("CARGO_TARGET_TMPDIR")).join("images");
     let options = EngineOptions { backend, cache_dir: Some(cache_dir), ..EngineOptions::default() };
     Engine::new(&options).unwrap()
 }

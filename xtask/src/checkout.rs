@@ -3,7 +3,7 @@
 use crate::{Result, command::run, node};
 use std::{
     env,
-    ffi::{OsStr, OsString},
+    ffi::OsStr,
     path::{Path, PathBuf},
     process::Command,
     sync::OnceLock,
@@ -24,11 +24,7 @@ pub(crate) fn target_dir() -> PathBuf {
 /// The cargo that runs `xtask`, in the checkout. The build script of the page finds Node.js in its
 /// path.
 pub(crate) fn cargo() -> Command {
-    cargo_at(cargo_program())
-}
-
-pub(crate) fn cargo_program() -> OsString {
-    env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
+    cargo_at(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
 /// As [`cargo`], with the cargo of another toolchain.

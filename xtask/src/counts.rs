@@ -28,6 +28,8 @@ pub(crate) enum Runner {
     Python,
     /// `# pass 3` and `# fail 1`
     Node,
+    /// `3 passed, 1 failed`
+    Xtask,
 }
 
 impl Runner {
@@ -57,6 +59,7 @@ impl Runner {
             (Self::Python, ["OK", "skipped", ..]) => tested(-after("skipped"), 0),
             (Self::Node, ["#" | "\u{2139}", "pass", _]) => tested(after("pass"), 0),
             (Self::Node, ["#" | "\u{2139}", "fail", _]) => tested(0, after("fail")),
+            (Self::Xtask, [_, "passed", _, "failed"]) => tested(before("passed"), before("failed")),
             _ => None,
         }
     }

@@ -19,14 +19,12 @@ use std::{
 /// not changed is not built again.
 pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
     let mut packages = Vec::new();
-    for (folder, out) in [("guests", out()), ("plugins", plugins())] {
-        for project in projects_in(folder)? {
-            packages.push(package(althing, &project, &out)?);
-        }
+    for project in projects()? {
+        packages.push(package(althing, &project, &out())?);
     }
     packages.extend(transforms::build(althing)?);
     // These lie apart from the guests, because nodes deploy that whole folder.
-    for folder in ["extensions", "tasks"] {
+    for folder in ["plugins", "extensions", "tasks"] {
         let out = out_beside(folder)?;
         for project in projects_in(folder)? {
             packages.push(package(althing, &project, &out)?);
@@ -99,11 +97,6 @@ pub(crate) fn cargo_in(workspace: &str) -> Command {
     let mut cargo = cargo();
     cargo.current_dir(root().join(workspace)).env("CARGO_TARGET_DIR", out().join("native"));
     cargo
-}
-
-/// The directory of the plugins. No realm gets what is here.
-fn plugins() -> PathBuf {
-    root().join("target/plugins")
 }
 
 /// What `project` becomes in the directory `out`.

@@ -36,8 +36,8 @@ Usage: cargo xtask COMMAND
 
   up [ARGS]       builds althing and runs a node with the sample programs, its data in ./data;
                   ARGS are for `althing up`
-  test [NAME]     checks everything: format, lints, tests, guests, the page;
-                  with NAME only the steps whose names contain it
+  test [NAME]...  checks everything: format, lints, tests, guests, the page;
+                  with NAME only the steps whose names contain a NAME
   guests          builds the sample programs, plugins, transforms, extensions and tasks into
                   target/guests, target/plugins, target/transforms and so on, each as NAME.wasm
   dist [x86_64|aarch64] [--profile NAME | --binary FILE]
@@ -70,7 +70,10 @@ fn main() -> ExitCode {
 fn run(task: &str, args: Vec<OsString>) -> Result<ExitCode> {
     match task {
         "up" => up::run_node(args)?,
-        "test" => return test::run(at_most_one(task, &args)?.as_deref()),
+        "test" => {
+            let parts: Vec<_> = args.iter().map(|it| it.to_string_lossy().into_owned()).collect();
+            return test::run(&parts);
+        }
         "test-arm" => arm::test(&args)?,
         "test-upgrade" => {
             nothing_more(task, &args)?;
@@ -106,9 +109,4 @@ fn nothing_more(task: &str, args: &[OsString]) -> Result<()> {
         None => Ok(()),
         Some(more) => Err(format!("{task} takes no argument, and got {more:?}")),
     }
-}
-
-fn at_most_one(task: &str, args: &[OsString]) -> Result<Option<String>> {
-    nothing_more(task, args.get(1..).unwrap_or_default())?;
-    Ok(args.first().map(|name| name.to_string_lossy().into_owned()))
 }

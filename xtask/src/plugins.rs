@@ -4,9 +4,10 @@ mod templates;
 
 use crate::{
     Result,
-    checkout::{cargo, root},
+    checkout::root,
     command::{run, works},
     counts::Runner,
+    guests,
 };
 use std::{fs, path::PathBuf, process::Command};
 
@@ -25,10 +26,7 @@ pub(crate) fn tests() -> Vec<(Runner, Command)> {
 
 /// Cargo for the plugin in Rust, whose files stay out of `plugins/`: the binary embeds that folder.
 pub(crate) fn in_rust() -> Command {
-    let mut cargo = cargo();
-    cargo.current_dir(root().join("plugins/bme280"));
-    cargo.env("CARGO_TARGET_DIR", root().join("target/plugins/native"));
-    cargo
+    guests::cargo_in("plugins/bme280")
 }
 
 /// Checks the sources.

@@ -1,7 +1,7 @@
 //! `cargo xtask test`: everything that must hold before a change is merged.
 
+mod beside;
 mod clients;
-mod lints;
 pub(crate) mod mail;
 mod mcp;
 pub(crate) mod neighbours;
@@ -16,6 +16,7 @@ use crate::{
     counts::{Runner, Tested},
     debian, guests, model, plugins, transforms,
 };
+use beside::Beside;
 use std::{
     fs,
     io::{BufRead, BufReader, Read},
@@ -35,20 +36,24 @@ const STEPS: &[(&str, Step)] = &[
     ("guests", build_guests),
     ("tests", tests),
     ("documentation tests", doc_tests),
-    ("tests of the guests", guest_tests),
-    ("tests of the SDKs", sdk_tests),
     ("page", page),
-    ("clients", clients::test),
-    ("s3", s3::test),
-    ("mcp", mcp::test),
-    ("bench, a glimpse", bench),
-    ("lints", lints::check),
+    ("lints", lints),
     ("licences and advisories", deny),
     ("patches of the engine", patches),
 ];
 
-/// From this step up to the lints, no step needs cargo's lock on the workspace, and most leave a core idle.
-const HEAD_START_OF_LINTS: &str = "tests of the guests";
+/// Each of these steps leaves a core idle, and so does the page. So a whole run does them in a second process,
+/// from the step [`FORK`] on.
+const BESIDE: &[(&str, Step)] = &[
+    ("tests of the guests", guest_tests),
+    ("tests of the SDKs", sdk_tests),
+    ("clients", clients::test),
+    ("s3", s3::test),
+    ("mcp", mcp::test),
+    ("bench, a glimpse", bench),
+];
+
+const FORK: &str = "page";
 
 /// The cargo workspaces beside the main one.
 const GUEST_WORKSPACES: [&str; 4] = ["guests", "transforms", "extensions", "tasks"];
@@ -70,44 +75,55 @@ const IMPURE: &[(&str, &str)] = &[
     ("time", "time comes from the log"),
 ];
 
-/// Runs the steps whose names contain `filter`, up to the first that fails.
-pub(crate) fn run(filter: Option<&str>) -> Result<ExitCode> {
-    let chosen: Vec<_> =
-        STEPS.iter().filter(|(name, _)| filter.is_none_or(|part| name.contains(part))).collect();
-    if chosen.is_empty() {
-        let names: Vec<_> = STEPS.iter().map(|(name, _)| *name).collect();
-        return Err(format!("no step has such a name; there are: {}", names.join(", ")));
-    }
-    let (start, mut sum) = (Instant::now(), Tested::default());
-    for (at, (name, step)) in chosen.iter().enumerate() {
-        if filter.is_none() && *name == HEAD_START_OF_LINTS {
-            lints::head_start();
-        }
-        eprintln!("\n== {}/{} {name}", at + 1, chosen.len());
-        let begun = Instant::now();
-        let done = step();
-        let took = shown(begun.elapsed());
-        let failure = match done {
-            Ok(tested) => {
-                sum += tested;
-                (tested.failed > 0).then(String::new)
-            }
-            // A step that fails without a test to blame is one failure.
-            Err(error) => {
-                sum.failed += 1;
-                Some(format!("\n{error}"))
-            }
-        };
-        let Some(failure) = failure else {
-            eprintln!("== {name}: fine, {took}");
-            continue;
-        };
-        eprintln!("== {name}: FAILED, {took}{failure}");
-        break;
-    }
+/// Runs the steps whose names contain one of `parts`, or all steps, up to the first that fails.
+pub(crate) fn run(parts: &[String]) -> Result<ExitCode> {
+    let start = Instant::now();
+    let sum = if parts.is_empty() { run_all()? } else { run_steps(&chosen(parts)?) };
     eprintln!("\n{} in all", shown(start.elapsed()));
     println!("{} passed, {} failed", sum.passed, sum.failed);
     Ok(if sum.failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+fn chosen(parts: &[String]) -> Result<Vec<(&'static str, Step)>> {
+    let all = || STEPS.iter().chain(BESIDE).copied();
+    if let Some(part) = parts.iter().find(|part| !all().any(|(name, _)| name.contains(*part))) {
+        let names: Vec<_> = all().map(|(name, _)| name).collect();
+        return Err(format!("no step has {part:?} in its name; there are: {}", names.join(", ")));
+    }
+    Ok(all().filter(|(name, _)| parts.iter().any(|part| name.contains(part))).collect())
+}
+
+fn run_all() -> Result<Tested> {
+    let (before, after) =
+        STEPS.split_at(STEPS.iter().take_while(|(name, _)| *name != FORK).count());
+    let mut sum = run_steps(before);
+    if sum.failed == 0 {
+        let names: Vec<_> = BESIDE.iter().map(|(name, _)| *name).collect();
+        let beside = Beside::start(&names)?;
+        sum += run_steps(after);
+        sum += beside.finish()?;
+    }
+    Ok(sum)
+}
+
+fn run_steps(steps: &[(&str, Step)]) -> Tested {
+    let mut sum = Tested::default();
+    for (name, step) in steps {
+        eprintln!("\n== {name}");
+        let begun = Instant::now();
+        sum += step().unwrap_or_else(|error| {
+            eprintln!("{error}");
+            // A step that fails without a test to blame is one failure.
+            Tested { passed: 0, failed: 1 }
+        });
+        let took = shown(begun.elapsed());
+        if sum.failed > 0 {
+            eprintln!("== {name}: FAILED, {took}");
+            break;
+        }
+        eprintln!("== {name}: fine, {took}");
+    }
+    sum
 }
 
 fn shown(time: Duration) -> String {
@@ -125,6 +141,15 @@ fn format() -> Result<Tested> {
     }
     untested(cargo().args(["fmt", "--check", "--manifest-path", EXTISM]))?;
     untested(plugins::in_rust().args(["fmt", "--check"]))
+}
+
+fn lints() -> Result<Tested> {
+    let clippy = ["clippy", "--locked", "--workspace", "--all-targets", "--", "-D", "warnings"];
+    untested(cargo().args(clippy))?;
+    for workspace in GUEST_WORKSPACES {
+        untested(guests::cargo_in(workspace).args(clippy))?;
+    }
+    plugins::lint().map(|()| Tested::default())
 }
 
 fn browser_tools() -> Result<Tested> {

@@ -177,11 +177,11 @@ fn tests() -> Result<Tested> {
     mail::provide_server()?;
     model::provide()?;
     if has("nextest") {
+        // Many tests wait for elections and leases. One test more than there are cores fills these gaps.
+        let threads = thread::available_parallelism().map_or(1, usize::from) + 1;
         let mut nextest = cargo();
-        return tested(
-            Runner::Nextest,
-            nextest.args(["nextest", "run", "--locked", "--workspace"]),
-        );
+        nextest.args(["nextest", "run", "--locked", "--workspace", "--test-threads"]);
+        return tested(Runner::Nextest, nextest.arg(threads.to_string()));
     }
     let every = ["test", "--locked", "--workspace", "--lib", "--bins", "--tests"];
     tested(Runner::Cargo, cargo().args(every))

@@ -36,7 +36,11 @@ MODULE = "althing_component"
 
 #: What a component does when it is built. An import may want a time zone, so these come first. The
 #: interpreter of a component has not all modules of Python, so an import may fail here only.
+#: That interpreter gets no environment variables, so it would leave ``__pycache__`` in the sources.
 _IMPORTS = """\
+import sys
+
+sys.dont_write_bytecode = True
 try:
     {lines}
 except Exception as error:

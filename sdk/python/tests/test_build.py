@@ -76,6 +76,18 @@ class Build(unittest.TestCase):
         self.assertEqual(built.code, 1)
         self.assertIn("No module named 'no_such_module'", built.said)
 
+    def test_the_module_leaves_no_bytecode_beside_the_sources(self) -> None:
+        """Cargo watches the folder of the SDK, and a new file there compiles ``althing`` anew."""
+        with tempfile.TemporaryDirectory() as name:
+            app, out = Path(name) / "app", Path(name) / "out"
+            app.mkdir()
+            out.mkdir()
+            (app / "app.py").write_text(ONE + "print('imported')\n")
+            (out / "althing_component.py").write_text(build(app=ONE).module)
+            code = "import sys; sys.dont_write_bytecode = False; import althing_component"
+            self.assertIn("imported", run("-c", code, paths=[out, app]).stdout)
+            self.assertEqual([path.name for path in app.iterdir()], ["app.py"])
+
     def test_imports_inside_of_functions_are_hoisted(self) -> None:
         text = ONE + (
             "import helper\n"
@@ -88,7 +100,7 @@ class Build(unittest.TestCase):
         self.assertEqual(built.code, 0, built.said)
         lines = [line.strip() for line in built.module.splitlines()]
         expected = [f"import {name}" for name in ["decimal", "fractions", "late", "os", "os.path"]]
-        self.assertEqual(lines[1 : lines.index("import app")], expected)
+        self.assertEqual(lines[lines.index("try:") + 1 : lines.index("import app")], expected)
 
     def test_what_is_wrong_is_said_in_words(self) -> None:
         for text, words in [

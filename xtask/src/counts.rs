@@ -44,7 +44,7 @@ impl Runner {
         let after = |word: &str| number(at(word).map(|at| at + 1));
         let tested = |passed, failed| Some(Tested { passed, failed });
         match (self, words.as_slice()) {
-            (Self::Nextest, ["Summary", "[", ..]) => {
+            (Self::Nextest, ["Summary", time, ..]) if time.starts_with('[') => {
                 tested(before("passed"), before("failed") + before("timed"))
             }
             (Self::Cargo, ["test", "result:", ..]) => tested(before("passed"), before("failed")),
@@ -85,6 +85,8 @@ mod tests {
         check(nextest, "     Summary [   0.041s] 9 tests run: 9 passed, 0 skipped", Some((9, 0)));
         check(nextest, "     Summary [   1.5s] 9 tests run: 7 passed, 2 failed", Some((7, 2)));
         check(nextest, "Summary [   0.041s] 1 test run: 1 passed, 0 skipped", Some((1, 0)));
+        // From 1,000 seconds on, no space follows the bracket.
+        check(nextest, "Summary [2002.121s] 9 tests run: 9 passed (2 slow)", Some((9, 0)));
         let python = Runner::Python;
         check(python, "Ran 31 tests in 0.848s", Some((31, 0)));
         check(python, "Ran 1 test in 0.000s", Some((1, 0)));

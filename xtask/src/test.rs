@@ -36,6 +36,8 @@ const STEPS: &[(&str, Step)] = &[
     ("guests", build_guests),
     ("tests", tests),
     ("documentation tests", doc_tests),
+    // The bench runs alone. Its models have the lowest priority, and would starve beside a compiler.
+    ("bench, a glimpse", bench),
     ("page", page),
     ("lints", lints),
     ("licences and advisories", deny),
@@ -50,7 +52,6 @@ const BESIDE: &[(&str, Step)] = &[
     ("clients", clients::test),
     ("s3", s3::test),
     ("mcp", mcp::test),
-    ("bench, a glimpse", bench),
 ];
 
 const FORK: &str = "page";

@@ -32,13 +32,8 @@ fn unpack_sdk(user: &User, sdk: &Path) {
 }
 
 /// A project of the template, with the sources of the tourist, and only the packed crate in `vendor`.
-///
-/// Inside the checkout, it gets the compiler flags of the guests. So it can share their compiled dependencies.
 fn project(user: &User) -> PathBuf {
-    let dir = root().join("target/tmp/tourist");
-    if dir.exists() {
-        fs::remove_dir_all(&dir).unwrap();
-    }
+    let dir = user.path("tourist");
     user.json(&["new", "extension", "tourist", "--dir", dir.to_str().unwrap()]);
     fs::remove_dir_all(dir.join("vendor")).unwrap();
     unpack_sdk(user, &dir.join("vendor/sdk/rust"));
@@ -47,7 +42,8 @@ fn project(user: &User) -> PathBuf {
     fs::write(dir.join("src/tour.rs"), include_str!("tourist/tour.rs")).unwrap();
     fs::write(dir.join("src/filing.rs"), filing()).unwrap();
     fs::copy(root().join("extensions/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
-    share("guests/cargo", &dir.join("build/cargo"));
+    // Not in the folder of the guests: this project has other compiler flags, so they would all be built anew.
+    share("guests/authors", &dir.join("build/cargo"));
     dir
 }
 

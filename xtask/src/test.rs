@@ -36,7 +36,7 @@ const STEPS: &[(&str, Step)] = &[
     ("guests", build_guests),
     ("tests", tests),
     ("documentation tests", doc_tests),
-    // The bench runs alone. Its models have the lowest priority, and would starve beside a compiler.
+    // The bench runs alone. It measures OCR, which has the lowest priority and starves beside a compiler.
     ("bench, a glimpse", bench),
     ("page", page),
     ("lints", lints),

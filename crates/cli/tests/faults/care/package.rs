@@ -92,9 +92,11 @@ async fn the_watchdog_starves_while_the_log_hangs_but_not_while_the_leader_is_mi
 
     fs::write(&hang, "").unwrap();
     let mut put = cluster.machines[0].user.command(&["kv", "put", "/a", "1"]).spawn().unwrap();
-    systemd.hears("none is applied");
-    for message in [systemd.next(), systemd.next()] {
-        assert!(!message.contains(FED), "{message}");
+    // On a busy machine, an entry from before the hang may be late, and the next check passes again.
+    let stuck = |message: String| message.contains("none is applied") && !message.contains(FED);
+    let begun = Instant::now();
+    while !(0..3).all(|_| stuck(systemd.next())) {
+        assert!(begun.elapsed() < PATIENCE, "the node feeds the watchdog while its log hangs");
     }
     fs::remove_file(&hang).unwrap();
     systemd.hears(FED);

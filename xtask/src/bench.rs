@@ -14,10 +14,10 @@ pub(crate) const EXTISM: &str = "bench/extism/Cargo.toml";
 /// Builds node, guests and bench, and runs the bench, which gets `args`.
 pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
     eprintln!("building althing and the bench, optimised: minutes, the first time");
-    // Apart from each other: the bench measures the binary that users build, not a union of features.
-    for package in ["althing-cli", "althing-bench"] {
-        run(cargo().args(["build", "--locked", "--release", "--package", package]))?;
-    }
+    // The bench adds no feature to a crate of `althing`. So one build gives the binary that users build, and
+    // compiles the engine once.
+    let packages = ["--package", "althing-cli", "--package", "althing-bench"];
+    run(cargo().args(["build", "--locked", "--release"]).args(packages))?;
     if measures_extensions(args) {
         eprintln!("building Extism, to compare with");
         let extism = ["--manifest-path", EXTISM, "--target-dir", "target/extism"];

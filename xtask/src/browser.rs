@@ -4,7 +4,7 @@ use crate::{
     Result,
     checkout::{debug_althing, root},
     command::{run, works},
-    debian, node,
+    debian, guests, node,
 };
 use std::{
     env,
@@ -49,8 +49,10 @@ pub(crate) fn screenshot() -> Result<()> {
     provide()?;
     debian::provide(&["fonts-inter"], "the picture wants the font Inter: install it")?;
     install()?;
+    let althing = debug_althing()?;
+    guests::build(&althing)?;
     let picture = root().join("docs/house.png");
-    run(script("screenshot", &debug_althing()?).arg("--").arg(&picture))?;
+    run(script("screenshot", &althing).arg("--").arg(&picture))?;
     println!("{}", picture.display());
     Ok(())
 }

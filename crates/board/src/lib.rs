@@ -11,6 +11,7 @@ mod tally;
 pub use linux::Linux;
 use machine::Machine;
 pub use machine::Memory;
+use serde::{Deserialize, Serialize};
 pub use simulated::Simulated;
 use std::sync::Arc;
 use std::time::Duration;
@@ -36,7 +37,8 @@ pub struct Edge {
 }
 
 /// The changes of a line for which somebody waits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Slope {
     /// From low to high.
     Rising,

@@ -1,6 +1,7 @@
 //! The folder of plugins: `NAME.wasm` is a component, `NAME.py` a program for the shared interpreter, and
 //! `NAME.toml` has settings.
 
+use althing_readings::transfer::is_name;
 use std::{
     collections::BTreeMap,
     fs,
@@ -16,8 +17,7 @@ pub(crate) const INTERPRETER: &str = "interpreters/python.wasm";
 pub(crate) const SAVED: &str = "saved";
 /// Entries that the node, `althing plugins` or Python make.
 const EXPECTED: [&str; 4] = ["interpreters", SAVED, "installed-once", "__pycache__"];
-/// Characters of a plugin's name. It becomes part of keys.
-const NAME_BYTES_MAX: usize = 64;
+/// A plugin's name becomes a part of its series, so the rule for series holds.
 pub(crate) const NAME_RULE: &str = "use 1 to 64 of the characters a-z, 0-9, - and _";
 
 /// A file as it was at one look.
@@ -90,12 +90,6 @@ impl Listing {
         }
         Ok(())
     }
-}
-
-/// Whether a plugin can have this name.
-pub(crate) fn is_name(name: &str) -> bool {
-    let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "-_".contains(c);
-    (1..=NAME_BYTES_MAX).contains(&name.len()) && name.chars().all(fits)
 }
 
 /// Reads a file of at most `bytes_max`.

@@ -37,11 +37,10 @@ mod shown;
 mod toml_file;
 mod world;
 
-pub use command::Command;
 pub use drivers::{Drivers, Options};
 pub use machine::Machine;
 pub use operations::{Device, Devices, FaultOutput, operations};
-pub use settings::{Address, Edge, Settings};
+pub use settings::{Address, Settings};
 pub use shown::{Denial, LineShown, PluginShown};
 
 /// Limits of plugins.

@@ -1,8 +1,9 @@
 //! What the owner chooses for one plugin: `[plugins.NAME]` of `host.toml`, or `NAME.toml` in the folder.
 
-use crate::{folder, limits};
+use crate::{folder::NAME_RULE, limits};
 use althing_board::Slope;
 use althing_protocol::limits::each_within;
+use althing_readings::transfer::is_name;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
@@ -23,7 +24,7 @@ pub struct Settings {
     /// Seconds from one poll to the next, in place of `polling.interval_seconds`.
     pub interval_seconds: Option<u64>,
     /// The changes of a line that cause a poll.
-    pub edge: Option<Edge>,
+    pub edge: Option<Slope>,
     /// The line of `edge`. By default `pin`.
     pub edge_pin: Option<u8>,
     /// The plugin's memory.
@@ -55,18 +56,6 @@ impl TryFrom<toml::Value> for Address {
     }
 }
 
-/// The changes of a line that cause a poll.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Edge {
-    /// From low to high.
-    Rising,
-    /// From high to low.
-    Falling,
-    /// Either.
-    Both,
-}
-
 impl Settings {
     /// Whether the plugin runs.
     pub fn is_enabled(&self) -> bool {
@@ -78,12 +67,13 @@ impl Settings {
     /// # Errors
     /// Names the key, the reason and the remedy.
     pub fn check(&self, name: &str) -> Result<(), String> {
-        if !folder::is_name(name) {
-            return Err(format!("{name:?} is no name of a plugin; {}", folder::NAME_RULE));
+        if !is_name(name) {
+            return Err(format!("{name:?} is no name of a plugin; {NAME_RULE}"));
         }
-        if let Some(file) = self.plugin.as_ref().filter(|file| !folder::is_name(file)) {
-            let rule = folder::NAME_RULE;
-            return Err(format!("plugin = {file:?}: name the file without its ending, and {rule}"));
+        if let Some(file) = self.plugin.as_ref().filter(|file| !is_name(file)) {
+            return Err(format!(
+                "plugin = {file:?}: name the file without its ending, and {NAME_RULE}"
+            ));
         }
         let ranges = [
             ("interval_seconds", self.interval_seconds, limits::INTERVAL_SECONDS),
@@ -111,14 +101,11 @@ impl Settings {
 
     /// The line whose changes cause a poll, if there is one.
     pub(crate) fn watched(&self) -> Result<Option<(u8, Slope)>, String> {
-        let slope = match (self.edge, self.edge_pin) {
-            (None, None) => return Ok(None),
-            (Some(Edge::Rising), _) => Slope::Rising,
-            (Some(Edge::Falling), _) => Slope::Falling,
-            (Some(Edge::Both), _) | (None, Some(_)) => Slope::Both,
-        };
+        if self.edge.is_none() && self.edge_pin.is_none() {
+            return Ok(None);
+        }
         let pin = self.edge_pin.or(self.pin).ok_or("edge: has no line to watch; set edge_pin")?;
-        Ok(Some((pin, slope)))
+        Ok(Some((pin, self.edge.unwrap_or(Slope::Both))))
     }
 
     pub(crate) fn call_max(&self) -> Duration {

@@ -2,13 +2,12 @@
 
 use crate::{
     hands::Hands,
-    latest::now_us,
     lights::Colours,
     limits,
     loader::Version,
     world::{Measured, Reading, exports::althing::driver as exports},
 };
-use althing_plugins::{Bounds, Ended, Guest, Level, Line, Run, limits::LINES_MAX};
+use althing_plugins::{Bounds, Ended, Guest, Level, Line, Run, limits::LINES_MAX, now_us};
 use exports::{
     display::GuestIndices as Display,
     driver::GuestIndices as Driver,
@@ -30,21 +29,8 @@ pub(crate) struct Done<T> {
     pub(crate) took: Duration,
 }
 
-/// Why a call gave no answer. The instance is of no more use.
-#[derive(Debug)]
-pub(crate) struct Failure {
-    pub(crate) reason: String,
-    pub(crate) is_late: bool,
-}
-
-impl From<String> for Failure {
-    fn from(reason: String) -> Self {
-        Self { reason, is_late: false }
-    }
-}
-
-/// None if the plugin lacks the export.
-pub(crate) type Called<T> = Option<Result<Done<T>, Failure>>;
+/// None if the plugin lacks the export. After an error, the instance is of no more use.
+pub(crate) type Called<T> = Option<Result<Done<T>, Ended>>;
 
 /// A plugin that runs.
 pub(crate) struct Instance {
@@ -129,9 +115,9 @@ impl Instance {
         let done =
             self.call(move |store, instance| driver.load(&mut *store, instance)?.call_poll(store));
         Some(done.and_then(|done| match (done.answer.len(), limits::READINGS_MAX) {
-            (count, max) if count > max => {
-                Err(format!("returned {count} readings at once, and the limit is {max}").into())
-            }
+            (count, max) if count > max => Err(Ended::Failed(format!(
+                "returned {count} readings at once, and the limit is {max}"
+            ))),
             _ => Ok(done),
         }))
     }
@@ -164,7 +150,7 @@ impl Instance {
         }))
     }
 
-    fn call<R: Send + 'static>(&self, run: impl Run<Hands, R>) -> Result<Done<R>, Failure> {
+    fn call<R: Send + 'static>(&self, run: impl Run<Hands, R>) -> Result<Done<R>, Ended> {
         let begun_us = now_us();
         let done =
             self.guest.call(self.version.plan.settings.call_max(), move |store, instance| {
@@ -184,16 +170,11 @@ impl Instance {
             });
         let said = self.said_since(begun_us);
         match done {
-            Err(ended @ Ended::Failed(_)) => {
-                Err(last_words(&said).unwrap_or_else(|| ended.to_string()).into())
-            }
-            _ if said.len() == LINES_MAX => {
-                Err(format!("flooded its log with {LINES_MAX} lines or more in one call").into())
-            }
-            Err(ended) => {
-                Err(Failure { reason: ended.to_string(), is_late: matches!(ended, Ended::Late(_)) })
-            }
-            Ok(done) => Ok(done?),
+            Err(Ended::Failed(reason)) => Err(Ended::Failed(last_words(&said).unwrap_or(reason))),
+            _ if said.len() == LINES_MAX => Err(Ended::Failed(format!(
+                "flooded its log with {LINES_MAX} lines or more in one call"
+            ))),
+            done => done?.map_err(Ended::Failed),
         }
     }
 

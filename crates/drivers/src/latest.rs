@@ -4,12 +4,10 @@ use crate::{
     limits::READINGS_MAX,
     world::{Measured, Quality, Reading},
 };
+use althing_plugins::now_us;
 use althing_readings::Measurement;
 use parking_lot::Mutex;
-use std::{
-    collections::BTreeMap,
-    time::{Duration, SystemTime, UNIX_EPOCH},
-};
+use std::{collections::BTreeMap, time::Duration};
 
 /// A reading is stale when this many intervals have passed without a new one.
 const INTERVALS_MISSED: u64 = 3;
@@ -70,10 +68,6 @@ impl Latest {
         };
         self.readings.lock().values().flat_map(BTreeMap::values).map(measured).collect()
     }
-}
-
-pub(crate) fn now_us() -> u64 {
-    micros(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
 }
 
 pub(crate) fn micros(time: Duration) -> u64 {

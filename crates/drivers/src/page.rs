@@ -2,12 +2,12 @@
 
 use crate::{
     drivers::Drivers,
-    latest::now_us,
     limits::PAGE_BYTES_MAX,
     plan::rank,
     plugin::Order,
     world::{Measured, Quality},
 };
+use althing_plugins::now_us;
 use althing_protocol::{Error, Result};
 use serde_json::{Value, json};
 use std::{
@@ -39,7 +39,7 @@ impl Drivers {
                 "its page has {} bytes, the limit is {PAGE_BYTES_MAX}",
                 html.len()
             )),
-            Ok(Err(reason)) => Error::guest_failed(reason),
+            Ok(Err(ended)) => Error::guest_failed(ended.to_string()),
             Err(RecvTimeoutError::Disconnected) => missing(),
             Err(RecvTimeoutError::Timeout) => {
                 Error::guest_failed(format!("gave no page within {} s", RENDER_MAX.as_secs()))

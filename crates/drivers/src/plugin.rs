@@ -9,8 +9,8 @@ use crate::{
     cycle::Event,
     drivers::Shared,
     edge::Watch,
-    instance::{Called, Done, Failure, Instance},
-    latest::{micros, now_us},
+    instance::{Called, Done, Instance},
+    latest::micros,
     limits,
     loader::Version,
     permit::Access,
@@ -18,7 +18,7 @@ use crate::{
     shown::{Card, PluginShown, Status},
 };
 use althing_operations::text::on_one_line;
-use althing_plugins::Level;
+use althing_plugins::{Ended, Level, now_us};
 use althing_readings::Measurement;
 use reload::{Loaded, Next};
 use report::Report;
@@ -40,7 +40,7 @@ pub(crate) enum Order {
     /// Answered with [`Event::Updated`].
     Update,
     /// A plugin that is no page drops `html`. Nobody waits after `until`.
-    Render { json: String, until: Instant, html: Sender<Result<String, String>> },
+    Render { json: String, until: Instant, html: Sender<Result<String, Ended>> },
     /// The file or the settings have changed.
     Change(Result<Box<Plan>, String>),
     /// From the thread that loads a version.
@@ -202,25 +202,22 @@ impl Plugin {
     }
 
     /// Makes a call of the instance, and notes what came of it.
-    fn call<T>(
-        &mut self,
-        call: impl FnOnce(&Instance) -> Called<T>,
-    ) -> Option<Result<Done<T>, String>> {
-        Some(match call(self.instance.as_ref()?)? {
-            Ok(mut done) => {
+    fn call<T>(&mut self, call: impl FnOnce(&Instance) -> Called<T>) -> Called<T> {
+        let mut called = call(self.instance.as_ref()?)?;
+        match &mut called {
+            Ok(done) => {
                 self.age += 1;
                 self.shown.polls += 1;
                 self.shown.poll_us = micros(done.took);
                 self.shown.memory_bytes = done.memory_bytes;
                 self.shared.lights.wish(&self.name, std::mem::take(&mut done.lights));
-                Ok(done)
             }
-            Err(Failure { reason, is_late }) => {
-                self.shown.late += u64::from(is_late);
-                self.fail(&reason);
-                Err(reason)
+            Err(ended) => {
+                self.shown.late += u64::from(matches!(ended, Ended::Late(_)));
+                self.fail(&ended.to_string());
             }
-        })
+        }
+        Some(called)
     }
 
     /// Asks the instance for its state, and keeps it. If `save` traps, the instance is gone afterwards.
@@ -229,9 +226,9 @@ impl Plugin {
         match self.instance.as_ref().and_then(Instance::save) {
             None => Ok(()),
             Some(Ok(done)) => self.saved.keep(done.answer),
-            Some(Err(failure)) => {
+            Some(Err(ended)) => {
                 self.instance = None;
-                Err(format!("`save` failed: {}", failure.reason))
+                Err(format!("`save` failed: {ended}"))
             }
         }
     }

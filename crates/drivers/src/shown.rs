@@ -2,11 +2,11 @@
 
 use crate::{
     edge::Watch,
-    latest::{micros, now_us},
+    latest::micros,
     plugin::Order,
     reach::{self, Reach},
 };
-use althing_plugins::{Line, Lines};
+use althing_plugins::{Line, Lines, now_us};
 use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

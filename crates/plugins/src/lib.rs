@@ -22,7 +22,7 @@ mod wasi;
 pub use bounds::Bounds;
 pub use engine::{Engine, Program};
 pub use guest::{Ended, Guest, Run};
-pub use lines::{Level, Line, Lines};
+pub use lines::{Level, Line, Lines, now_us};
 pub use state::State;
 pub use stop::Stop;
 

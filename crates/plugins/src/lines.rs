@@ -60,8 +60,7 @@ impl Lines {
         let cut = text.floor_char_boundary(LINE_BYTES_MAX);
         let clean = |c: char| if c.is_control() && c != '\t' { ' ' } else { c };
         let text = text[..cut].chars().map(clean).collect();
-        let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let time_us = u64::try_from(since.as_micros()).unwrap_or(u64::MAX);
+        let time_us = now_us();
         let mut lines = self.0.lock();
         if lines.len() == LINES_MAX {
             lines.pop_front();
@@ -79,6 +78,12 @@ impl Lines {
         let lines = self.0.lock();
         lines.iter().skip(lines.len().saturating_sub(count)).cloned().collect()
     }
+}
+
+/// The clock of the lines, in microseconds since the Unix epoch.
+pub fn now_us() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_micros()).unwrap_or(u64::MAX)
 }
 
 #[cfg(test)]

@@ -4,9 +4,10 @@ use crate::{
     drivers::Shared,
     folder,
     instance::Done,
-    latest::{micros, now_us},
+    latest::micros,
     world::{self, Reading},
 };
+use althing_plugins::now_us;
 use althing_readings::{Measurement, Quality};
 use std::{path::PathBuf, sync::Arc, time::Duration};
 

@@ -49,7 +49,7 @@ impl Saved {
     pub(super) fn restore(&self, instance: &Instance) -> Result<(), String> {
         let restored = self.state().and_then(|state| {
             let done = state.and_then(|state| instance.restore(state)).transpose();
-            done.map(drop).map_err(|failure| format!("`restore` failed: {}", failure.reason))
+            done.map(drop).map_err(|ended| format!("`restore` failed: {ended}"))
         });
         restored.map_err(|reason| {
             let path = self.path.display();

@@ -4,9 +4,9 @@
 use crate::{
     drivers::Shared,
     limits,
+    plan::Rank,
     plugin::Order,
     roster::{Call, Roster, Seat},
-    shown::Card,
 };
 use althing_readings::Measurement;
 use std::{
@@ -17,17 +17,22 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// What the cycle is told. The texts are names of plugins.
+/// A message to the cycle.
 pub(crate) enum Event {
-    /// A new version has taken over.
-    Started(String),
-    /// The plugin has news before its interval ends.
-    Due(String),
-    Polled(String, Vec<Measurement>),
-    Updated(String),
-    Ended(String),
+    Of(Rank, News),
     /// The node stops.
     Stop,
+}
+
+/// The word of a plugin.
+pub(crate) enum News {
+    /// A new version has taken over.
+    Started,
+    /// The plugin wants a poll before its interval ends.
+    Due,
+    Polled(Vec<Measurement>),
+    Updated,
+    Ended,
 }
 
 pub(crate) struct Cycle<R> {
@@ -76,10 +81,8 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
             let wake = waits.fold(self.next_tick.min(self.next_look), Instant::min);
             let first = events.recv_timeout(wake.saturating_duration_since(Instant::now()));
             for event in first.into_iter().chain(events.try_iter()) {
-                if matches!(event, Event::Stop) {
-                    return self.end(events);
-                }
-                self.take(event);
+                let Event::Of(rank, news) = event else { return self.end(events) };
+                self.take(&rank, news);
             }
         }
     }
@@ -96,14 +99,14 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         }
         let gathered = Instant::now() + self.shared.gather();
         for seat in self.roster.seats.values_mut().filter(|seat| !seat.is_leaving) {
-            if begin(&mut seat.poll, &seat.card, Order::Poll) {
+            if seat.poll.begin(&seat.card, Order::Poll) {
                 self.readings_until.get_or_insert(gathered);
             }
         }
         if self.is_over(self.readings_until, now, |seat| &mut seat.poll) {
             self.hand_on();
             for seat in self.roster.seats.values_mut().filter(|seat| !seat.is_leaving) {
-                begin(&mut seat.update, &seat.card, Order::Update);
+                seat.update.begin(&seat.card, Order::Update);
             }
             if std::mem::take(&mut self.is_in_cycle) {
                 self.leds_until.get_or_insert(gathered);
@@ -163,28 +166,28 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         }
     }
 
-    fn take(&mut self, event: Event) {
-        match event {
-            Event::Started(name) => self.roster.with_seat(&name, |seat| {
+    fn take(&mut self, rank: &Rank, news: News) {
+        let Some(seat) = self.roster.seats.get_mut(rank) else { return };
+        match news {
+            News::Started => {
                 let status = seat.card.status.lock();
                 seat.poll.is_due = true;
                 seat.update.is_due = status.is_display;
                 seat.rests_until = Instant::now() + status.interval / 2;
-            }),
-            Event::Due(name) => self.roster.with_seat(&name, |seat| seat.poll.is_due = true),
-            Event::Polled(name, readings) => {
-                self.roster.with_seat(&name, |seat| seat.poll.end());
+            }
+            News::Due => seat.poll.is_due = true,
+            News::Polled(readings) => {
+                seat.poll.end();
                 // The recorder takes one reading of a series at a time.
-                self.hand_on_those_of(&name);
+                self.hand_on_those_of(&rank.1);
                 self.readings.extend(readings);
             }
-            Event::Updated(name) => self.roster.with_seat(&name, |seat| seat.update.end()),
-            Event::Ended(name) => {
+            News::Updated => seat.update.end(),
+            News::Ended => {
                 // `althing plugins remove` deletes the readings once the plugin has left the list.
-                self.hand_on_those_of(&name);
-                self.roster.ended(&name);
+                self.hand_on_those_of(&rank.1);
+                self.roster.seats.remove(rank);
             }
-            Event::Stop => {}
         }
     }
 
@@ -195,7 +198,8 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         while !self.roster.seats.is_empty()
             && let Ok(event) = events.recv_timeout(until.saturating_duration_since(Instant::now()))
         {
-            self.take(event);
+            let Event::Of(rank, news) = event else { continue };
+            self.take(&rank, news);
         }
         for (_, plugin) in self.roster.seats.keys() {
             tracing::warn!(plugin, "a plugin does not end in time; its newest state is not saved");
@@ -203,22 +207,6 @@ impl<R: Fn(Vec<Measurement>)> Cycle<R> {
         self.hand_on();
         // The cards refer to what holds them.
         *self.shared.told.lock() = Default::default();
-    }
-}
-
-/// Gives `order` if the call is due and can begin. Returns whether it did.
-fn begin(call: &mut Call, card: &Card, order: Order) -> bool {
-    let begins = call.is_due && !call.is_under_way;
-    if begins {
-        *call = Call { is_due: false, is_under_way: true, is_awaited: !card.status.lock().is_slow };
-        card.order(order);
-    }
-    begins
-}
-
-impl Call {
-    fn end(&mut self) {
-        (self.is_under_way, self.is_awaited) = (false, false);
     }
 }
 

@@ -2,13 +2,13 @@
 
 use crate::{
     command::Fan,
-    cycle::{Cycle, Event},
+    cycle::{Cycle, Event, News},
     latest::Latest,
     lights::Lights,
     limits,
     loader::Loader,
     permissions::Permissions,
-    plan::Rank,
+    plan::{Rank, rank},
     settings::Settings,
     shown::{Card, PluginShown},
 };
@@ -65,6 +65,7 @@ pub(crate) struct Shared {
     pub(crate) latest: Latest,
     pub(crate) lights: Lights,
     pub(crate) fan: Fan,
+    /// After the last cycle, nobody listens.
     events: Sender<Event>,
     pub(crate) told: Mutex<Told>,
 }
@@ -101,7 +102,7 @@ impl Drivers {
 
     /// Lets the plugins save their state, and ends them.
     pub fn stop(&self) {
-        self.shared.tell(Event::Stop);
+        let _ = self.shared.events.send(Event::Stop);
         let thread = self.thread.lock().take();
         if let Some(Err(_)) = thread.map(JoinHandle::join) {
             tracing::error!("the thread of the plugins panicked");
@@ -116,7 +117,7 @@ impl Drivers {
 
 impl Drop for Drivers {
     fn drop(&mut self) {
-        self.shared.tell(Event::Stop);
+        let _ = self.shared.events.send(Event::Stop);
     }
 }
 
@@ -146,8 +147,7 @@ impl Shared {
         limits::GATHER_MAX.min(self.options.interval / 2)
     }
 
-    /// After the last cycle, nobody listens.
-    pub(crate) fn tell(&self, event: Event) {
-        let _ = self.events.send(event);
+    pub(crate) fn tell(&self, plugin: &str, news: News) {
+        let _ = self.events.send(Event::Of(rank(plugin), news));
     }
 }

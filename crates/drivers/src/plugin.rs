@@ -6,7 +6,7 @@ mod report;
 mod saved;
 
 use crate::{
-    cycle::Event,
+    cycle::News,
     drivers::Shared,
     edge::Watch,
     instance::{Called, Done, Instance},
@@ -29,15 +29,15 @@ use std::{
         Arc,
         mpsc::{self, Receiver, Sender},
     },
-    thread::{self, JoinHandle},
+    thread,
     time::{Duration, Instant},
 };
 
 /// What a plugin's thread is told.
 pub(crate) enum Order {
-    /// Answered with [`Event::Polled`], also by a plugin that is no driver or does not run.
+    /// Answered with [`News::Polled`], also by a plugin that is no driver or does not run.
     Poll,
-    /// Answered with [`Event::Updated`].
+    /// Answered with [`News::Updated`].
     Update,
     /// A plugin that is no page drops `html`. Nobody waits after `until`.
     Render { json: String, until: Instant, html: Sender<Result<String, Ended>> },
@@ -47,7 +47,7 @@ pub(crate) enum Order {
     Loaded(Box<Loaded>),
     /// The permissions have changed.
     Permit,
-    /// Answered with [`Event::Ended`].
+    /// Answered with [`News::Ended`].
     End,
 }
 
@@ -60,7 +60,7 @@ pub(crate) struct Plugin {
     version: Option<Arc<Version>>,
     /// An instance of `version`. None while the plugin fails.
     instance: Option<Instance>,
-    watch: Option<Arc<Watch>>,
+    watch: Option<Watch>,
     /// What the folder has, if that is not `version`.
     next: Option<Next>,
     is_loading: bool,
@@ -79,12 +79,9 @@ pub(crate) struct Plugin {
 
 impl Plugin {
     /// Starts the thread of the plugin `name`. The plugin waits for its first [`Order::Change`].
-    pub(crate) fn spawn(
-        name: &str,
-        shared: &Arc<Shared>,
-    ) -> io::Result<(Arc<Card>, JoinHandle<()>)> {
+    pub(crate) fn spawn(name: &str, shared: &Arc<Shared>) -> io::Result<Arc<Card>> {
         let (orders, taken) = mpsc::channel();
-        let card = Arc::new(Card::new(name, orders, shared.options.interval));
+        let card = Arc::new(Card::new(orders));
         let plugin = Self {
             name: name.into(),
             shared: Arc::clone(shared),
@@ -103,8 +100,10 @@ impl Plugin {
             saved: Saved::new(&shared.options.dir, name),
             report: Report::new(shared, name),
         };
-        let thread = thread::Builder::new().name(format!("{name} lives"));
-        Ok((card, thread.spawn(move || plugin.live(&taken))?))
+        // The cycle reads the card before the thread runs.
+        plugin.publish();
+        thread::Builder::new().name(format!("{name} lives")).spawn(move || plugin.live(&taken))?;
+        Ok(card)
     }
 
     fn live(mut self, orders: &Receiver<Order>) {
@@ -119,11 +118,11 @@ impl Plugin {
             match order {
                 Order::Poll => {
                     let readings = self.poll();
-                    self.answer(Event::Polled(self.name.clone(), readings));
+                    self.answer(News::Polled(readings));
                 }
                 Order::Update => {
                     self.update();
-                    self.answer(Event::Updated(self.name.clone()));
+                    self.answer(News::Updated);
                 }
                 Order::Render { json, until, html } if Instant::now() < until => {
                     let page = self.call(|instance| instance.render(json));
@@ -268,7 +267,7 @@ impl Plugin {
         let is_granted = self.version.as_ref().is_some_and(|it| it.reach.forget_granted());
         if is_granted {
             self.retry = self.instance.is_none().then(Instant::now);
-            self.shared.tell(Event::Due(self.name.clone()));
+            self.shared.tell(&self.name, News::Due);
         }
         if !self.is_loading && self.next.as_ref().is_some_and(|next| next.reach.forget_granted()) {
             self.load();
@@ -282,7 +281,7 @@ impl Plugin {
         (self.instance, self.watch) = (None, None);
         self.shared.lights.retain(&self.name, |_| false);
         self.shared.latest.forget(&self.name);
-        self.answer(Event::Ended(self.name.clone()));
+        self.answer(News::Ended);
     }
 
     fn interval(&self) -> Duration {
@@ -290,10 +289,10 @@ impl Plugin {
         own.map_or(self.shared.options.interval, Duration::from_secs)
     }
 
-    /// The list is up to date before anybody hears of `event`.
-    fn answer(&self, event: Event) {
+    /// The list is up to date before anybody hears the `news`.
+    fn answer(&self, news: News) {
         self.publish();
-        self.shared.tell(event);
+        self.shared.tell(&self.name, news);
     }
 
     fn publish(&self) {
@@ -305,7 +304,6 @@ impl Plugin {
             is_slow: self.instance.is_some() && (self.is_poll_slow || self.failures > 0),
             is_display: self.instance.as_ref().is_some_and(Instance::is_display),
             reaches: reaches.cloned().collect(),
-            watch: self.watch.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
     }
 }

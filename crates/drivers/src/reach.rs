@@ -11,6 +11,8 @@ pub(crate) struct Reach {
     pub(crate) name: String,
     pub(crate) shared: Arc<Shared>,
     pub(crate) lines: Arc<Lines>,
+    /// Tells the owner why no edge can come.
+    pub(crate) edge_fault: Mutex<Option<String>>,
     foreign_bus: Option<Access>,
     denied: Mutex<BTreeSet<Access>>,
 }
@@ -24,7 +26,8 @@ impl Reach {
     ) -> Self {
         let (shared, lines) = (Arc::clone(shared), Arc::clone(lines));
         let foreign_bus = foreign_bus.map(Access::Bus);
-        Self { name: name.into(), shared, lines, foreign_bus, denied: Mutex::default() }
+        let (edge_fault, denied) = Default::default();
+        Self { name: name.into(), shared, lines, edge_fault, foreign_bus, denied }
     }
 
     pub(crate) fn allows(&self, access: &Access) -> bool {

@@ -3,7 +3,7 @@
 use crate::{
     drivers::{Shared, Told},
     limits::NOTICES_MAX,
-    plan::{self, Rank, Wanted, rank},
+    plan::{self, Rank, Wanted},
     plugin::{Order, Plugin},
     shown::{Card, PluginShown},
 };
@@ -11,14 +11,12 @@ use althing_operations::text::on_one_line;
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
-    thread::JoinHandle,
     time::Instant,
 };
 
 /// A plugin that has a thread, as the cycle sees it.
 pub(crate) struct Seat {
     pub(crate) card: Arc<Card>,
-    thread: JoinHandle<()>,
     /// It was told to end. A plugin of the same name waits, because it needs the saved state.
     pub(crate) is_leaving: bool,
     pub(crate) poll: Call,
@@ -95,10 +93,10 @@ impl Roster {
             (_, Some(seat)) if seat.is_leaving => return Ok(()),
             (Some(Wanted::On(plan)), Some(seat)) => seat.card.order(Order::Change(plan.clone())),
             (Some(Wanted::On(plan)), None) => {
-                let (card, thread) = Plugin::spawn(name, shared)
+                let card = Plugin::spawn(name, shared)
                     .map_err(|error| format!("{name} waits for a thread: {error}"))?;
                 card.order(Order::Change(plan.clone()));
-                self.seats.insert(rank.clone(), Seat::new(card, thread));
+                self.seats.insert(rank.clone(), Seat::new(card));
             }
             (Some(Wanted::Off) | None, Some(seat)) => {
                 tracing::info!(plugin = name, "a plugin is unloaded");
@@ -131,29 +129,33 @@ impl Roster {
         }
         self.notices = notices;
     }
-
-    pub(crate) fn with_seat(&mut self, name: &str, change: impl FnOnce(&mut Seat)) {
-        if let Some(seat) = self.seats.get_mut(&rank(name)) {
-            change(seat);
-        }
-    }
-
-    /// The thread of the plugin `name` has said its last word.
-    pub(crate) fn ended(&mut self, name: &str) {
-        if let Some(Err(_)) = self.seats.remove(&rank(name)).map(|seat| seat.thread.join()) {
-            tracing::error!(plugin = name, "the thread of a plugin panicked");
-        }
-    }
 }
 
 impl Seat {
-    fn new(card: Arc<Card>, thread: JoinHandle<()>) -> Self {
+    fn new(card: Arc<Card>) -> Self {
         let (poll, update) = Default::default();
-        Self { card, thread, is_leaving: false, poll, update, rests_until: Instant::now() }
+        Self { card, is_leaving: false, poll, update, rests_until: Instant::now() }
     }
 
     pub(crate) fn leave(&mut self) {
         self.is_leaving = true;
         self.card.order(Order::End);
+    }
+}
+
+impl Call {
+    /// Gives `order` if the call is due and can begin. Returns whether it did.
+    pub(crate) fn begin(&mut self, card: &Card, order: Order) -> bool {
+        let begins = self.is_due && !self.is_under_way;
+        if begins {
+            let is_awaited = !card.status.lock().is_slow;
+            *self = Self { is_due: false, is_under_way: true, is_awaited };
+            card.order(order);
+        }
+        begins
+    }
+
+    pub(crate) fn end(&mut self) {
+        (self.is_under_way, self.is_awaited) = (false, false);
     }
 }

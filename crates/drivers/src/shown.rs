@@ -1,7 +1,6 @@
 //! What other threads know of a plugin.
 
 use crate::{
-    edge::Watch,
     latest::micros,
     plugin::Order,
     reach::{self, Reach},
@@ -11,7 +10,7 @@ use parking_lot::Mutex;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
-    sync::{Arc, Weak, mpsc::Sender},
+    sync::{Arc, mpsc::Sender},
     time::Duration,
 };
 
@@ -104,14 +103,11 @@ pub(crate) struct Status {
     pub(crate) is_display: bool,
     /// Of the version that runs, and of the next one.
     pub(crate) reaches: Vec<Arc<Reach>>,
-    pub(crate) watch: Weak<Watch>,
 }
 
 impl Card {
-    pub(crate) fn new(name: &str, orders: Sender<Order>, interval: Duration) -> Self {
-        let status =
-            Status { shown: PluginShown::new(name, "starting"), interval, ..Status::default() };
-        Self { orders, lines: Arc::default(), status: Mutex::new(status) }
+    pub(crate) fn new(orders: Sender<Order>) -> Self {
+        Self { orders, lines: Arc::default(), status: Mutex::default() }
     }
 
     /// A plugin that has ended takes no order.
@@ -120,7 +116,7 @@ impl Card {
     }
 
     pub(crate) fn notice(&self) -> Option<String> {
-        self.status.lock().watch.upgrade()?.notice()
+        self.status.lock().reaches.first()?.edge_fault.lock().clone()
     }
 
     pub(crate) fn shown(&self) -> PluginShown {

@@ -1,7 +1,7 @@
 //! A new version starts beside the old one, and takes over between two polls.
 
 use super::{Order, Plugin};
-use crate::{cycle::Event, edge::Watch, instance::Instance, plan::Plan, reach::Reach};
+use crate::{cycle::News, edge, instance::Instance, plan::Plan, reach::Reach};
 use althing_plugins::Level;
 use std::{
     sync::Arc,
@@ -94,7 +94,7 @@ impl Plugin {
             self.warn(&format!("{reason}; the new version gets the state that was saved last"));
         }
         self.saved.restore(&new)?;
-        self.watch = Watch::start(&new.version)?.map(Arc::new);
+        self.watch = edge::watch(&new.version)?;
         if self.version.replace(Arc::clone(&new.version)).is_some() {
             self.shown.reloads += 1;
             self.card.lines.add(Level::Info, "reloaded");
@@ -105,7 +105,7 @@ impl Plugin {
         self.shared.lights.retain(&self.name, |_| false);
         self.report.expect_other_series();
         self.run(new, took);
-        self.answer(Event::Started(self.name.clone()));
+        self.answer(News::Started);
         Ok(())
     }
 
@@ -114,7 +114,7 @@ impl Plugin {
         if self.version.is_none() {
             self.fail(reason);
             if self.failures == 1 {
-                self.answer(Event::Due(self.name.clone()));
+                self.answer(News::Due);
             }
             return;
         }

@@ -113,6 +113,12 @@ pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, String> {
     Ok(bytes)
 }
 
+/// Reads a text that a person has saved.
+pub(crate) fn read_text(path: &Path, bytes_max: u64) -> Result<String, String> {
+    let bytes = read(path, bytes_max)?;
+    althing_protocol::text_of(&path.display().to_string(), bytes).map_err(|error| error.message)
+}
+
 /// Writes a file whole or not at all: the machine may lose its power at any moment.
 ///
 /// # Errors

@@ -30,8 +30,8 @@ pub(crate) type Answer<T> = Result<T, Fault>;
 /// What the host keeps for an instance: what it can reach, and what came of it since the last look.
 pub(crate) struct Hands {
     pub(crate) version: Arc<Version>,
-    interfaces: &'static [&'static str],
-    world: String,
+    /// A row of [`WORLDS`].
+    world: (&'static str, &'static [&'static str]),
     /// The pin that the setting `pin` replaces: the first one that the plugin asks for.
     replaced_pin: Option<u8>,
     pub(crate) lights: Colours,
@@ -44,15 +44,8 @@ pub(crate) struct Hands {
 impl Hands {
     /// The hands of a component, which can call no more than it imports.
     pub(crate) fn new(version: Arc<Version>) -> Self {
-        Self {
-            version,
-            interfaces: BOARD,
-            world: "driver-plugin".into(),
-            replaced_pin: None,
-            lights: Colours::new(),
-            is_simulated: false,
-            calls: 0,
-        }
+        let (world, lights) = (("driver-plugin", BOARD), Colours::new());
+        Self { version, world, replaced_pin: None, lights, is_simulated: false, calls: 0 }
     }
 
     /// Leaves only what the world called `name` imports.
@@ -61,11 +54,10 @@ impl Hands {
     /// When there is no such world.
     pub(crate) fn limit_to(&mut self, name: &str) -> Result<(), String> {
         let world = WORLDS.iter().find(|(world, _)| *world == name);
-        let (_, interfaces) = world.ok_or_else(|| {
+        self.world = *world.ok_or_else(|| {
             let all: Vec<_> = WORLDS.iter().map(|(name, _)| *name).collect();
             format!("world {name:?}: does not exist; there are {}", all.join(", "))
         })?;
-        (self.interfaces, self.world) = (interfaces, name.to_owned());
         Ok(())
     }
 
@@ -82,8 +74,9 @@ impl Hands {
         if state.stop.is_told() {
             return Err(Fault::Broken("the plugin is being ended".into()));
         }
-        if !hands.interfaces.contains(&interface) {
-            return Err(Fault::Denied(format!("the world {} has no {interface}", hands.world)));
+        let (world, interfaces) = hands.world;
+        if !interfaces.contains(&interface) {
+            return Err(Fault::Denied(format!("the world {world} has no {interface}")));
         }
         Ok(hands)
     }

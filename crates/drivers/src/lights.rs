@@ -11,8 +11,8 @@ pub(crate) type Colours = BTreeMap<usize, Colour>;
 /// The row, and the colours that plugins and commands want.
 pub(crate) struct Lights {
     board: Arc<dyn Board>,
-    /// Held while the board is written. The row is not, so that a slow bus holds up no reader.
-    writing: Mutex<()>,
+    /// The colours of commands. Locked while the board is written. The row is not, so that a slow bus holds up no reader.
+    commanded: Mutex<Colours>,
     row: Mutex<Row>,
 }
 
@@ -20,7 +20,6 @@ pub(crate) struct Lights {
 struct Row {
     /// A colour lasts from cycle to cycle, so the winner does not depend on which poll ends last.
     wishes: BTreeMap<Rank, Colours>,
-    commanded: Colours,
     /// None at first: LEDs may still shine from an earlier start.
     shown: Option<Vec<Colour>>,
     fault: Option<Fault>,
@@ -28,7 +27,7 @@ struct Row {
 
 impl Lights {
     pub(crate) fn new(board: Arc<dyn Board>) -> Self {
-        Self { board, writing: Mutex::default(), row: Mutex::default() }
+        Self { board, commanded: Mutex::default(), row: Mutex::default() }
     }
 
     /// Adds colours to those of `plugin`.
@@ -51,14 +50,14 @@ impl Lights {
     /// Holds an LED at `colour`, or gives it back to the plugins, and shows that at once.
     pub(crate) fn hold(&self, at: usize, colour: Option<Colour>) -> Result<(), Fault> {
         self.check(at)?;
-        let _writing = self.writing.lock();
-        let mut commanded = self.row.lock().commanded.clone();
+        let mut commanded = self.commanded.lock();
+        let mut next = commanded.clone();
         match colour {
-            Some(colour) => commanded.insert(at, colour),
-            None => commanded.remove(&at),
+            Some(colour) => next.insert(at, colour),
+            None => next.remove(&at),
         };
-        self.write(&commanded)?;
-        self.row.lock().commanded = commanded;
+        self.write(&next)?;
+        *commanded = next;
         Ok(())
     }
 
@@ -73,9 +72,7 @@ impl Lights {
 
     /// Writes the row, if it has changed.
     pub(crate) fn show(&self) {
-        let _writing = self.writing.lock();
-        let commanded = self.row.lock().commanded.clone();
-        let fault = self.write(&commanded).err();
+        let fault = self.write(&self.commanded.lock()).err();
         self.row.lock().fault = fault;
     }
 

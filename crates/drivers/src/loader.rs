@@ -55,10 +55,7 @@ impl Loader {
                 options.dir.join(folder::INTERPRETER).display()
             ));
         };
-        let path = &plan.file.path;
-        let bytes = folder::read(path, FILE_BYTES_MAX)?;
-        let source = althing_protocol::text_of(&path.display().to_string(), bytes);
-        let source = Some(source.map_err(|error| error.message)?);
+        let source = Some(folder::read_text(&plan.file.path, FILE_BYTES_MAX)?);
         Ok(Version { program: self.python(interpreter)?, plan, source, board, reach })
     }
 

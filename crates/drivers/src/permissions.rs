@@ -2,6 +2,7 @@
 
 use crate::{
     folder,
+    limits::TOML_BYTES_MAX,
     permit::{Access, Permit},
     toml_file,
 };
@@ -51,7 +52,7 @@ impl Permissions {
     pub(crate) fn look(&self) -> bool {
         let found = match fs::symlink_metadata(&self.path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            _ => toml_file::read(&self.path).map(Some),
+            _ => folder::read_text(&self.path, TOML_BYTES_MAX).map(Some),
         };
         let mut state = self.state.lock();
         // While an editor saves, the file is empty or missing for a moment.

@@ -26,19 +26,25 @@ pub(crate) enum Access {
 }
 
 impl Access {
-    pub(crate) fn key(&self) -> &'static str {
+    /// Its key in `permission.toml`, and its name for people.
+    fn names(&self) -> (&'static str, &'static str) {
         match self {
-            Self::Bus(_) => "allow_buses",
-            Self::I2c(_) => "allow_i2c",
-            Self::Gpio(_) => "allow_gpio",
-            Self::Led(_) | Self::Leds => "allow_leds",
-            Self::Spi => "allow_spi",
-            Self::Uart => "allow_uart",
-            Self::Sensors => "allow_sensors",
-            Self::System => "allow_system",
-            Self::Buzzer => "allow_buzzer",
-            Self::Fan => "allow_fan",
+            Self::Bus(_) => ("allow_buses", "the bus"),
+            Self::I2c(_) => ("allow_i2c", "the I²C address"),
+            Self::Gpio(_) => ("allow_gpio", "pin"),
+            Self::Led(_) => ("allow_leds", "LED"),
+            Self::Leds => ("allow_leds", "the LEDs"),
+            Self::Spi => ("allow_spi", "the SPI bus"),
+            Self::Uart => ("allow_uart", "the serial line"),
+            Self::Sensors => ("allow_sensors", "the readings of other plugins"),
+            Self::System => ("allow_system", "this computer's temperature, load and memory"),
+            Self::Buzzer => ("allow_buzzer", "the buzzer"),
+            Self::Fan => ("allow_fan", "the fan"),
         }
+    }
+
+    pub(crate) fn key(&self) -> &'static str {
+        self.names().0
     }
 
     /// How the list of its key names it. None if the key must be `true`.
@@ -55,19 +61,7 @@ impl Access {
 
 impl fmt::Display for Access {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Bus(_) => "the bus",
-            Self::I2c(_) => "the I²C address",
-            Self::Gpio(_) => "pin",
-            Self::Led(_) => "LED",
-            Self::Leds => "the LEDs",
-            Self::Spi => "the SPI bus",
-            Self::Uart => "the serial line",
-            Self::Sensors => "the readings of other plugins",
-            Self::System => "this computer's temperature, load and memory",
-            Self::Buzzer => "the buzzer",
-            Self::Fan => "the fan",
-        })?;
+        f.write_str(self.names().1)?;
         self.item().map_or(Ok(()), |item| write!(f, " {item}"))
     }
 }
@@ -122,16 +116,10 @@ impl Permit {
 }
 
 /// A list, or `true` for everything, or `false` for nothing.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Allowed<T> {
     is_all: bool,
     listed: BTreeSet<T>,
-}
-
-impl<T> Default for Allowed<T> {
-    fn default() -> Self {
-        Self { is_all: false, listed: BTreeSet::new() }
-    }
 }
 
 impl<T: Ord> Allowed<T> {

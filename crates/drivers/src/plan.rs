@@ -2,7 +2,7 @@
 
 use crate::{
     folder::{self, File, Listing},
-    limits::PLUGINS_MAX,
+    limits::{PLUGINS_MAX, TOML_BYTES_MAX},
     settings::Settings,
     toml_file,
 };
@@ -109,12 +109,12 @@ fn wanted(
 }
 
 fn beside(name: &str, path: &Path) -> Result<Settings, String> {
-    let settings: Settings = toml_file::parse(path, &toml_file::read(path)?).map_err(|error| {
-        match error.contains("(`allow_") {
+    let text = folder::read_text(path, TOML_BYTES_MAX)?;
+    let settings: Settings =
+        toml_file::parse(path, &text).map_err(|error| match error.contains("(`allow_") {
             true => format!("{error}; only permission.toml grants permissions"),
             false => error,
-        }
-    })?;
+        })?;
     settings.check(name).map_err(|error| format!("{}: {error}", path.display()))?;
     Ok(settings)
 }

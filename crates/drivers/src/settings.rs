@@ -34,7 +34,7 @@ pub struct Settings {
 }
 
 /// An I²C address of 7 bits.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "toml::Value")]
 pub struct Address(pub(crate) u8);
 

@@ -1,6 +1,5 @@
 //! Small TOML files that people edit while the node runs. An error has one line, for a list and a page.
 
-use crate::limits::TOML_BYTES_MAX;
 use althing_operations::text::on_one_line;
 use serde::de::DeserializeOwned;
 use std::path::Path;
@@ -11,12 +10,6 @@ const QUOTE_CHARS_MAX: usize = 80;
 const CAUSE_CHARS_MAX: usize = 300;
 /// A name that differs in more characters is no slip of the finger.
 const SLIPS_MAX: usize = 2;
-
-/// The text of the file.
-pub(crate) fn read(path: &Path) -> Result<String, String> {
-    let bytes = crate::folder::read(path, TOML_BYTES_MAX)?;
-    althing_protocol::text_of(&path.display().to_string(), bytes).map_err(|error| error.message)
-}
 
 /// Reads `text`. The error names the file, the line and the mistake.
 pub(crate) fn parse<T: DeserializeOwned>(path: &Path, text: &str) -> Result<T, String> {

@@ -12,7 +12,7 @@ use althing_neighbours::Site;
 use althing_operations::{Context, Registry};
 use althing_plugins::Engine;
 use althing_protocol::{Error, Result};
-use althing_realm::Realm;
+use althing_realm::{Freshness, Realm, View};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use serde_json::Value;
@@ -98,6 +98,17 @@ impl Extensions {
 
     pub(crate) fn realm(&self) -> &Arc<Realm> {
         self.capsules.realm()
+    }
+
+    /// Lets `find` read about the extension `name`, in a state that is as fresh as `read`. `find` may block.
+    pub(crate) fn look<T: Send + 'static>(
+        &self,
+        read: Freshness,
+        name: &str,
+        find: impl FnOnce(&Capsules, &View, &str) -> Result<T> + Send + 'static,
+    ) -> BoxFuture<'static, Result<T>> {
+        let (capsules, name) = (Arc::clone(&self.capsules), name.to_owned());
+        Box::pin(async move { capsules.look(read, move |it, view| find(it, view, &name)).await })
     }
 
     pub(crate) fn node(&self) -> Result<Arc<dyn Node>> {

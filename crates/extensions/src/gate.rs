@@ -12,7 +12,6 @@ use althing_plugins::{Level, State};
 use althing_protocol::{Error, Result, json};
 use althing_realm::now_us;
 use serde_json::{Value, json};
-
 use std::{
     cell::RefCell,
     sync::{
@@ -171,7 +170,7 @@ impl Gate {
         if let Some(acting) = self.acting.borrow().clone().filter(is_current) {
             return Ok(acting);
         }
-        let signer = Signer::find(&self.extensions.capsules, Freshness::Local, &self.seat.name);
+        let signer = self.extensions.look(Freshness::Local, &self.seat.name, Signer::of);
         let acting = Acting {
             realm: Arc::clone(realm),
             version: Arc::clone(&self.code.version),

@@ -45,7 +45,7 @@ impl Extensions {
         if authors.is_empty() {
             return Ok(());
         }
-        let signer = Signer::find(&self.capsules, Freshness::Linearizable, name).await?;
+        let signer = self.look(Freshness::Linearizable, name, Signer::of).await?;
         authors.retain(|author, _| signer.is_own(author));
         for author in authors.into_keys() {
             for ids in self.realm().open_jobs_of(author).await?.chunks(BATCH_PAYLOADS_MAX) {

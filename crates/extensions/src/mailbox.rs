@@ -1,13 +1,13 @@
 //! The letters of a queue that one extension may hear.
 
 use crate::{
+    Extensions,
     acting::denial,
     letter::{Cause, Interests, Letter},
     queue::Queue,
     record::Version,
     signer::{self, Signer},
 };
-use althing_capsules::Capsules;
 use althing_protocol::Result;
 use althing_realm::Freshness;
 use std::sync::Arc;
@@ -31,16 +31,16 @@ impl Mailbox {
     /// If the owner has granted none of the paths and topics, the letters wait for a grant.
     pub(crate) async fn next(
         &mut self,
-        capsules: &Arc<Capsules>,
+        extensions: &Extensions,
         version: &Version,
     ) -> Result<Vec<Arc<Letter>>> {
         if self.queue.is_empty() {
             return Ok(Vec::new());
         }
         let (name, interests) = (&version.manifest.name, Interests::of(&version.manifest));
-        let signer = match self.signer.take().and_then(|kept| kept.renewed(capsules.realm())) {
+        let signer = match self.signer.take().and_then(|kept| kept.renewed(extensions.realm())) {
             Some(kept) => kept,
-            None => Signer::find(capsules, Freshness::Local, name).await?,
+            None => extensions.look(Freshness::Local, name, Signer::of).await?,
         };
         let (signer, writer) = (&*self.signer.insert(signer), signer::writer(name));
         let may = signer.asker();

@@ -159,7 +159,7 @@ impl Runner {
         let Some(version) = record.running() else { return self.rest().await };
         self.start(record, version).await?;
         let letters = match self.progress.has_listed {
-            true => self.mailbox.next(&self.extensions.capsules, version).await?,
+            true => self.mailbox.next(&self.extensions, version).await?,
             false => vec![Letter::resync(Reason::Start, self.mailbox.queue.cursor(), now_us())],
         };
         if letters.is_empty() {

@@ -6,7 +6,7 @@
 use crate::Permit;
 use althing_capsules::Capsules;
 use althing_protocol::{EXTENSION_ROLE, Error, Need, PublicKey, Result, SecretKey, sys, v1};
-use althing_realm::{Freshness, GrantTable, Realm, View};
+use althing_realm::{GrantTable, Realm, View};
 use std::sync::Arc;
 
 /// All grants of the realm, with their ids.
@@ -49,16 +49,6 @@ impl Signer {
             )));
         }
         Ok(Self { role, keys, table, now_us })
-    }
-
-    /// The signer in a state that is as fresh as `read`.
-    pub(crate) fn find(
-        capsules: &Arc<Capsules>,
-        read: Freshness,
-        name: &str,
-    ) -> impl Future<Output = Result<Self>> + use<> {
-        let (capsules, name) = (Arc::clone(capsules), name.to_owned());
-        async move { capsules.look(read, move |this, view| Self::of(this, view, &name)).await }
     }
 
     /// The same signer at the present time. None if the grants have changed.

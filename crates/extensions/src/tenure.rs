@@ -107,9 +107,9 @@ impl Tenure {
     /// The progress from which this node goes on. The last holder of the duty may have been another node.
     async fn resume(&self, duty: Duty) -> Result<Progress> {
         let own = (duty == Duty::Each).then(|| self.extensions.realm().me());
-        let name = self.seat.name.clone();
-        let both = self.extensions.capsules.look(Freshness::Linearizable, move |_, view| {
-            Ok((Record::require(view, &name)?, Progress::resumed(view, &name, own)?))
+        let name = &self.seat.name;
+        let both = self.extensions.look(Freshness::Linearizable, name, move |_, view, name| {
+            Ok((Record::require(view, name)?, Progress::resumed(view, name, own)?))
         });
         let (newest, progress) = both.await?;
         // A node that was away must not start a version that the owner has disabled meanwhile.

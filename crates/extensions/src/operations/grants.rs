@@ -1,5 +1,6 @@
 //! The grants of an extension, by its name. The caller's key signs each change of the grant table.
 
+use super::{Edit, Owner};
 use crate::{
     Extension, Extensions, Permit,
     limits::PERMITS_MAX,
@@ -22,7 +23,7 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             "action:extension.rekey.v1",
             "Moves the grants of all extensions to their newest keys, if a rotation could not do that.",
             json!({}),
-            |extensions, context, _: Nothing| async move { extensions.rekey(&context).await.map(|()| Nothing {}) },
+            |Owner { extensions, context }, _: Nothing| async move { extensions.rekey(&context).await.map(|()| Nothing {}) },
         ),
     ]
 }
@@ -37,39 +38,33 @@ struct GrantsInput {
     grants: Vec<Permit>,
 }
 
-async fn grant(
-    extensions: Arc<Extensions>,
-    context: Context,
-    input: GrantsInput,
-) -> Result<Extension> {
-    extensions.grant(&context, &input.name, &input.grants).await?;
-    extensions.show(&input.name).await
+async fn grant(owner: Owner, input: GrantsInput) -> Result<Extension> {
+    let edit = owner.edit(&input.name).await?;
+    edit.grant(&input.grants).await?;
+    edit.show().await
 }
 
-async fn revoke(
-    extensions: Arc<Extensions>,
-    context: Context,
-    input: GrantsInput,
-) -> Result<Extension> {
+async fn revoke(owner: Owner, input: GrantsInput) -> Result<Extension> {
     let (name, named) = (&input.name, singles(&input.grants)?);
     let is_named = |held: &Permit| {
         held.singles().iter().all(|held| named.iter().any(|named| named.covers(&held.need())))
     };
     let is_wider =
         |held: &Permit| !is_named(held) && named.iter().any(|named| held.covers(&named.need()));
-    let shown = extensions.show(name).await?;
+    let edit = owner.edit(name).await?;
+    let shown = edit.show().await?;
     if let Some(wider) = shown.grants.iter().find(|held| is_wider(&held.grant)) {
         return Err(Error::conflict(format!(
             "extension {name}: could still {}; revoke that wider grant, then grant the parts that it should keep",
             wider.words
         )));
     }
-    if extensions.revoke(&context, name, is_named).await? == 0 {
+    if edit.revoke(is_named).await? == 0 {
         return Err(Error::not_found(format!(
             "extension {name}: has no such grant; `althing extension list {name}` shows its grants"
         )));
     }
-    extensions.show(name).await
+    edit.show().await
 }
 
 fn singles(permits: &[Permit]) -> Result<BTreeSet<Permit>> {
@@ -81,58 +76,50 @@ fn singles(permits: &[Permit]) -> Result<BTreeSet<Permit>> {
     Ok(permits.iter().flat_map(Permit::singles).collect())
 }
 
-impl Extensions {
-    async fn signer(&self, name: &str) -> Result<(Signer, Vec<(u64, v1::Grant)>)> {
-        let name = name.to_owned();
-        let both = self.capsules.look(Freshness::Linearizable, move |capsules, view| {
-            Record::require(view, &name)?;
-            Ok((Signer::of(capsules, view, &name)?, capsules.realm().grant_list(view)?))
+impl Edit {
+    async fn signer(&self) -> Result<(Signer, Vec<(u64, v1::Grant)>)> {
+        let Self { extensions, name, .. } = self;
+        let both = extensions.look(Freshness::Linearizable, name, |capsules, view, name| {
+            Record::require(view, name)?;
+            Ok((Signer::of(capsules, view, name)?, capsules.realm().grant_list(view)?))
         });
         both.await
     }
 
     /// Gives the extension the `permits` that it lacks, and returns these.
-    pub(super) async fn grant(
-        &self,
-        context: &Context,
-        name: &str,
-        permits: &[Permit],
-    ) -> Result<Vec<Permit>> {
-        let (mut permits, (signer, grants)) = (singles(permits)?, self.signer(name).await?);
+    pub(super) async fn grant(&self, permits: &[Permit]) -> Result<Vec<Permit>> {
+        let (mut permits, (signer, grants)) = (singles(permits)?, self.signer().await?);
         permits.iter().try_for_each(Permit::check)?;
         let lasting = grants_of(&grants, &signer.key().public()).filter(|it| it.1.expires_us == 0);
         lasting.for_each(|(_, held)| _ = permits.remove(&Permit::of(held)));
         let lacking = Vec::from_iter(permits);
-        submit(context, &signer.giving(&lacking)).await.map(|()| lacking)
+        submit(&self.context, &signer.giving(&lacking)).await.map(|()| lacking)
     }
 
     /// Revokes the grants that `is_meant` picks, and counts them.
-    pub(super) async fn revoke(
-        &self,
-        context: &Context,
-        name: &str,
-        is_meant: impl Fn(&Permit) -> bool,
-    ) -> Result<usize> {
-        let (signer, grants) = self.signer(name).await?;
+    pub(super) async fn revoke(&self, is_meant: impl Fn(&Permit) -> bool) -> Result<usize> {
+        let (signer, grants) = self.signer().await?;
         // A grant that an old key kept would come back with the next move.
         let keys: BTreeSet<_> =
             signer.holders().into_iter().chain([signer.key().public()]).collect();
         let held = keys.iter().flat_map(|key| grants_of(&grants, key));
         let meant = held.filter(|(_, held)| is_meant(&Permit::of(held)));
         let revocations = Vec::from_iter(meant.map(|(id, _)| sys::revoke(*id)));
-        submit(context, &revocations).await.map(|()| revocations.len())
+        submit(&self.context, &revocations).await.map(|()| revocations.len())
     }
 
     /// Takes all grants and roles from the extension.
-    pub(super) async fn retire(&self, context: &Context, name: &str) -> Result<()> {
-        self.revoke(context, name, |_| true).await?;
-        let (signer, grants) = self.signer(name).await?;
+    pub(super) async fn retire(&self) -> Result<()> {
+        self.revoke(|_| true).await?;
+        let (signer, grants) = self.signer().await?;
         for key in signer.holders() {
-            submit(context, &signer.retiring(&grants, &key)).await?;
+            submit(&self.context, &signer.retiring(&grants, &key)).await?;
         }
         Ok(())
     }
+}
 
+impl Extensions {
     /// Gives the newest key of each extension the grants of its older keys, and revokes these. A rotation ends so.
     ///
     /// # Errors

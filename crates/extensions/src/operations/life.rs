@@ -1,13 +1,13 @@
 //! Activating, reloading, rolling back, disabling and removing an extension.
 
-use super::Named;
+use super::{Edit, Named, Owner};
 use crate::{
     Extension, Extensions, Permit,
     desk::Question,
     record::{Progress, Record, Version},
 };
 use althing_neighbours::credentials;
-use althing_operations::{Context, Freshness, Nothing, Operation};
+use althing_operations::{Freshness, Nothing, Operation};
 use althing_protocol::{Error, Kind, Result};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -26,18 +26,19 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
         extensions.action("action:extension.activate.v1", "Runs the staged version. If it does not start, the active version stays.", notes(), activate),
         extensions.action("action:extension.reload.v1", "Replaces the instance, perhaps with other settings. If that fails, the old instance stays.", notes(), reload),
         extensions.action("action:extension.rollback.v1", "Runs an earlier version. The grants stay as they are.", notes(), rollback),
-        extensions.action("action:extension.disable.v1", "Stops an extension. Its events wait in the log.", notes(), |extensions, context, named| switch(extensions, context, named, true)),
-        extensions.action("action:extension.enable.v1", "Lets a disabled extension run again.", notes(), |extensions, context, named| switch(extensions, context, named, false)),
+        extensions.action("action:extension.disable.v1", "Stops an extension. Its events wait in the log.", notes(), |owner, named| switch(owner, named, true)),
+        extensions.action("action:extension.enable.v1", "Lets a disabled extension run again.", notes(), |owner, named| switch(owner, named, false)),
         extensions.action("action:extension.remove.v1", "Deletes a disabled extension, with its versions, grants, subscriptions and own credentials, and cancels its open jobs. Its entries and sidecars stay.", notes(), remove),
     ]
 }
 
-impl Extensions {
+impl Edit {
     /// Gives `new` its own run. If an instance may be running, its node must first start the next one beside it.
-    async fn try_run(&self, name: &str, old: &Record, new: Record) -> Result<Record> {
+    async fn try_run(&self, new: Record) -> Result<Record> {
+        let Self { extensions, name, old, .. } = self;
         let new = Record { run: rand::random(), ..new };
         if old.running().is_some() && new.running().is_some() {
-            self.ask::<()>(name, Question::Trial(Box::new(new.clone()))).await.map_err(|error| {
+            extensions.ask::<()>(name, Question::Trial(Box::new(new.clone()))).await.map_err(|error| {
                 Error::new(error.kind, format!("extension {name}: stays as it was, because the new instance did not start: {}", error.message))
             })?;
         }
@@ -45,71 +46,54 @@ impl Extensions {
     }
 
     /// Writes the record, and waits until a node has drained, swapped and cleaned up.
-    async fn begin_run(
-        &self,
-        context: &Context,
-        name: &str,
-        old: &Record,
-        new: Record,
-    ) -> Result<Extension> {
-        let mut applied = self.realm().applied();
-        self.capsules.commit(context, new.replacing(old, name)).await?;
-        let shown = self.show(name).await?;
+    async fn begin_run(&self, new: Record) -> Result<Extension> {
+        let mut applied = self.extensions.realm().applied();
+        self.write(&new).await?;
+        let shown = self.show().await?;
         // No member runs it or can run it, so no word will come.
         if shown.instances.is_empty() && shown.state != crate::State::Starting {
             return Ok(shown);
         }
         let swapped = async {
             while applied.changed().await.is_ok() {
-                let name = name.to_owned();
-                let progress = self
-                    .capsules
-                    .look(Freshness::Local, move |_, view| Progress::resumed(view, &name, None));
+                let newest = |_: &_, view: &_, name: &_| Progress::resumed(view, name, None);
+                let progress = self.extensions.look(Freshness::Local, &self.name, newest);
                 if matches!(progress.await, Ok(Some(progress)) if progress.run == new.run) {
                     break;
                 }
             }
         };
         timeout(SWAP_WAIT, swapped).await.unwrap_or_default();
-        self.show(name).await
+        self.show().await
     }
 
     /// `init` may need the `grants`, so they come first. If the old version stays, they go again.
-    async fn upgrade(
-        &self,
-        context: &Context,
-        name: &str,
-        old: &Record,
-        new: Record,
-        grants: &[Permit],
-    ) -> Result<Extension> {
-        let given = self.grant(context, name, grants).await?;
-        let refusal = match self.try_run(name, old, new).await {
-            Ok(new) => match self.begin_run(context, name, old, new).await {
+    async fn upgrade(&self, new: Record, grants: &[Permit]) -> Result<Extension> {
+        let given = self.grant(grants).await?;
+        let refusal = match self.try_run(new).await {
+            Ok(new) => match self.begin_run(new).await {
                 // After `unavailable`, the record may be written yet.
                 Err(error) if error.kind != Kind::Unavailable => error,
                 begun => return begun,
             },
             Err(error) => error,
         };
-        self.revoke(context, name, |held| given.contains(held)).await.and(Err(refusal))
+        self.revoke(|held| given.contains(held)).await.and(Err(refusal))
     }
 
-    async fn change(
-        &self,
-        context: &Context,
-        name: &str,
-        edit: impl FnOnce(&mut Record) -> Result<()>,
-    ) -> Result<Extension> {
-        let old = self.record(name).await?;
+    /// A copy of the record, for a change of an extension that has an active version.
+    fn draft(&self) -> Result<Record> {
+        let Self { name, old, .. } = self;
         if old.active.is_none() {
             return Err(Error::conflict(format!(
                 "extension {name}: waits for its owner; run: althing extension grant {name}"
             )));
         }
-        let mut new = old.clone();
-        edit(&mut new)?;
-        self.begin_run(context, name, &old, self.try_run(name, &old, new).await?).await
+        Ok(old.clone())
+    }
+
+    async fn run(&self, new: Record) -> Result<Extension> {
+        self.begin_run(self.try_run(new).await?).await
     }
 }
 
@@ -129,20 +113,16 @@ struct ActivateInput {
     settings: BTreeMap<String, Option<String>>,
 }
 
-async fn activate(
-    extensions: Arc<Extensions>,
-    context: Context,
-    input: ActivateInput,
-) -> Result<Extension> {
+async fn activate(owner: Owner, input: ActivateInput) -> Result<Extension> {
     let ActivateInput { name, accept, grants, settings } = input;
-    let old = extensions.record(&name).await?;
-    let mut new = old.clone();
+    let edit = owner.edit(&name).await?;
+    let mut new = edit.old.clone();
     let staged =
         new.staged.take().filter(|staged| accept.as_ref().is_none_or(|id| *id == staged.id()));
     let staged = staged.ok_or_else(|| {
         Error::conflict(format!("extension {name}: that version is not staged; install it again"))
     })?;
-    let news = staged.news(old.active.as_ref()).join(" ");
+    let news = staged.news(edit.old.active.as_ref()).join(" ");
     if accept.is_none() && !news.is_empty() {
         return Err(Error::conflict(format!(
             "extension {name}: the new version waits for `althing extension grant {name}`. {news}"
@@ -151,8 +131,8 @@ async fn activate(
     new.activate(staged);
     new.set(settings)?;
     // A task, because a client that hangs up must not leave the new grants with the old version.
-    let (tasks, stopping) = (extensions.tasks.clone(), extensions.stopping.clone());
-    let upgrade = async move { extensions.upgrade(&context, &name, &old, new, &grants).await };
+    let (tasks, stopping) = (edit.extensions.tasks.clone(), edit.extensions.stopping.clone());
+    let upgrade = async move { edit.upgrade(new, &grants).await };
     let ended =
         tasks.spawn(stopping.run_until_cancelled_owned(Box::pin(upgrade))).await.ok().flatten();
     ended.ok_or_else(|| {
@@ -171,12 +151,11 @@ struct ReloadInput {
     settings: BTreeMap<String, Option<String>>,
 }
 
-async fn reload(
-    extensions: Arc<Extensions>,
-    context: Context,
-    input: ReloadInput,
-) -> Result<Extension> {
-    extensions.change(&context, &input.name, |record| record.set(input.settings)).await
+async fn reload(owner: Owner, input: ReloadInput) -> Result<Extension> {
+    let edit = owner.edit(&input.name).await?;
+    let mut new = edit.draft()?;
+    new.set(input.settings)?;
+    edit.run(new).await
 }
 
 /// An earlier version.
@@ -189,58 +168,39 @@ struct RollbackInput {
     to: Option<String>,
 }
 
-async fn rollback(
-    extensions: Arc<Extensions>,
-    context: Context,
-    input: RollbackInput,
-) -> Result<Extension> {
-    let RollbackInput { name, to } = input;
+async fn rollback(owner: Owner, RollbackInput { name, to }: RollbackInput) -> Result<Extension> {
+    let edit = owner.edit(&name).await?;
+    let mut new = edit.draft()?;
     let is_meant = |kept: &&Version| {
         to.as_ref().is_none_or(|to| {
             *to == kept.manifest.version || (to.len() >= ID_DIGITS_MIN && kept.id().starts_with(to))
         })
     };
-    let unknown = || {
+    let version = edit.old.earlier.iter().find(is_meant).ok_or_else(|| {
         Error::not_found(format!(
             "extension {name}: has no such earlier version; `althing extension list {name}` shows its versions"
         ))
-    };
-    let edit = |record: &mut Record| {
-        record.activate(record.earlier.iter().find(is_meant).ok_or_else(unknown)?.clone());
-        Ok(())
-    };
-    extensions.change(&context, &name, edit).await
+    })?;
+    new.activate(version.clone());
+    edit.run(new).await
 }
 
-async fn switch(
-    extensions: Arc<Extensions>,
-    context: Context,
-    Named { name }: Named,
-    is_disabled: bool,
-) -> Result<Extension> {
-    let edit = |record: &mut Record| {
-        record.is_disabled = is_disabled;
-        Ok(())
-    };
-    extensions.change(&context, &name, edit).await
+async fn switch(owner: Owner, Named { name }: Named, is_disabled: bool) -> Result<Extension> {
+    let edit = owner.edit(&name).await?;
+    edit.run(Record { is_disabled, ..edit.draft()? }).await
 }
 
-async fn remove(
-    extensions: Arc<Extensions>,
-    context: Context,
-    Named { name }: Named,
-) -> Result<Nothing> {
-    let old = extensions.record(&name).await?;
-    if old.running().is_some() {
+async fn remove(owner: Owner, Named { name }: Named) -> Result<Nothing> {
+    let edit = owner.edit(&name).await?;
+    if edit.old.running().is_some() {
         return Err(Error::conflict(format!(
             "extension {name}: is enabled; first run: althing extension disable {name}"
         )));
     }
     // The grants go first, so an instance that is still ending can add no job and no credential.
-    extensions.retire(&context, &name).await?;
-    extensions.cancel_jobs(&context, &name).await?;
-    credentials::remove_of(&extensions.site, &name).await?;
+    edit.retire().await?;
+    edit.extensions.cancel_jobs(&edit.context, &name).await?;
+    credentials::remove_of(&edit.extensions.site, &name).await?;
     // The record goes last. If a step fails, the owner can repeat the command.
-    let removal = Record::default().replacing(&old, &name);
-    extensions.capsules.commit(&context, removal).await.map(|_| Nothing {})
+    edit.write(&Record::default()).await.map(|()| Nothing {})
 }

@@ -9,7 +9,7 @@ mod stage;
 pub use events::{EventLogged, EventPage, SUBSCRIBE};
 pub use look::ExtensionList;
 
-use crate::{Extensions, record::Record};
+use crate::{Extension, Extensions, record::Record};
 use althing_capsules::{path::RESERVED, write_need};
 use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
 use althing_protocol::{Result, SYS};
@@ -38,6 +38,21 @@ struct Named {
     name: String,
 }
 
+/// An owner of the realm, during one action.
+struct Owner {
+    extensions: Arc<Extensions>,
+    context: Context,
+}
+
+/// An owner's change of one installed extension.
+struct Edit {
+    extensions: Arc<Extensions>,
+    context: Context,
+    name: String,
+    /// The record at the start of the action.
+    old: Record,
+}
+
 impl Extensions {
     /// An action for the owners of the realm.
     fn action<I, O, F>(
@@ -45,7 +60,7 @@ impl Extensions {
         name: &str,
         summary: &str,
         example: Value,
-        run: impl Fn(Arc<Self>, Context, I) -> F + Send + Sync + 'static,
+        run: impl Fn(Owner, I) -> F + Send + Sync + 'static,
     ) -> Operation
     where
         I: DeserializeOwned + JsonSchema + Send + 'static,
@@ -54,12 +69,28 @@ impl Extensions {
     {
         let grant = GrantNeeded::new(SYS, format!("put at {RESERVED}"));
         let need = |_: &I| Ok(write_need(RESERVED, false));
+        let run = move |extensions, context, input| run(Owner { extensions, context }, input);
         Operation::local_action(name, summary, grant, need, with(self, run)).example(example)
     }
+}
 
-    async fn record(&self, name: &str) -> Result<Record> {
-        let name = name.to_owned();
-        let require = move |_: &_, view: &_| Record::require(view, &name);
-        self.capsules.look(Freshness::Linearizable, require).await
+impl Owner {
+    /// Fails if the extension `name` is not installed.
+    async fn edit(self, name: &str) -> Result<Edit> {
+        let require = |_: &_, view: &_, name: &_| Record::require(view, name);
+        let old = self.extensions.look(Freshness::Linearizable, name, require).await?;
+        Ok(Edit { extensions: self.extensions, context: self.context, name: name.into(), old })
+    }
+}
+
+impl Edit {
+    /// Replaces the record. Fails if another action has changed the record meanwhile.
+    async fn write(&self, new: &Record) -> Result<()> {
+        let change = new.replacing(&self.old, &self.name);
+        self.extensions.capsules.commit(&self.context, change).await.map(drop)
+    }
+
+    async fn show(&self) -> Result<Extension> {
+        self.extensions.show(&self.name).await
     }
 }

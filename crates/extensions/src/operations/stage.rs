@@ -1,6 +1,6 @@
 //! The first step of an install: the realm takes a package, and runs none of it.
 
-use super::Named;
+use super::{Named, Owner};
 use crate::{
     Extension, Extensions, Manifest,
     limits::EXTENSIONS_MAX,
@@ -9,7 +9,7 @@ use crate::{
     signer::{self, Signer},
 };
 use althing_capsules::{Capsules, Upload, collect};
-use althing_operations::{Context, Freshness, Nothing, Operation, text};
+use althing_operations::{Freshness, Nothing, Operation, text};
 use althing_protocol::{Error, Hash, ImageClaim, Result, limits::IMAGE_BYTES_MAX, v1};
 use althing_realm::{View, blocking};
 use data_encoding::HEXLOWER_PERMISSIVE;
@@ -70,11 +70,7 @@ impl Signature {
     }
 }
 
-async fn stage(
-    extensions: Arc<Extensions>,
-    context: Context,
-    input: StageInput,
-) -> Result<Extension> {
+async fn stage(Owner { extensions, context }: Owner, input: StageInput) -> Result<Extension> {
     let (capsules, StageInput { manifest, upload, signature }) = (&extensions.capsules, input);
     let received = capsules.uploaded(&context, FOLDER, &upload).await?;
     manifest.check()?;
@@ -91,9 +87,8 @@ async fn stage(
     let publisher = signature.map(|signature| signature.verify(&manifest, &image)).transpose()?;
     extensions.compile(turn, &manifest, bytes).await?;
 
-    let (name, looked_for) = (manifest.name.clone(), manifest.name.clone());
-    let find = move |capsules: &_, view: &_| old_or_new(capsules, view, &looked_for);
-    let old = capsules.look(Freshness::Linearizable, find).await?;
+    let name = manifest.name.clone();
+    let old = extensions.look(Freshness::Linearizable, &name, old_or_new).await?;
     let version = Version { manifest, image: image.to_string(), publisher, asked };
     let component = capsules.keep(&received, &version.component_path())?;
     let record = Record { staged: Some(version), ..old.clone() };
@@ -121,15 +116,10 @@ fn old_or_new(capsules: &Capsules, view: &View, name: &str) -> Result<Record> {
     }
 }
 
-async fn discard(
-    extensions: Arc<Extensions>,
-    context: Context,
-    Named { name }: Named,
-) -> Result<Nothing> {
-    let old = extensions.record(&name).await?;
-    if old.active.is_none() {
-        extensions.retire(&context, &name).await?;
+async fn discard(owner: Owner, Named { name }: Named) -> Result<Nothing> {
+    let edit = owner.edit(&name).await?;
+    if edit.old.active.is_none() {
+        edit.retire().await?;
     }
-    let record = Record { staged: None, ..old.clone() };
-    extensions.capsules.commit(&context, record.replacing(&old, &name)).await.map(|_| Nothing {})
+    edit.write(&Record { staged: None, ..edit.old.clone() }).await.map(|()| Nothing {})
 }

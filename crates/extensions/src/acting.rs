@@ -1,10 +1,9 @@
 //! The realm as the operations of an extension see it: first the fence, then the grant table.
 
-use crate::{fence, jobs::check_room, record::Version};
+use crate::{fence, record::Version};
 use althing_capsules::attached;
-use althing_client::shell_word;
-use althing_operations::{Authority, Caller, Freshness};
-use althing_protocol::{Error, Kind, Need, Result, SYS, SecretKey, jobs, v1};
+use althing_operations::{Authority, Caller, Freshness, text::shell_word};
+use althing_protocol::{Error, Kind, Need, Result, SecretKey, v1};
 use althing_realm::Realm;
 use futures::future::BoxFuture;
 use std::sync::{
@@ -59,8 +58,7 @@ impl Authority for Acting {
     ) -> BoxFuture<'a, Result<Vec<v1::Outcome>>> {
         Box::pin(async move {
             self.check(caller, &instructions)?;
-            self.check_jobs(caller, &instructions).await?;
-            check_room(&self.realm, &self.version.manifest, &caller.key, &instructions).await?;
+            self.check_jobs(&instructions).await?;
             let outcomes = self.realm.submit_as(&self.key, instructions).await;
             let outcomes = outcomes.map_err(|error| self.by_name(error))?;
             let last = outcomes.last().map_or(0, |outcome| outcome.index);
@@ -85,18 +83,6 @@ impl Acting {
         // The node would forward the write, though the next leader may run its own instance by now.
         if self.version.manifest.placement == crate::Placement::Leader && !self.realm.leads() {
             return Err(Error::unavailable("node: no longer leads; the next leader goes on"));
-        }
-        Ok(())
-    }
-
-    /// Only the state tells that a job is another key's. A grant for `any` must not open such a job.
-    async fn check_jobs(&self, caller: &Caller, instructions: &[v1::Instruction]) -> Result<()> {
-        for instruction in instructions {
-            if let Some(id) = fence::changed_job(instruction)?
-                && !self.realm.is_job_of(caller.key, id).await?
-            {
-                fence::check(&Need::new(SYS, jobs::MANAGE))?;
-            }
         }
         Ok(())
     }

@@ -9,7 +9,7 @@ use v1::op::Op;
 
 /// The program in grants for the things that one node does.
 pub(crate) const NODE: &str = "node";
-const ARGS: &str = "args of sys";
+pub(crate) const ARGS: &str = "args of sys";
 
 /// Refuses a need that would change the rules of the realm.
 pub(crate) fn check(need: &Need) -> Result<()> {
@@ -43,16 +43,6 @@ pub(crate) fn check_job_type(name: &str) -> Result<()> {
     Err(Error::denied(format!(
         "job type {name:?}: an extension may use only the names that `althing job types` shows"
     )))
-}
-
-/// The job that an instruction cancels or retries.
-pub(crate) fn changed_job(instruction: &v1::Instruction) -> Result<Option<u64>> {
-    match (instruction.program_id.as_str(), instruction.method.as_str()) {
-        (SYS, jobs::CANCEL | jobs::RETRY) => {
-            Ok(Some(decode::<v1::JobId>(ARGS, &instruction.args)?.id))
-        }
-        _ => Ok(None),
-    }
 }
 
 /// The needs of an instruction. The name of an operation proves nothing, so each instruction passes here.

@@ -1,41 +1,51 @@
-//! The jobs of an extension: the limit of its manifest, and their end when the extension is removed.
+//! The jobs of an extension: the checks of its instructions, and their end when the extension is removed.
 
-use crate::{Extensions, Manifest, signer::Signer};
+use crate::{Extensions, acting::Acting, fence, signer::Signer};
 use althing_operations::{Context, Freshness};
-use althing_protocol::{Error, Kind, PublicKey, Result, SYS, jobs, limits::BATCH_PAYLOADS_MAX, v1};
-use althing_realm::Realm;
+use althing_protocol::{
+    Error, Kind, Need, Result, SYS, decode, jobs, limits::BATCH_PAYLOADS_MAX, v1,
+};
 
 /// A guest at its limit asks again after this time.
 const RETRY_AFTER_MS: u64 = 500;
 
-/// Refuses `instructions` if they would give the extension with `key` more open jobs than its manifest allows.
-pub(crate) async fn check_room(
-    realm: &Realm,
-    manifest: &Manifest,
-    key: &PublicKey,
-    instructions: &[v1::Instruction],
-) -> Result<()> {
-    let opens = |one: &&v1::Instruction| {
-        one.program_id == SYS && matches!(one.method.as_str(), jobs::REQUEST | jobs::RETRY)
-    };
-    let (name, most) = (&manifest.name, u64::from(manifest.limits.jobs_max));
-    let new = instructions.iter().filter(opens).count() as u64;
-    if new == 0 {
-        return Ok(());
+impl Acting {
+    /// Refuses `instructions` if they change a job of another key, or open too many jobs.
+    pub(crate) async fn check_jobs(&self, instructions: &[v1::Instruction]) -> Result<()> {
+        let mut new = 0;
+        for v1::Instruction { program_id, method, args, .. } in instructions {
+            let called = (program_id.as_str(), method.as_str());
+            if let (SYS, jobs::CANCEL | jobs::RETRY) = called {
+                let v1::JobId { id } = decode(fence::ARGS, args)?;
+                // Only the state tells that a job is another key's. A grant for `any` must not open such a job.
+                if !self.realm.is_job_of(self.key.public(), id).await? {
+                    fence::check(&Need::new(SYS, jobs::MANAGE))?;
+                }
+            }
+            new += u64::from(matches!(called, (SYS, jobs::REQUEST | jobs::RETRY)));
+        }
+        if new == 0 { Ok(()) } else { self.check_room(new).await }
     }
-    if new > most {
-        return Err(Error::invalid(format!(
-            "extension {name}: asks for {new} jobs at once, and limits.jobs_max is {most}; ask for fewer, or raise the limit"
-        )));
+
+    /// Refuses `new` jobs if the extension would have more open jobs than its manifest allows.
+    async fn check_room(&self, new: u64) -> Result<()> {
+        let manifest = &self.version.manifest;
+        let (name, most) = (&manifest.name, u64::from(manifest.limits.jobs_max));
+        if new > most {
+            return Err(Error::invalid(format!(
+                "extension {name}: asks for {new} jobs at once, and limits.jobs_max is {most}; ask for fewer, or raise the limit"
+            )));
+        }
+        let open =
+            self.realm.open_job_counts().await?.get(&self.key.public()).copied().unwrap_or(0);
+        if open + new <= most {
+            return Ok(());
+        }
+        let full = Error::exhausted(format!(
+            "extension {name}: has {open} open jobs and asks for {new} more, and limits.jobs_max is {most}; `althing job list` says why jobs wait"
+        ));
+        Err(full.retry_after_ms(RETRY_AFTER_MS))
     }
-    let open = realm.open_job_counts().await?.get(key).copied().unwrap_or(0);
-    if open + new <= most {
-        return Ok(());
-    }
-    let full = Error::exhausted(format!(
-        "extension {name}: has {open} open jobs and asks for {new} more, and limits.jobs_max is {most}; `althing job list` says why jobs wait"
-    ));
-    Err(full.retry_after_ms(RETRY_AFTER_MS))
 }
 
 impl Extensions {

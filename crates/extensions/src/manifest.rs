@@ -140,39 +140,30 @@ impl Default for Limits {
 }
 
 impl Limits {
-    const MOST: Self = Self {
-        calls_per_minute: u32::MAX,
-        memory_bytes_max: GUEST_MEMORY_BYTES_MAX as u32,
-        cpu_ms_max: 60_000,
-        wall_ms_max: 3_600_000,
-        payload_bytes_max: 4 << 20,
-        reply_bytes_max: 16 << 20,
-        jobs_max: 10_000,
-    };
-
-    /// Key, value and words of each limit.
-    fn each(self) -> [(&'static str, u32, String); 7] {
-        let seconds = |key, ms, of| (key, ms, format!("{} s {of}", f64::from(ms) / 1e3));
-        let size = |key, bytes: u32, of| match bytes.is_multiple_of(1 << 20) {
-            true => (key, bytes, format!("{} MiB {of}", bytes >> 20)),
-            false => (key, bytes, format!("{bytes} bytes {of}")),
+    /// Key, value, highest value and words of each limit.
+    fn each(self) -> [(&'static str, u32, u32, String); 7] {
+        let count = |key, count, most, of| (key, count, most, format!("{count} {of}"));
+        let time = |key, ms, most, of| (key, ms, most, format!("{} s {of}", f64::from(ms) / 1e3));
+        let size = |key, bytes: u32, most, of| match bytes.is_multiple_of(1 << 20) {
+            true => (key, bytes, most, format!("{} MiB {of}", bytes >> 20)),
+            false => (key, bytes, most, format!("{bytes} bytes {of}")),
         };
-        let calls = self.calls_per_minute;
+        let most_memory = GUEST_MEMORY_BYTES_MAX as u32;
         [
-            ("calls_per_minute", calls, format!("{calls} calls a minute")),
-            size("memory_bytes_max", self.memory_bytes_max, "of memory"),
-            seconds("cpu_ms_max", self.cpu_ms_max, "of computing for an event"),
-            seconds("wall_ms_max", self.wall_ms_max, "in all for an event"),
-            size("payload_bytes_max", self.payload_bytes_max, "for a payload"),
-            size("reply_bytes_max", self.reply_bytes_max, "for a reply"),
-            ("jobs_max", self.jobs_max, format!("{} jobs at one time", self.jobs_max)),
+            count("calls_per_minute", self.calls_per_minute, u32::MAX, "calls a minute"),
+            size("memory_bytes_max", self.memory_bytes_max, most_memory, "of memory"),
+            time("cpu_ms_max", self.cpu_ms_max, 60_000, "of computing for an event"),
+            time("wall_ms_max", self.wall_ms_max, 3_600_000, "in all for an event"),
+            size("payload_bytes_max", self.payload_bytes_max, 4 << 20, "for a payload"),
+            size("reply_bytes_max", self.reply_bytes_max, 16 << 20, "for a reply"),
+            count("jobs_max", self.jobs_max, 10_000, "jobs at one time"),
         ]
     }
 
     /// The limits that are higher than in `old`, in words.
     pub(crate) fn beyond(self, old: Self) -> Vec<String> {
-        let pairs = zip(self.each(), old.each());
-        pairs.filter_map(|((_, new, words), (_, old, _))| (new > old).then_some(words)).collect()
+        let higher = zip(self.each(), old.each()).filter(|((_, new, ..), (_, old, ..))| new > old);
+        higher.map(|((.., words), _)| words).collect()
     }
 }
 
@@ -187,7 +178,7 @@ impl Manifest {
             return refuse(format!("has more than {MANIFEST_BYTES_MAX} bytes; shorten it"));
         }
         check_name(&self.name)?;
-        for ((key, value, _), (_, most, _)) in zip(self.limits.each(), Limits::MOST.each()) {
+        for (key, value, most, _) in self.limits.each() {
             within(&format!("manifest: limits.{key}"), value, 1..=most)?;
         }
         let is_bad = |path: &&String| !path.starts_with('/') || path.contains('*');

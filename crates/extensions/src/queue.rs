@@ -103,6 +103,13 @@ impl Held {
         self.letters.push_back(letter);
     }
 
+    /// Removes the oldest letters, `count_max` at most.
+    fn pop(&mut self, count_max: usize) -> Vec<Arc<Letter>> {
+        let oldest = Vec::from_iter(self.letters.drain(..count_max.min(self.letters.len())));
+        self.bytes -= oldest.iter().map(|letter| letter.payload.len()).sum::<usize>();
+        oldest
+    }
+
     fn cursor(&self) -> u64 {
         self.letters.front().map_or(self.read_to, |letter| letter.cursor)
     }
@@ -205,21 +212,18 @@ impl Queue {
         is_heard: impl Fn(&Letter) -> bool,
     ) -> Vec<Arc<Letter>> {
         self.shrink(|held| {
-            let count = count_max.min(held.letters.len());
-            let (heard, ended): (Vec<_>, Vec<_>) =
-                held.letters.drain(..count).partition(|letter| is_heard(letter));
-            held.bytes -= bytes(&ended);
-            heard.iter().rev().for_each(|letter| held.letters.push_front(Arc::clone(letter)));
+            let mut heard = held.pop(count_max);
+            heard.retain(|letter| is_heard(letter));
+            heard.iter().for_each(|letter| held.push(Arc::clone(letter)));
+            // The heard letters go back to the front.
+            held.letters.rotate_right(heard.len());
             heard
         })
     }
 
     /// Ends the oldest `count` letters.
     pub(crate) fn pop(&self, count: usize) {
-        self.shrink(|held| {
-            let count = count.min(held.letters.len());
-            held.bytes -= held.letters.drain(..count).map(|done| done.payload.len()).sum::<usize>();
-        });
+        self.shrink(|held| held.pop(count));
     }
 
     /// Takes `count` letters and the rest of the last one's entry. Gives the cursor after them, too.
@@ -227,9 +231,7 @@ impl Queue {
         self.shrink(|held| {
             let last = held.letters.iter().take(count).next_back().map(|letter| letter.cursor);
             let count = held.letters.partition_point(|letter| Some(letter.cursor) <= last);
-            let taken = Vec::from_iter(held.letters.drain(..count));
-            held.bytes -= bytes(&taken);
-            (taken, held.cursor())
+            (held.pop(count), held.cursor())
         })
     }
 
@@ -241,10 +243,6 @@ impl Queue {
         }
         result
     }
-}
-
-fn bytes(letters: &[Arc<Letter>]) -> usize {
-    letters.iter().map(|letter| letter.payload.len()).sum()
 }
 
 #[cfg(test)]

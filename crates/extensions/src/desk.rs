@@ -45,10 +45,10 @@ pub(crate) enum Question {
 }
 
 #[derive(Serialize, Deserialize)]
-enum Message<Q> {
+enum Message {
     /// The lags of all instances of a node, by name.
     Lags,
-    About(String, Q),
+    About(String, Question),
 }
 
 /// The instances that have passed their trial, by [`Record::run`]. A timer ends when its sender is dropped.
@@ -62,40 +62,40 @@ impl Trials {
 }
 
 impl Extensions {
-    /// Asks a node that runs the extension `name`.
+    /// Asks a node that runs the extension `name`: the `chosen` member, else the first one that answers.
     pub(crate) async fn ask<T: DeserializeOwned>(
         &self,
         name: &str,
+        chosen: Option<u64>,
         question: Question,
     ) -> Result<T> {
         let (shown, me) = (self.show(name).await?, self.realm().me());
-        let is_placed = |it: VersionShown| it.placement != Placement::Leader || it.single;
-        let instances =
-            if shown.active.is_some_and(is_placed) { &shown.instances[..] } else { &[] };
-        let mut members = Vec::from_iter(instances.iter().map(|instance| Some(instance.member)));
-        members.sort_by_key(|member| *member != Some(me));
-        // If no instance answers, a new version has none to protect. The leader then lets it pass.
-        if members.is_empty() || matches!(question, Question::Trial(_)) {
-            members.push(None);
+        let mut members = Vec::from_iter(shown.instances.iter().map(|instance| instance.member));
+        let is_trial = matches!(question, Question::Trial(_));
+        let message = Bytes::from(encode(&Message::About(name.to_owned(), question)));
+        if let Some(member) = chosen.filter(|member| !members.contains(member)) {
+            return Err(Error::not_found(format!(
+                "extension {name}: does not run on member {member}; `althing extension list {name}` shows its members"
+            )));
         }
-        let last = members.pop().flatten();
+        let is_placed = |it: VersionShown| it.placement != Placement::Leader || it.single;
+        if chosen.is_some() || !shown.active.is_some_and(is_placed) {
+            return self.ask_at(chosen, &message).await;
+        }
+        members.sort_by_key(|member| *member != me);
+        // If no instance answers, a new version has none to protect. The leader then lets it pass.
+        let last = if is_trial { None } else { members.pop() };
         for member in members {
-            match self.ask_at(member, name, &question).await {
+            match self.ask_at(Some(member), &message).await {
                 Err(error) if error.kind == Kind::Unavailable => {}
                 answer => return answer,
             }
         }
-        self.ask_at(last, name, &question).await
+        self.ask_at(last, &message).await
     }
 
     /// Asks `member`, else the leader.
-    pub(crate) async fn ask_at<T: DeserializeOwned>(
-        &self,
-        member: Option<u64>,
-        name: &str,
-        question: &Question,
-    ) -> Result<T> {
-        let message = Bytes::from(encode(&Message::About(name.to_owned(), question)));
+    async fn ask_at<T: DeserializeOwned>(&self, member: Option<u64>, message: &Bytes) -> Result<T> {
         let (realm, begun) = (self.realm(), Instant::now());
         loop {
             let answer = match member {
@@ -118,7 +118,7 @@ impl Extensions {
         let started = instances.filter(|instance| instance.state != crate::State::Starting);
         let members: BTreeSet<_> = started.map(|instance| instance.member).collect();
         let ask = |member| async move {
-            let message = encode(&Message::<Question>::Lags).into();
+            let message = encode(&Message::Lags).into();
             let answer =
                 timeout(LAGS_WAIT, self.realm().ask_member(member, TOPIC, message, LAGS_WAIT));
             let lags: HashMap<String, Lag> = decode("lags", &answer.await.ok()?.ok()?).ok()?;
@@ -173,7 +173,7 @@ impl Extensions {
 impl Desk for Extensions {
     fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
         Box::pin(async move {
-            let (name, question) = match decode::<Message<Question>>("question", &question)? {
+            let (name, question) = match decode("question", &question)? {
                 Message::Lags => return Ok(encode(&self.lags()).into()),
                 Message::About(name, question) => (name, question),
             };

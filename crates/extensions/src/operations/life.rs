@@ -38,7 +38,7 @@ impl Edit {
         let Self { extensions, name, old, .. } = self;
         let new = Record { run: rand::random(), ..new };
         if old.running().is_some() && new.running().is_some() {
-            extensions.ask::<()>(name, Question::Trial(Box::new(new.clone()))).await.map_err(|error| {
+            extensions.ask::<()>(name, None, Question::Trial(Box::new(new.clone()))).await.map_err(|error| {
                 Error::new(error.kind, format!("extension {name}: stays as it was, because the new instance did not start: {}", error.message))
             })?;
         }

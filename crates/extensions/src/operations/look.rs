@@ -2,9 +2,9 @@
 
 use crate::{Audit, Extension, Extensions, Logs, desk::Question};
 use althing_operations::{Context, GrantNeeded, Need, Operation, with};
-use althing_protocol::{Error, Result, SYS};
+use althing_protocol::{Result, SYS};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
 
@@ -22,7 +22,9 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             "Gives the last calls of an extension, from the journal of the node that runs it.",
             GrantNeeded::new(SYS, "log_read"),
             |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
-            with(extensions, |this, _, input| ask::<Audit>(this, input, Question::Audit)),
+            with(extensions, |this, _, InstanceInput { name, member }| async move {
+                this.ask::<Audit>(&name, member, Question::Audit).await
+            }),
         )
         .example(json!({"name": "receipts"})),
         Operation::query(
@@ -30,7 +32,9 @@ pub(super) fn operations(extensions: &Arc<Extensions>) -> Vec<Operation> {
             "Gives the last lines that an extension logged on the node that runs it.",
             GrantNeeded::new(SYS, "log_read"),
             |_: &InstanceInput| Ok(Need::new(SYS, "log_read")),
-            with(extensions, |this, _, input| ask::<Logs>(this, input, Question::Logs)),
+            with(extensions, |this, _, InstanceInput { name, member }| async move {
+                this.ask::<Logs>(&name, member, Question::Logs).await
+            }),
         )
         .example(json!({"name": "receipts"})),
     ]
@@ -69,18 +73,4 @@ async fn list(
     let mut shown = extensions.list(context.read, input.name).await?;
     extensions.add_lags(&mut shown).await;
     Ok(ExtensionList { extensions: shown })
-}
-
-async fn ask<T: DeserializeOwned>(
-    extensions: Arc<Extensions>,
-    InstanceInput { name, member }: InstanceInput,
-    question: Question,
-) -> Result<T> {
-    let Some(member) = member else { return extensions.ask(&name, question).await };
-    if !extensions.show(&name).await?.instances.iter().any(|instance| instance.member == member) {
-        return Err(Error::not_found(format!(
-            "extension {name}: does not run on member {member}; `althing extension list {name}` shows its members"
-        )));
-    }
-    extensions.ask_at(Some(member), &name, &question).await
 }

@@ -204,8 +204,7 @@ fn check_placement(labels: &BTreeMap<String, String>) -> Result<()> {
     if labels.is_empty() {
         return Err(Error::invalid("has no label; name one, or use \"every-node\""));
     }
-    let listed = labels.clone().into_iter().map(|(name, value)| v1::Label { name, value });
-    check_labels(&Vec::from_iter(listed))
+    check_labels(&v1::Label::list(labels.clone()))
 }
 
 /// The name is a part of a role and of keys.

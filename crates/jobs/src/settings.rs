@@ -113,7 +113,8 @@ impl Settings {
         let leases = limits::LEASE_US_MIN / 1_000_000..=limits::LEASE_US_MAX / 1_000_000;
         within("worker.lease_seconds", self.lease_seconds, leases)?;
         within("worker.output_bytes_max", self.output_bytes_max, 1..=1 << 50)?;
-        check_labels(&listed(self.labels.clone())).map_err(|error| error.at("worker.labels"))?;
+        let labels = v1::Label::list(self.labels.clone());
+        check_labels(&labels).map_err(|error| error.at("worker.labels"))?;
         within("number of worker.limits", self.all_limits().len(), 0..=limits::JOB_LIMITS_MAX)?;
         for (name, command) in &self.commands {
             command.check(name).map_err(|error| error.at(format!("worker.commands.{name}")))?;
@@ -195,8 +196,4 @@ fn check_type_name(name: &str) -> Result<()> {
         return Ok(());
     }
     Err(Error::invalid("is no name; use a-z A-Z 0-9 - _ and dots, a letter or a digit first"))
-}
-
-pub(crate) fn listed(labels: Labels) -> Vec<v1::Label> {
-    labels.into_iter().map(|(name, value)| v1::Label { name, value }).collect()
 }

@@ -1,12 +1,7 @@
 //! A worker before it runs, and the parts that its attempts share.
 
 use crate::{
-    Settings,
-    command::Commands,
-    link::Link,
-    settings::{SLOTS_MAX, listed},
-    shift,
-    task::Tasks,
+    Settings, command::Commands, link::Link, settings::SLOTS_MAX, shift, task::Tasks,
     workspace::Workspace,
 };
 use althing_client::Endpoint;
@@ -128,7 +123,7 @@ impl Worker {
         labels.extend(self.settings.labels.clone());
         v1::JobOffer {
             name: self.settings.name.clone(),
-            labels: listed(labels),
+            labels: v1::Label::list(labels),
             types: self.commands.types().collect(),
             runs_tasks: self.settings.tasks,
             slots,

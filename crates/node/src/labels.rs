@@ -47,7 +47,7 @@ pub(crate) fn all(
             labels.entry(name.to_owned()).or_insert(value);
         }
     }
-    labels.into_iter().map(|(name, value)| v1::Label { name, value }).collect()
+    v1::Label::list(labels)
 }
 
 fn found() -> impl Iterator<Item = (String, String)> {

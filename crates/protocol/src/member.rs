@@ -126,6 +126,13 @@ fn is_name(host: &str) -> bool {
     host.split('.').all(|part| !part.is_empty() && part.bytes().all(inner))
 }
 
+impl v1::Label {
+    /// The labels of a map, in the order of their names.
+    pub fn list(labels: BTreeMap<String, String>) -> Vec<Self> {
+        labels.into_iter().map(|(name, value)| Self { name, value }).collect()
+    }
+}
+
 /// Checks labels: their count, names and values, and that they are in order.
 ///
 /// # Errors

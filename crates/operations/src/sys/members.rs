@@ -118,8 +118,7 @@ fn invite(input: InviteInput) -> Result<v1::MemberInvite> {
 }
 
 fn set(input: SetInput) -> v1::MemberSet {
-    let label = |(name, value)| v1::Label { name, value };
-    let given = input.given.map(|given| given.into_iter().map(label).collect());
+    let given = input.given.map(v1::Label::list);
     v1::MemberSet {
         id: input.id,
         role: input.role.map(Into::into),

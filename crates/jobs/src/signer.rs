@@ -41,7 +41,10 @@ impl Signer {
         let mut parts = Vec::from_iter(all.chunks(limits::BATCH_PAYLOADS_MAX).rev());
         while let Some(part) = parts.pop() {
             match self.submit_whole(link, part).await {
-                Ok(outcomes) => verdicts.extend(outcomes.into_iter().map(|one| self.read(one))),
+                Ok(outcomes) => {
+                    self.seen = outcomes.iter().map(|one| one.index).fold(self.seen, u64::max);
+                    verdicts.extend(outcomes.into_iter().map(v1::Outcome::into_output));
+                }
                 Err(refusal) if part.len() == 1 => verdicts.push(Err(refusal)),
                 // The door refuses a whole envelope for one instruction, and does not name that one.
                 Err(_) => {
@@ -51,11 +54,6 @@ impl Signer {
             }
         }
         verdicts
-    }
-
-    fn read(&mut self, outcome: v1::Outcome) -> Verdict {
-        self.seen = self.seen.max(outcome.index);
-        outcome.into_output()
     }
 
     async fn submit_whole(

@@ -6,8 +6,8 @@
 use rustix::time::{ClockId, clock_gettime};
 use std::time::Duration;
 
-/// The timers of tokio stand still during a suspend too, so a sleeper reads the clock this often.
-const LOOK: Duration = Duration::from_millis(100);
+/// Timers stand still during a suspend too, so a sleeper reads the clock this often.
+pub(crate) const LOOK: Duration = Duration::from_millis(100);
 
 /// The time since the machine started.
 pub fn now() -> Duration {

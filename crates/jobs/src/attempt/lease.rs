@@ -14,11 +14,9 @@ const NEWS_EVERY: Duration = Duration::from_secs(1);
 impl Attempt {
     /// Renews the lease if a third of it has passed.
     pub(super) async fn refresh_lease(&self) -> Result<()> {
-        if self.is_renewal_due() { self.renew(jobs::renew(&self.held)).await } else { Ok(()) }
-    }
-
-    fn is_renewal_due(&self) -> bool {
-        uptime::now() + self.worker.settings.lease() * 2 / 3 >= *self.safe_until.borrow()
+        let left = self.safe_until.borrow().saturating_sub(uptime::now());
+        let is_due = left <= self.worker.settings.lease() * 2 / 3;
+        if is_due { self.renew(jobs::renew(&self.held)).await } else { Ok(()) }
     }
 
     pub(super) fn check_lease(&self) -> Result<()> {

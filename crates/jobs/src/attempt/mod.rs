@@ -153,8 +153,7 @@ impl Attempt {
             Some(command) => command.run(self).boxed().await?,
             None => worker.tasks.run(self).boxed().await?,
         };
-        let txn = self.unless_halted(self.seal(product.keys, product.files).boxed()).await?;
-        Ok(v1::JobComplete { value: product.value, txn, ..Default::default() })
+        self.unless_halted(self.seal(product).boxed()).await
     }
 
     pub(crate) async fn unless_halted<T>(

@@ -2,7 +2,7 @@
 //!
 //! Both pass through files. So a transfer can begin anew at another node without a second run of the job.
 
-use super::Attempt;
+use super::{Attempt, Product};
 use crate::{
     blocking,
     link::{ask, within},
@@ -82,12 +82,9 @@ impl Attempt {
         done.map_err(|error| error.at(format!("reading {path}")))
     }
 
-    /// Uploads `files`, and gives the transaction that writes their records and `keys`.
-    pub(super) async fn seal(
-        &self,
-        mut keys: BTreeMap<String, Vec<u8>>,
-        files: BTreeMap<String, File>,
-    ) -> Result<Option<v1::Txn>> {
+    /// Uploads the files of `product`. The result has the transaction that writes their records and the keys.
+    pub(super) async fn seal(&self, product: Product) -> Result<v1::JobComplete> {
+        let Product { value, mut keys, files } = product;
         let sizes: Vec<u64> = files.values().map(length).collect::<Result<_>>()?;
         self.check_output(sizes.iter().copied().fold(0, u64::saturating_add))?;
         for ((path, file), size) in files.into_iter().zip(sizes) {
@@ -98,7 +95,8 @@ impl Attempt {
             }
         }
         let success = Vec::from_iter(keys.into_iter().map(|(key, value)| v1::Op::put(key, value)));
-        Ok((!success.is_empty()).then(|| v1::Txn { success, ..Default::default() }))
+        let txn = (!success.is_empty()).then(|| v1::Txn { success, ..Default::default() });
+        Ok(v1::JobComplete { value, txn, ..Default::default() })
     }
 
     /// A node refuses capsules long before it refuses claims. If each attempt failed at once then, the whole queue

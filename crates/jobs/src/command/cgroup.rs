@@ -15,7 +15,7 @@ const CONTROLLERS: [&str; 2] = ["memory", "pids"];
 const MARKS: [&str; 2] = ["user.delegate", "trusted.delegate"];
 
 /// The worker's delegated group.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Cgroups(PathBuf);
 
 /// The group of one attempt.

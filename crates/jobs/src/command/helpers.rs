@@ -32,8 +32,6 @@ pub(super) const WARDEN: &str = "--job-warden";
 const LAUNCHER: &str = "--job-launcher";
 /// The exit code of shells for a program that cannot start.
 const CANNOT_START: i32 = 126;
-/// Timers stand still during a suspend, so the warden reads the uptime this often.
-const LOOK: Duration = Duration::from_millis(100);
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Limits {
@@ -95,7 +93,7 @@ fn watch(command: Pid, mut safe_until: Duration) -> io::Result<Option<i32>> {
         of_command.send(Event::End(status))
     })?;
     loop {
-        match events.recv_timeout(safe_until.saturating_sub(uptime::now()).min(LOOK)) {
+        match events.recv_timeout(safe_until.saturating_sub(uptime::now()).min(uptime::LOOK)) {
             Ok(Event::SafeUntil(time)) => safe_until = time,
             Ok(Event::End(status)) => return Ok(status),
             Err(RecvTimeoutError::Timeout) if uptime::now() < safe_until => {}

@@ -24,7 +24,7 @@ use crate::{
 use althing_protocol::{Result, v1};
 use cgroup::Cgroups;
 use rustix::fs::{Access, access};
-use std::{collections::BTreeMap, env, ffi::OsString, path::PathBuf, sync::Arc};
+use std::{collections::BTreeMap, env, ffi::OsString, path::PathBuf};
 
 /// The folder of an attempt that is working directory, `HOME` and `TMPDIR`.
 const SCRATCH: &str = "tmp";
@@ -40,7 +40,7 @@ pub(crate) struct Command {
     template: Template,
     program: PathBuf,
     search_path: OsString,
-    cgroups: Option<Arc<Cgroups>>,
+    cgroups: Option<Cgroups>,
 }
 
 impl Commands {
@@ -50,7 +50,7 @@ impl Commands {
         if all.commands.is_empty() {
             return Ok(Self { offered, notes });
         }
-        let cgroups = Cgroups::find().map(Arc::new);
+        let cgroups = Cgroups::find();
         for (name, settings) in all.commands.clone() {
             let template = Template::parse(&settings)?;
             let own_path = settings.environment.get("PATH").map(OsString::from);
@@ -92,8 +92,8 @@ fn locate(program: &str, search_path: &OsString) -> Option<PathBuf> {
 }
 
 impl Command {
-    pub(crate) async fn run(&self, attempt: &Arc<Attempt>) -> Result<Product> {
-        let Attempt { spec, dir, held, .. } = &**attempt;
+    pub(crate) async fn run(&self, attempt: &Attempt) -> Result<Product> {
+        let Attempt { spec, dir, held, .. } = attempt;
         let line = self.template.fill(held.id, spec, dir)?;
         let out = dir.join(OUT);
         make_private(&out)?;

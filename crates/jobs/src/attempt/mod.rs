@@ -9,7 +9,8 @@ mod transfer;
 pub(crate) use news::Tail;
 
 use crate::{Worker, blocking, signer::Verdict, workspace};
-use althing_protocol::{Error, Kind, Result, jobs, v1};
+use althing_protocol::{Error, Result, jobs, v1};
+use althing_tasks::Failure;
 use futures::FutureExt as _;
 use news::News;
 use parking_lot::Mutex;
@@ -62,15 +63,6 @@ pub(crate) struct Attempt {
     post: mpsc::UnboundedSender<Report>,
 }
 
-struct Failure(Cause, String);
-
-impl From<Error> for Failure {
-    fn from(error: Error) -> Self {
-        let is_permanent = matches!(error.kind, Kind::Invalid | Kind::NotFound);
-        Self(if is_permanent { Cause::Permanent } else { Cause::Passing }, error.message)
-    }
-}
-
 impl Attempt {
     pub(crate) fn new(
         worker: &Arc<Worker>,
@@ -117,18 +109,17 @@ impl Attempt {
         self: &Arc<Self>,
         stop: &CancellationToken,
     ) -> Result<v1::JobComplete, Failure> {
-        let stops = || Failure(Cause::WorkerStops, "the worker stopped".into());
         // The answer to a claim may come late, as after an election.
         self.refresh_lease().await?;
         if stop.is_cancelled() {
-            return Err(stops());
+            return Err(Failure::Stopped);
         }
         let panicked = |_| Err(Error::internal("worker: has a defect; see its log"));
         let work = AssertUnwindSafe(self.work().boxed()).catch_unwind();
         let mut work = work.map(|ended| ended.unwrap_or_else(panicked));
         let failure = tokio::select! {
             biased;
-            () = stop.cancelled() => stops(),
+            () = stop.cancelled() => Failure::Stopped,
             result = &mut work => return result.map_err(|error| self.root_of(error).into()),
             error = self.hold_lease() => error.into(),
             error = self.watch_disk() => error.into(),
@@ -198,7 +189,12 @@ impl Attempt {
         Ok(())
     }
 
-    async fn fail(&self, Failure(cause, error): Failure) {
+    async fn fail(&self, failure: Failure) {
+        let (cause, error) = match failure {
+            Failure::Passing(reason) => (Cause::Passing, reason),
+            Failure::Permanent(reason) => (Cause::Permanent, reason),
+            Failure::Stopped => (Cause::WorkerStops, "the worker stopped".into()),
+        };
         tracing::info!(job = self.held.id, attempt = self.job.attempt, reason = ?error, "no result");
         let held = Some(self.held);
         let News { mut log, checkpoint, advance, .. } = std::mem::take(&mut *self.news.lock());

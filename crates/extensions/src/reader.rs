@@ -31,7 +31,7 @@ impl Extensions {
         self: &Arc<Self>,
         first: u64,
         last: u64,
-        inspect: impl FnOnce(&View, &[Vec<ChangedKey>]) -> Result<()> + Send + 'static,
+        inspect: impl FnOnce(&Arc<Self>, &View, &[Vec<ChangedKey>]) -> Result<()> + Send + 'static,
     ) -> Result<Read> {
         let count = ENTRIES_MAX.min(last + 1 - first);
         let entries = self.realm().entries(first, count, ENTRIES_BYTES_MAX).await?;
@@ -40,7 +40,7 @@ impl Extensions {
         let this = Arc::clone(self);
         let read = self.capsules.look(Freshness::Local, move |capsules, view| {
             let changes = entries.iter().map(all_changes).collect::<Result<Vec<_>>>()?;
-            inspect(view, &changes)?;
+            inspect(&this, view, &changes)?;
             // The page has only the letters of these hearers, so no other queue may take it.
             let mut hearers = this.hearers(last);
             hearers
@@ -87,7 +87,7 @@ impl Extensions {
     }
 
     async fn read_again(self: &Arc<Self>, first: u64, position: u64) -> Result<()> {
-        match self.read_page(first, position, |_, _| Ok(())).await {
+        match self.read_page(first, position, |_, _, _| Ok(())).await {
             Err(error) if error.kind == Kind::NotFound => {}
             read => return read.map(drop),
         }

@@ -4,6 +4,7 @@ use crate::{
     Extensions,
     letter::is_model,
     placement::Standing,
+    reader::Read,
     record::{RECORDS, Record},
     seat::Seat,
     tenure,
@@ -61,6 +62,11 @@ impl Supervisor {
         extensions.standing.send_if_modified(|now| replace(&mut now.leads, leads) != leads);
         if applied > self.position {
             self.advance(applied).await?;
+            let (grants, _) = extensions.realm().grants()?;
+            if !Arc::ptr_eq(&grants, &self.grants) {
+                self.grants = grants;
+                extensions.mended.send_replace(());
+            }
         }
         self.read_labels().await?;
         Ok(extensions.catch_up(self.position).await? || applied > self.position)
@@ -88,28 +94,21 @@ impl Supervisor {
         }
     }
 
+    /// Reads the next page of the log. If the node does not follow the log, or the page is gone, looks at all records.
     async fn advance(&mut self, applied: u64) -> Result<()> {
-        let (extensions, this) = (Arc::clone(&self.extensions), Arc::clone(&self.extensions));
-        let follow = move |view: &View, changes: &[Vec<ChangedKey>]| this.follow(view, changes);
-        let read = match self.position == 0 || !self.follows() {
-            true => None,
-            false => match extensions.read_page(self.position + 1, applied, follow).await {
-                Err(error) if error.kind == Kind::NotFound => None,
-                read => Some(read?),
-            },
-        };
-        if let Some(read) = read {
-            (self.position, self.woken) = (read.last, self.woken.saturating_add(read.woken));
-        } else {
-            let this = Arc::clone(&extensions);
-            let scan = extensions.capsules.look(Freshness::Local, move |_, view| this.scan(view));
-            self.position = scan.await?;
+        if self.position > 0 && self.follows() {
+            match self.extensions.read_page(self.position + 1, applied, Extensions::follow).await {
+                Ok(Read { last, woken }) => {
+                    (self.position, self.woken) = (last, self.woken.saturating_add(woken));
+                    return Ok(());
+                }
+                Err(error) if error.kind == Kind::NotFound => {}
+                Err(error) => return Err(error),
+            }
         }
-        let (grants, _) = extensions.realm().grants()?;
-        if !Arc::ptr_eq(&grants, &self.grants) {
-            self.grants = grants;
-            extensions.mended.send_replace(());
-        }
+        let this = Arc::clone(&self.extensions);
+        let scan = self.extensions.capsules.look(Freshness::Local, move |_, view| this.scan(view));
+        self.position = scan.await?;
         Ok(())
     }
 

@@ -9,7 +9,7 @@ use crate::{
     cycle::News,
     drivers::Shared,
     edge::Watch,
-    instance::{Called, Done, Instance},
+    instance::{Called, Instance},
     latest::micros,
     limits,
     loader::Version,

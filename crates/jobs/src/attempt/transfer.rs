@@ -14,10 +14,7 @@ use althing_protocol::{Kind, Result, v1};
 use futures::{Stream, stream};
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
-use std::{
-    collections::BTreeMap, fs::File, os::unix::fs::FileExt as _, path::Path, sync::Arc,
-    time::Duration,
-};
+use std::{fs::File, os::unix::fs::FileExt as _, path::Path, sync::Arc, time::Duration};
 use tokio::io::AsyncWriteExt as _;
 
 /// If no node serves a transfer for this long, the attempt fails.

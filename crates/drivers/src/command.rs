@@ -3,9 +3,34 @@
 use crate::drivers::Drivers;
 use althing_board::{Board, Colour, Fault};
 use althing_protocol::{Error, Result};
-use althing_spokes::Command;
 use parking_lot::Mutex;
 use std::sync::Arc;
+
+/// An order to the board of this machine.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Command {
+    /// Sounds the buzzer.
+    Beep {
+        /// The pitch.
+        frequency_hz: u32,
+        /// The length.
+        duration_ms: u32,
+    },
+    /// Holds the fan at one speed.
+    Fan {
+        /// From 0, off, to 1.
+        speed: f64,
+    },
+    /// Gives the fan back to the plugins.
+    FanAuto,
+    /// Holds an LED at one colour.
+    Led {
+        /// Counted from 0.
+        index: u8,
+        /// Red, green and blue. None gives the LED back to the plugins.
+        colour: Option<[u8; 3]>,
+    },
+}
 
 impl Drivers {
     /// Carries out `command`. It may wait for a bus, so it is not for an async task.
@@ -20,6 +45,7 @@ impl Drivers {
                 ("buzzer", shared.options.board.beep(frequency_hz, duration_ms))
             }
             Command::Fan { speed } => ("fan", shared.fan.hold(speed)),
+            Command::FanAuto => ("fan", shared.fan.release()),
             Command::Led { index, colour } => {
                 let colour = colour.map(|[red, green, blue]| Colour { red, green, blue });
                 ("LEDs", shared.lights.hold(index.into(), colour))
@@ -63,14 +89,20 @@ impl Fan {
         if state.is_held { Ok(()) } else { self.board.fan(speed) }
     }
 
-    /// Holds the fan at `speed`, or gives it back to the plugins. If no plugin has asked for a speed, the fan keeps
-    /// the commanded one.
-    fn hold(&self, speed: Option<f64>) -> Result<(), Fault> {
+    fn hold(&self, speed: f64) -> Result<(), Fault> {
         let mut state = self.state.lock();
-        if let Some(speed) = speed.or(state.wish) {
+        self.board.fan(speed)?;
+        state.is_held = true;
+        Ok(())
+    }
+
+    /// If no plugin has asked for a speed, the fan keeps the commanded one.
+    fn release(&self) -> Result<(), Fault> {
+        let mut state = self.state.lock();
+        if let Some(speed) = state.wish {
             self.board.fan(speed)?;
         }
-        state.is_held = speed.is_some();
+        state.is_held = false;
         Ok(())
     }
 }

@@ -26,32 +26,38 @@ pub struct InstanceShown {
     pub lag: Option<Lag>,
 }
 
-/// The state of an extension, its trouble, and the instances from which both follow.
-type Survey = (State, Option<String>, Vec<InstanceShown>);
+/// All instances of an extension, and their sum.
+pub(crate) struct Instances {
+    pub(crate) state: State,
+    pub(crate) trouble: Option<String>,
+    pub(crate) instances: Vec<InstanceShown>,
+}
 
-/// Blocks.
-pub(crate) fn survey(
-    site: &Site,
-    view: &View,
-    members: &[v1::Member],
-    record: &Record,
-) -> Result<Survey> {
-    let Some(manifest) = record.active.as_ref().map(|active| &active.manifest) else {
-        return Ok((State::Waiting, None, Vec::new()));
-    };
-    let suitable = Vec::from_iter(members.iter().filter(|it| suits(&manifest.placement, it)));
-    let words = words(view, manifest, &suitable)?.into_iter();
-    let instances =
-        Vec::from_iter(words.map(|(member, word)| InstanceShown::of(record, member, word)));
-    let trouble = instances.iter().find_map(|instance| instance.trouble.clone());
-    let trouble = trouble.or_else(|| obstacle(site, manifest, &suitable));
-    let (state, trouble) = match trouble {
-        _ if record.is_disabled => (State::Disabled, None),
-        Some(_) => (State::Failing, trouble),
-        None if instances.iter().any(|it| it.state == State::Running) => (State::Running, None),
-        None => (State::Starting, None),
-    };
-    Ok((state, trouble, instances))
+impl Instances {
+    /// Blocks.
+    pub(crate) fn of(
+        site: &Site,
+        view: &View,
+        members: &[v1::Member],
+        record: &Record,
+    ) -> Result<Self> {
+        let Some(manifest) = record.active.as_ref().map(|active| &active.manifest) else {
+            return Ok(Self { state: State::Waiting, trouble: None, instances: Vec::new() });
+        };
+        let suitable = Vec::from_iter(members.iter().filter(|it| suits(&manifest.placement, it)));
+        let words = words(view, manifest, &suitable)?.into_iter();
+        let instances =
+            Vec::from_iter(words.map(|(member, word)| InstanceShown::of(record, member, word)));
+        let trouble = instances.iter().find_map(|instance| instance.trouble.clone());
+        let trouble = trouble.or_else(|| obstacle(site, manifest, &suitable));
+        let (state, trouble) = match trouble {
+            _ if record.is_disabled => (State::Disabled, None),
+            Some(_) => (State::Failing, trouble),
+            None if instances.iter().any(|it| it.state == State::Running) => (State::Running, None),
+            None => (State::Starting, None),
+        };
+        Ok(Self { state, trouble, instances })
+    }
 }
 
 /// The members that run the extension, each with its last progress. Blocks.

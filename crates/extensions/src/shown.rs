@@ -2,7 +2,7 @@
 
 use crate::{
     Extensions, InstanceShown, Limits, Manifest, Permit, Placement,
-    instances::survey,
+    instances::Instances,
     permit::{Asked, words},
     record::{Record, Version},
     signer::{Grants, Signer, grants_of},
@@ -152,7 +152,7 @@ impl Extension {
     ) -> Result<Self> {
         let record = Record::require(view, &name)?;
         let signer = Signer::of(&site.capsules, view, &name)?;
-        let (state, trouble, instances) = survey(site, view, members, &record)?;
+        let Instances { state, trouble, instances } = Instances::of(site, view, members, &record)?;
         let key = signer.key().public();
         let shown = |version| VersionShown::of(version, &signer);
         let granted = |grant| Granted { words: words([&grant]).concat(), grant };

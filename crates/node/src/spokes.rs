@@ -2,7 +2,7 @@
 
 use crate::config::Settings;
 use crate::names;
-use althing_drivers::Drivers;
+use althing_drivers::{self as drivers, Drivers};
 use althing_protocol::{Result, SecretKey};
 use althing_realm::Realm;
 use althing_spokes::{Command, Obey, Options, Spokes};
@@ -20,9 +20,20 @@ pub(crate) fn start(
     secret: SecretKey,
     drivers: Option<&Arc<Drivers>>,
 ) -> Result<Arc<Spokes>> {
-    let obey = drivers
-        .map(Arc::clone)
-        .map(|drivers| -> Obey { Arc::new(move |command: &Command| drivers.obey(command)) });
+    let obey = drivers.map(Arc::clone).map(|drivers| -> Obey {
+        Arc::new(move |command: &Command| drivers.obey(&for_board(command)))
+    });
     let (role, name) = (settings.cluster.role(dir)?, names::wish(&settings.node.labels));
     Ok(Spokes::start(realm, Options { role, name, secret, obey }))
+}
+
+fn for_board(command: &Command) -> drivers::Command {
+    match *command {
+        Command::Beep { frequency_hz, duration_ms } => {
+            drivers::Command::Beep { frequency_hz, duration_ms }
+        }
+        Command::Fan { speed: Some(speed) } => drivers::Command::Fan { speed },
+        Command::Fan { speed: None } => drivers::Command::FanAuto,
+        Command::Led { index, colour } => drivers::Command::Led { index, colour },
+    }
 }

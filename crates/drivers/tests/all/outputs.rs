@@ -1,8 +1,8 @@
 #![allow(clippy::unwrap_used)]
 
 use crate::common::{INTERVAL, Machine, counter, says};
+use althing_drivers::Command;
 use althing_protocol::Kind;
-use althing_spokes::Command;
 
 /// A plugin that does `action` at each poll.
 fn doing(action: &str) -> String {
@@ -40,17 +40,17 @@ fn a_command_holds_against_plugins_until_it_is_taken_back() {
     let now = || (machine.board.leds()[0].red, machine.board.fan_speed());
     machine.wait("the plugin", || now() == (255, 0.25));
     obey(Command::Led { index: 0, colour: Some([7, 0, 0]) }).unwrap();
-    obey(Command::Fan { speed: Some(1.0) }).unwrap();
+    obey(Command::Fan { speed: 1.0 }).unwrap();
     assert_eq!(now(), (7, 1.0));
     machine.fresh("a", "n");
     machine.next("a", "n");
     assert_eq!(now(), (7, 1.0));
     obey(Command::Led { index: 0, colour: None }).unwrap();
-    obey(Command::Fan { speed: None }).unwrap();
+    obey(Command::FanAuto).unwrap();
     assert_eq!(now(), (255, 0.25));
 
     obey(Command::Beep { frequency_hz: 440, duration_ms: 50 }).unwrap();
     assert_eq!(machine.board.last_beep().unwrap().frequency_hz, 440);
     assert_eq!(obey(Command::Led { index: 8, colour: None }).unwrap_err().kind, Kind::NotFound);
-    assert_eq!(obey(Command::Fan { speed: Some(f64::NAN) }).unwrap_err().kind, Kind::Invalid);
+    assert_eq!(obey(Command::Fan { speed: f64::NAN }).unwrap_err().kind, Kind::Invalid);
 }

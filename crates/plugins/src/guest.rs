@@ -16,6 +16,8 @@ use wasmtime::{Store, UpdateDeadline, component::Instance};
 
 /// A guest's own stack, and what host functions use above it. The system gives pages as they are used.
 const THREAD_STACK_BYTES: usize = STACK_BYTES_MAX + (2 << 20);
+/// Until a late call returns, the epoch moves this often.
+const URGE_EVERY: Duration = Duration::from_millis(10);
 
 /// A call gets the instance, or the reason why there is none. It says whether the guest lives on.
 type Call<T> = Box<dyn FnOnce(Made<'_, T>) -> bool + Send>;
@@ -129,9 +131,22 @@ impl<T: Send + 'static> Guest<T> {
             Err(RecvTimeoutError::Disconnected) => Err(Ended::Gone),
             Err(RecvTimeoutError::Timeout) => {
                 self.end();
+                self.urge(answer);
                 Err(Ended::Late(within))
             }
         }
+    }
+
+    /// Moves the epoch until the late `answer` comes. If a guest was just taking its next deadline, it has missed the
+    /// move of `end`. The caller does not wait, because the guest may hang in a slow bus.
+    fn urge<R: Send + 'static>(&self, answer: Receiver<R>) {
+        let engine = self.engine.clone();
+        // Without a thread, the end of the next guest moves the epoch.
+        let _ = thread::Builder::new().name("althing-urge".into()).spawn(move || {
+            while matches!(answer.recv_timeout(URGE_EVERY), Err(RecvTimeoutError::Timeout)) {
+                engine.increment_epoch();
+            }
+        });
     }
 }
 
@@ -197,5 +212,39 @@ fn reason<T>(store: &Store<State<T>>, error: &wasmtime::Error) -> String {
             format!("{cause}, after it asked for more memory than its limit of {bytes} bytes")
         }
         None => cause.to_string(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use super::*;
+    use crate::Engine;
+
+    const SPINS: &str = r#"(component
+        (core module $m (func (export "spin") (loop (br 0))))
+        (core instance $i (instantiate $m))
+        (func (export "spin") (canon lift (core func $i "spin"))))"#;
+
+    #[test]
+    fn a_late_guest_that_missed_one_move_of_the_epoch_still_ends() {
+        let cache = tempfile::tempdir().unwrap();
+        let engine = Engine::new(cache.path()).unwrap();
+        let program = engine.load(&wat::parse_str(SPINS).unwrap(), &engine.linker()).unwrap();
+        let guest =
+            Guest::start(Bounds::default(), "spins", &program, &Arc::default(), ()).unwrap();
+        let patience = Duration::from_secs(30);
+        guest.call(patience, |_, _| Ok(())).unwrap();
+
+        let ((go, waiting), (report, trapped)) = (mpsc::channel::<()>(), mpsc::channel());
+        let late = guest.call(Duration::ZERO, move |store, instance| {
+            waiting.recv()?;
+            store.set_epoch_deadline(1);
+            let spin = instance.get_typed_func::<(), ()>(&mut *store, "spin")?;
+            Ok(report.send(spin.call(store, ()).is_err())?)
+        });
+        assert_eq!(late, Err(Ended::Late(Duration::ZERO)));
+        go.send(()).unwrap();
+        assert_eq!(trapped.recv_timeout(patience), Ok(true));
     }
 }

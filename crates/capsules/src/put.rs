@@ -5,7 +5,6 @@ use crate::{
     access::{self, PUT_RAW, need},
     chunk::Packing,
     decide::Plan,
-    derive::Digest,
     keys::Keys,
     limits::{METADATA_BYTES_MAX, TYPE_BYTES_MAX},
     mount, path,
@@ -16,6 +15,10 @@ use althing_operations::Context;
 use althing_protocol::{Error, Result};
 use althing_realm::{blocking, now_us};
 use althing_transforms::{Policy, Trigger};
+use data_encoding::HEXLOWER;
+use futures::{StreamExt, TryStreamExt};
+use md5::{Digest, Md5};
+use parking_lot::Mutex;
 use std::{collections::BTreeMap, sync::Arc};
 
 /// The things that a writer says about a capsule.
@@ -234,13 +237,18 @@ impl Capsules {
         target: Target,
         mut body: Body,
     ) -> Result<Received> {
-        let digests = target.transforms().then(|| (Digest::blake3(), Digest::md5()));
-        if let Some((sent, made)) = &digests {
+        let sent = Arc::new(Mutex::new(blake3::Hasher::new()));
+        let made = Arc::new(Mutex::new(Md5::new()));
+        if target.transforms() {
+            let (sent, made) = (Arc::clone(&sent), Arc::clone(&made));
             let chain = self.chain(&target.rule, Trigger::OnWrite).await?;
-            body = made.watch(self.run(&chain, Trigger::OnWrite, sent.watch(body)).await?);
+            let input = body.inspect_ok(move |piece| _ = sent.lock().update(piece)).boxed();
+            let output = self.run(&chain, Trigger::OnWrite, input).await?;
+            body = output.inspect_ok(move |piece| made.lock().update(piece)).boxed();
         }
         let (content, plan) = self.store_placed(&target, body).await?;
-        let transformed = digests.map(|(sent, made)| (sent.hex(), made.hex()));
+        let md5 = HEXLOWER.encode(&made.lock().finalize_reset());
+        let transformed = target.transforms().then(|| (sent.lock().finalize().to_string(), md5));
         Ok(Received { target, content, transformed, plan })
     }
 }

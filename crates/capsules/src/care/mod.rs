@@ -10,14 +10,12 @@
 //!   the leader   fleet     writes down the members that are gone
 //!                review    decides again, and begins moves; step: whether data moves now
 //!                settle    records the end of moves
-//!                backlog   measures results
 //!   state        row       the layout in force; census, queue, known: all capsules, and their work
 //!   reports      judge     makes the health of the realm out of each member's standing
 //!                report    says how this node's store is
 //! ```
 
 mod ask;
-mod backlog;
 mod census;
 mod collect;
 mod fill;

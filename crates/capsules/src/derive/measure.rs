@@ -1,10 +1,11 @@
 //! Size and ETag of results. Lists of S3 need both before anybody reads, so the realm keeps them.
 
-use super::Digest;
-use crate::{Capsules, Change, Found, WHOLE, json, keys::Keys, path::RESULTS};
+use crate::{Capsules, Change, Found, WHOLE, catalog::Path, json, keys::Keys, path::RESULTS};
 use althing_protocol::{Error, Hash, Kind, Result, limits::TXN_OPS_MAX};
 use althing_realm::{Freshness, View, kv};
-use futures::{TryStreamExt, future};
+use data_encoding::HEXLOWER;
+use futures::TryStreamExt;
+use md5::{Digest, Md5};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{collections::HashSet, sync::Arc};
@@ -55,11 +56,10 @@ fn key(result: &Hash) -> String {
 impl Found {
     /// Whether a read is known to give the original, or the bytes that the writer sent.
     pub fn is_lossless(&self) -> bool {
-        let Some(Measured::Whole { hash, .. }) = &self.measured else {
-            return self.result.is_none();
-        };
-        let details = &self.record.details;
-        *hash == details.hash || details.sent.as_ref().is_some_and(|(sent, _)| sent == hash)
+        match &self.measured {
+            Some(Measured::Whole { hash, .. }) => self.etag_of_put(hash).is_some(),
+            _ => self.result.is_none(),
+        }
     }
 
     /// The measure, if it is known without running transforms.
@@ -71,19 +71,22 @@ impl Found {
     }
 
     /// If a read gives back the bytes that a client sent, the client expects the ETag of its put.
-    fn measure_of(&self, measured: Measured) -> Result<Measure> {
+    fn etag_of_put(&self, hash: &str) -> Option<String> {
         let details = &self.record.details;
-        match (measured, &details.sent) {
-            (Measured::Failed(reason), _) => {
+        match &details.sent {
+            Some((sent, etag)) if sent == hash => Some(etag.clone()),
+            _ => (details.hash == hash).then(|| details.etag.clone()),
+        }
+    }
+
+    fn measure_of(&self, measured: Measured) -> Result<Measure> {
+        match measured {
+            Measured::Whole { size, hash, md5 } => {
+                Ok(Measure { size, etag: self.etag_of_put(&hash).unwrap_or(md5) })
+            }
+            Measured::Failed(reason) => {
                 Err(Error::guest_failed(format!("capsule {}: {reason}", self.path)))
             }
-            (Measured::Whole { size, hash, .. }, Some((sent, etag))) if hash == *sent => {
-                Ok(Measure { size, etag: etag.clone() })
-            }
-            (Measured::Whole { size, hash, md5 }, _) => Ok(Measure {
-                size,
-                etag: if hash == details.hash { details.etag.clone() } else { md5 },
-            }),
         }
     }
 }
@@ -97,7 +100,10 @@ impl Capsules {
         if let Some(measure) = found.measure() {
             return Ok(measure);
         }
-        let measured = self.run_to_end(found).await?;
+        let measured = match self.run_to_end(found).await {
+            Err(error) if error.kind == Kind::GuestFailed => Measured::Failed(error.message),
+            measured => measured?,
+        };
         let is_news = found.measured.as_ref() != Some(&measured);
         if let Some(key) = found.result.as_ref().map(key).filter(|_| is_news) {
             let sealed = found.keys.seal(key.as_bytes(), &json::encode(&measured))?;
@@ -109,16 +115,51 @@ impl Capsules {
     }
 
     async fn run_to_end(self: &Arc<Self>, found: &Found) -> Result<Measured> {
-        let (hash, md5) = (Digest::blake3(), Digest::md5());
-        let count = async {
-            let body = md5.watch(hash.watch(self.bytes(found, WHOLE).await?));
-            body.try_fold(0, |size, piece| future::ok(size + piece.len() as u64)).await
-        };
-        match count.await {
-            Ok(size) => Ok(Measured::Whole { size, hash: hash.hex(), md5: md5.hex() }),
-            Err(error) if error.kind == Kind::GuestFailed => Ok(Measured::Failed(error.message)),
-            Err(error) => Err(error),
+        let (mut hasher, mut md5) = (Box::new(blake3::Hasher::new()), Md5::new());
+        let mut body = self.bytes(found, WHOLE).await?;
+        while let Some(piece) = body.try_next().await? {
+            hasher.update(&piece);
+            md5.update(&piece);
         }
+        let (hash, md5) = (hasher.finalize().to_string(), HEXLOWER.encode(&md5.finalize()));
+        Ok(Measured::Whole { size: hasher.count(), hash, md5 })
+    }
+
+    /// Runs the transforms of capsules whose result has no measure yet. A capsule that fails stays in the backlog,
+    /// and holds up no other one.
+    pub(crate) async fn measure_backlog(self: Arc<Self>) -> Result<()> {
+        if !self.realm.leads() {
+            return Ok(());
+        }
+        let paths = self.catalog.index().to_measure.clone();
+        if !paths.is_empty() {
+            // After a start, the state may still have records whose chunks a collection has deleted.
+            self.realm.view(Freshness::Linearizable).await?;
+        }
+        let mut outcome = Ok(());
+        for path in paths {
+            outcome = self.measure_at(path).await.and(outcome);
+        }
+        outcome
+    }
+
+    async fn measure_at(self: &Arc<Self>, path: Path) -> Result<()> {
+        let version = |found: &Found| (found.revision, found.result);
+        let found = self.fetch(Freshness::Local, &path).await?;
+        let before = found.as_ref().map(version);
+        // After other errors, another try would fail too. A reader gets the reason.
+        if let Some(found) = found.filter(|found| found.measured.is_none())
+            && let Err(error) = self.measure(&found).await
+            && matches!(error.kind, Kind::Unavailable | Kind::Exhausted)
+        {
+            return Err(error);
+        }
+        // The path leaves only now, so a report counts it during the work. A write meanwhile brings it back.
+        self.catalog.index().to_measure.remove(&path);
+        if self.fetch(Freshness::Local, &path).await?.as_ref().map(version) != before {
+            self.catalog.index().to_measure.insert(path);
+        }
+        Ok(())
     }
 
     /// Deletes the measures of results that no capsule has any more.

@@ -4,17 +4,14 @@
 //!   chains   compiles the transforms of a policy, and bounds their runs
 //!   cache    lets one run serve many readers
 //!   measure  size and ETag of a result, kept in the realm
-//!   digest   hashes a stream that passes by
 //! ```
 
 mod cache;
 mod chains;
-mod digest;
 mod measure;
 
 pub(crate) use cache::Cache;
 pub(crate) use chains::Chains;
-pub(crate) use digest::Digest;
 pub use measure::Measure;
 pub(crate) use measure::Measured;
 

@@ -11,12 +11,7 @@ use crate::{
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
 use althing_realm::View;
 use bytes::Bytes;
-use std::{
-    collections::BTreeSet,
-    mem,
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::{collections::BTreeSet, mem, path::Path, sync::Arc};
 use zeroize::Zeroizing;
 
 /// A stored chunk, in bytes.
@@ -114,17 +109,14 @@ fn root(link: &Link) -> Root {
 
 /// Fills the folder of capsules of a stopped node. Chunks that are there already stay. All functions block.
 pub struct Refill {
-    dir: PathBuf,
     disk: Disk,
     batch: Vec<(Part, Bytes)>,
-    batch_bytes: usize,
 }
 
 impl Refill {
     /// `dir` is the node's folder for chunks.
     pub fn new(dir: &Path) -> Self {
-        let disk = Disk::new(dir.to_owned(), 0);
-        Self { dir: dir.to_owned(), disk, batch: Vec::new(), batch_bytes: 0 }
+        Self { disk: Disk::new(dir.to_owned(), 0), batch: Vec::new() }
     }
 
     /// Leaves the output of [`Capsules::exposed_keys`] for the node with the key `node`. At its start, the node
@@ -134,7 +126,7 @@ impl Refill {
     /// When the keys are damaged, or the disk fails.
     pub fn keys(&self, exposed: &[u8], realm: &RealmId, node: &PublicKey) -> Result<()> {
         let spare = carried::spare(exposed, realm, node)?;
-        write_whole(&self.dir.join("keys.json"), &spare)
+        write_whole(&self.disk.spare_keys(), &spare)
     }
 
     /// Whether the disk has a whole copy of the chunk.
@@ -154,9 +146,9 @@ impl Refill {
                 "chunk {name}: has other bytes in the backup; use another backup"
             )));
         }
-        self.batch_bytes += stored.len();
         self.batch.push((part, stored.into()));
-        let is_full = self.batch_bytes >= BATCH_BYTES || self.batch.len() >= BATCH_CHUNKS;
+        let bytes: usize = self.batch.iter().map(|(_, stored)| stored.len()).sum();
+        let is_full = bytes >= BATCH_BYTES || self.batch.len() >= BATCH_CHUNKS;
         if is_full { self.flush() } else { Ok(()) }
     }
 
@@ -165,7 +157,6 @@ impl Refill {
     /// # Errors
     /// When the disk fails, or is full.
     pub fn flush(&mut self) -> Result<()> {
-        self.batch_bytes = 0;
         let batch = mem::take(&mut self.batch);
         if batch.is_empty() { Ok(()) } else { self.disk.put(&batch) }
     }

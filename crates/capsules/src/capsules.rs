@@ -69,7 +69,7 @@ impl Capsules {
     pub fn start(realm: &Arc<Realm>, node: SecretKey, options: Options) -> Result<Arc<Self>> {
         let tasks = Tasks::default();
         let store = Arc::new(Store::open(Arc::clone(realm), tasks.clone(), &options)?);
-        let spare = options.dir.join("keys.json");
+        let spare = store.shelf.disk.spare_keys();
         let capsules = Arc::new(Self {
             realm: Arc::clone(realm),
             keyring: Arc::new(Keyring::new(Arc::clone(realm), node.clone(), spare)),

@@ -4,9 +4,7 @@
 
 use crate::{
     Attributes, Capsules, Change, Rule, UploadId, json,
-    keys::Keys,
-    operations::trust,
-    path::{self, IMAGES},
+    path::{self, IMAGES, PUBLISHERS},
     record::Record,
 };
 use althing_operations::Context;
@@ -26,20 +24,8 @@ pub(crate) struct Pinned {
     pub(crate) on_read: Chain,
 }
 
-/// The state of the pinning of one policy.
-struct Pinning<'a> {
-    capsules: &'a Arc<Capsules>,
-    context: &'a Context,
-    /// The name of the upload for each `file://` image.
-    uploads: &'a BTreeMap<String, String>,
-    keys: Arc<Keys>,
-    trusted: Vec<PublicKey>,
-    rule: Rule,
-    change: Change,
-    modules: HashMap<String, Vec<u8>>,
-}
-
 impl Capsules {
+    /// `uploads` has the name of the upload for each `file://` image.
     pub(crate) async fn pin(
         self: &Arc<Self>,
         context: &Context,
@@ -54,16 +40,31 @@ impl Capsules {
             self.check_placement(placement.program.clone()).await?;
         }
         let ((view, keys), old) = (self.keyring.provide().await?, prefix.clone());
-        let (change, trusted) =
-            blocking(move || Ok((removal(&view, &old)?, trust::keys(&view)?))).await?;
-        let (transforms, modules) = (mem::take(&mut policy.transform), HashMap::new());
-        let rule = Rule { prefix, policy, ..Rule::default() };
-        let mut pinning =
-            Pinning { capsules: self, context, uploads, keys, trusted, rule, change, modules };
-        for transform in transforms {
-            pinning.add(transform).await?;
+        let (mut change, trusted) =
+            blocking(move || Ok((removal(&view, &old)?, trusted_keys(&view)?))).await?;
+        let (transforms, mut modules) = (mem::take(&mut policy.transform), HashMap::new());
+        let mut rule = Rule { prefix, policy, ..Rule::default() };
+        for mut transform in transforms {
+            let named = |error: Error| error.at(format_args!("transform {}", transform.name));
+            let (record, guard) =
+                self.find_module(context, &rule, &transform, uploads).await.map_err(named)?;
+            let hold = self.store.ledger.hold(&record.links);
+            let module = self.module(&keys, &record.links).await.map_err(named)?;
+            let (hash, module) = blocking(move || Ok((sha256(&module), module))).await?;
+            // The compiler refuses a module that has another hash than the author wrote.
+            transform.verification.sha256.get_or_insert(hash).make_ascii_lowercase();
+            let publisher = transform.publisher(&trusted)?;
+            if publisher.is_none() && rule.policy.require_signature {
+                let unsigned =
+                    "has no signature, and the policy demands one; `althing sign` makes one";
+                return Err(named(Error::denied(unsigned)));
+            }
+            let path = rule.image(&transform);
+            change = change.and(guard).put(&path, record.seal(&keys, &path)?).holding(hold);
+            modules.insert(transform.image.clone(), module);
+            rule.publishers.extend(publisher.map(|key| key.to_string()));
+            rule.policy.transform.push(transform);
         }
-        let Pinning { mut rule, change, modules, .. } = pinning;
         let modules = Arc::new(modules);
         self.compile(rule.transforms(Trigger::OnWrite), Arc::clone(&modules)).await?;
         let on_read = self.compile(rule.transforms(Trigger::OnRead), modules).await?;
@@ -79,51 +80,28 @@ impl Capsules {
         let image = blocking_with(self, move |this| this.placement_image(&view, &program)).await;
         image.map(drop).map_err(|error| error.at("placement"))
     }
-}
 
-impl Pinning<'_> {
-    async fn add(&mut self, mut transform: Transform) -> Result<()> {
-        let name = transform.name.clone();
-        let named = |error: Error| error.at(format_args!("transform {name}"));
-        let record = self.record(&transform).await.map_err(named)?;
-        let hold = self.capsules.store.ledger.hold(&record.links);
-        let module = self.capsules.module(&self.keys, &record.links).await.map_err(named)?;
-        let (hash, module) = blocking(move || Ok((sha256(&module), module))).await?;
-        // The compiler refuses a module that has another hash than the author wrote.
-        transform.verification.sha256.get_or_insert(hash).make_ascii_lowercase();
-        match transform.publisher(&self.trusted)? {
-            Some(publisher) => self.rule.publishers.push(publisher.to_string()),
-            None if self.rule.policy.require_signature => {
-                return Err(named(Error::denied(
-                    "has no signature, and the policy demands one; `althing sign` makes one",
-                )));
-            }
-            None => {}
-        }
-        let path = self.rule.image(&transform);
-        self.change =
-            mem::take(&mut self.change).put(&path, record.seal(&self.keys, &path)?).holding(hold);
-        self.modules.insert(transform.image.clone(), module);
-        self.rule.policy.transform.push(transform);
-        Ok(())
-    }
-
-    /// The record of the module that `transform` names.
-    async fn record(&mut self, transform: &Transform) -> Result<Record> {
-        let Self { capsules, context, .. } = *self;
+    /// The record of the module that `transform` names, and a change that guards the chunks of that record.
+    async fn find_module(
+        self: &Arc<Self>,
+        context: &Context,
+        rule: &Rule,
+        transform: &Transform,
+        uploads: &BTreeMap<String, String>,
+    ) -> Result<(Record, Change)> {
         let image = &transform.image;
-        if let Some(upload) = self.uploads.get(image) {
+        if let Some(upload) = uploads.get(image) {
             let id = UploadId::new(context, IMAGES, upload)?;
-            let received = capsules.uploads.finish(&id, capsules.uploads.offset(&id)).await?;
-            self.change = mem::take(&mut self.change).holding(Arc::clone(&received.content.hold));
-            return Ok(received.record(Attributes::default()));
+            let received = self.uploads.finish(&id, self.uploads.offset(&id)).await?;
+            let record = received.record(Attributes::default());
+            return Ok((record, Change::default().holding(received.content.hold)));
         }
         // A policy that was read from the realm and edited still names its pinned modules by their hashes.
-        let pinned = capsules.fetch(Freshness::Local, &self.rule.image(transform)).await?;
+        let pinned = self.fetch(Freshness::Local, &rule.image(transform)).await?;
         let found = match (pinned, image.strip_prefix("capsule://")) {
             (Some(pinned), _) => pinned,
             (None, Some(place)) => {
-                capsules.open(context, &capsules.locate(context, place).await?, true).await?
+                self.open(context, &self.locate(context, place).await?, true).await?
             }
             (None, None) => {
                 return Err(Error::invalid(format!(
@@ -132,9 +110,13 @@ impl Pinning<'_> {
                 )));
             }
         };
-        self.change = mem::take(&mut self.change).expect(&found.path, Some(found.revision));
-        Ok(found.record)
+        Ok((found.record, Change::default().expect(&found.path, Some(found.revision))))
     }
+}
+
+/// The keys of the trusted publishers. Blocks.
+pub(crate) fn trusted_keys(view: &View) -> Result<Vec<PublicKey>> {
+    Ok(kv::below(view, PUBLISHERS)?.iter().filter_map(|(key, _)| key.parse().ok()).collect())
 }
 
 /// The change that removes the rule at `prefix` with its modules. Blocks.

@@ -14,13 +14,14 @@ use althing_operations::Context;
 use althing_protocol::{Error, PublicKey, Result};
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt, TryStreamExt, future::Shared, stream};
-use parking_lot::Mutex;
+use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use std::{collections::HashMap, sync::Arc, time::Instant};
 use tokio::sync::mpsc;
 
 const NAME_BYTES_MAX: usize = 128;
 /// Pieces between a request and the put.
 const PIECES_MAX: usize = 16;
+const TAKEN_OVER: &str = "another request has ended it; send it again from offset 0";
 
 /// Names an upload. No other caller reaches it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -44,14 +45,8 @@ impl UploadId {
         Ok(Self { caller: context.caller.key, path: path::parse(path)?, name: name.to_owned() })
     }
 
-    fn check_offset(&self, has: u64, said: u64) -> Result<()> {
-        match has == said {
-            true => Ok(()),
-            false => Err(Error::conflict(format!(
-                "upload for {}: this node has {has} bytes of it, not {said}; go on at offset {has}",
-                self.path
-            ))),
-        }
+    fn conflict(&self, reason: &str) -> Error {
+        Error::conflict(format!("upload for {}: {reason}", self.path))
     }
 }
 
@@ -83,9 +78,8 @@ impl Uploads {
     pub(crate) fn check_share(&self, new: &UploadId) -> Result<()> {
         let all = self.0.lock();
         let others = all.iter().filter(|(id, _)| id.caller == new.caller && *id != new);
-        if others.filter(|(_, upload)| upload.touched.elapsed() < STALL_MAX).count()
-            < UPLOADS_EACH_MAX
-        {
+        let running = others.filter(|(_, upload)| upload.touched.elapsed() < STALL_MAX);
+        if running.count() < UPLOADS_EACH_MAX {
             return Ok(());
         }
         let full = format!(
@@ -102,24 +96,23 @@ impl Uploads {
         self.0.lock().retain(|_, upload| upload.touched.elapsed() < IDLE_MAX);
     }
 
-    fn with<T>(&self, id: &UploadId, work: impl FnOnce(&mut Upload) -> Result<T>) -> Result<T> {
-        let mut all = self.0.lock();
-        let upload = all.get_mut(id).ok_or_else(|| {
-            Error::conflict(format!(
-                "upload for {}: is not on this node; send it again from offset 0",
-                id.path
-            ))
-        })?;
+    /// The upload `id`, which must have `offset` bytes.
+    fn at(&self, id: &UploadId, offset: u64) -> Result<MappedMutexGuard<'_, Upload>> {
+        let mut upload = MutexGuard::try_map(self.0.lock(), |all| all.get_mut(id))
+            .map_err(|_| id.conflict("is not on this node; send it again from offset 0"))?;
         upload.touched = Instant::now();
-        work(upload)
+        let has = upload.offset;
+        if has != offset {
+            return Err(id.conflict(&format!(
+                "this node has {has} bytes of it, not {offset}; go on at offset {has}"
+            )));
+        }
+        Ok(upload)
     }
 
     /// The channel and the put of an upload that has `offset` bytes.
-    fn at(&self, id: &UploadId, offset: u64) -> Result<(Pieces, Shared<Task<Received>>)> {
-        self.with(id, |upload| {
-            id.check_offset(upload.offset, offset)?;
-            Ok((upload.pieces.clone(), upload.put.clone()))
-        })
+    fn resume(&self, id: &UploadId, offset: u64) -> Result<(Pieces, Shared<Task<Received>>)> {
+        self.at(id, offset).map(|upload| (upload.pieces.clone(), upload.put.clone()))
     }
 
     /// Each piece checks its offset. So a request that hangs blocks no other one, and adds nothing once it is overtaken.
@@ -130,35 +123,25 @@ impl Uploads {
         place: mpsc::OwnedPermit<Option<Bytes>>,
         piece: Option<Bytes>,
     ) -> Result<()> {
-        self.with(id, |upload| {
-            id.check_offset(upload.offset, offset)?;
-            if !place.same_channel_as_sender(&upload.pieces)
-                || (upload.is_complete && piece.is_some())
-            {
-                return Err(taken_over(id));
-            }
-            upload.offset += piece.as_ref().map_or(0, |piece| piece.len() as u64);
-            upload.is_complete = piece.is_none();
-            place.send(piece);
-            Ok(())
-        })
+        let mut upload = self.at(id, offset)?;
+        let is_replaced = !place.same_channel_as_sender(&upload.pieces);
+        if is_replaced || (upload.is_complete && piece.is_some()) {
+            return Err(id.conflict(TAKEN_OVER));
+        }
+        upload.offset += piece.as_ref().map_or(0, |piece| piece.len() as u64);
+        upload.is_complete = piece.is_none();
+        place.send(piece);
+        Ok(())
     }
 
     /// Ends an upload of `size` bytes, and waits until the bytes are flushed. A second call gives the same result.
     pub(crate) async fn finish(&self, id: &UploadId, size: u64) -> Result<Received> {
-        let (pieces, put) = self.at(id, size)?;
+        let (pieces, put) = self.resume(id, size)?;
         if let Ok(place) = pieces.reserve_owned().await {
             self.push(id, size, place, None)?;
         }
         put.await.inspect_err(|_| self.forget(id))
     }
-}
-
-fn taken_over(id: &UploadId) -> Error {
-    Error::conflict(format!(
-        "upload for {}: another request has ended it; send it again from offset 0",
-        id.path
-    ))
 }
 
 impl Capsules {
@@ -182,11 +165,11 @@ impl Capsules {
         } else {
             access::allow_preparing(context, "put", &id.path).await?;
         }
-        let ((pieces, put), mut body) = (self.uploads.at(id, offset)?, timed(body));
+        let ((pieces, put), mut body) = (self.uploads.resume(id, offset)?, timed(body));
         while let Some(piece) = body.try_next().await? {
             let Ok(place) = pieces.clone().reserve_owned().await else {
                 put.await.inspect_err(|_| self.uploads.forget(id))?;
-                return Err(taken_over(id));
+                return Err(id.conflict(TAKEN_OVER));
             };
             let length = piece.len() as u64;
             if id.path == path::SCRATCH && offset + length > SCRATCH_BYTES_MAX {

@@ -27,7 +27,6 @@ use folder::Folder;
 use futures::{FutureExt, future::BoxFuture};
 use std::{
     collections::BTreeSet,
-    path::PathBuf,
     sync::{Arc, OnceLock, Weak, atomic::AtomicU64},
 };
 
@@ -46,8 +45,6 @@ pub struct Supplier {
     shelf: Disk,
     folder: Folder,
     known: Known,
-    /// The keyring's copy of the wrapped keys.
-    spare: PathBuf,
     /// The source of the last chunk. It is asked first, so a dead member costs one wait.
     source: AtomicU64,
     stock: stock::Stock,
@@ -70,7 +67,6 @@ impl Supplier {
             capsules: OnceLock::new(),
             shelf: Disk::new(options.dir.clone(), 0),
             folder: Folder::new(dir),
-            spare: options.dir.join("keys.json"),
             source: AtomicU64::default(),
             stock: stock::Stock::default(),
             asks: quorum::Asks::default(),

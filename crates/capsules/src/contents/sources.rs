@@ -162,7 +162,7 @@ impl Supplier {
         };
         let own = own.await.ok().flatten();
         blocking_with(self, move |this| {
-            let own = own.or_else(|| this.known.read(&this.spare).map(Arc::new));
+            let own = own.or_else(|| this.known.read(&this.shelf.spare_keys()).map(Arc::new));
             own.map_or(Ok(()), |keys| this.known.learn(&keys))
         })
         .await

@@ -5,10 +5,11 @@ use crate::{
     Capsules, Change, Concluded,
     access::{need, write_need},
     path::{PUBLISHERS, RESERVED},
+    pin::trusted_keys,
 };
 use althing_operations::{Context, Nothing, Operation, text};
-use althing_protocol::{Error, PublicKey, Result};
-use althing_realm::{Freshness, View, kv};
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -84,7 +85,7 @@ async fn remove(
     input: RemoveInput,
 ) -> Result<Concluded> {
     let key = text::public_key("key", &input.key)?;
-    if !capsules.look(Freshness::Linearizable, |_, view| keys(view)).await?.contains(&key) {
+    if !capsules.look(Freshness::Linearizable, |_, view| trusted_keys(view)).await?.contains(&key) {
         return Err(Error::not_found(format!(
             "publisher {key}: is not trusted; `althing trust list` shows all"
         )));
@@ -110,18 +111,10 @@ pub struct Publisher {
 }
 
 async fn list(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Trusted> {
-    Ok(Trusted { publishers: capsules.look(context.read, |_, view| publishers(view)).await? })
-}
-
-fn publishers(view: &View) -> Result<Vec<Publisher>> {
+    let all = capsules.look(context.read, |_, view| kv::below(view, PUBLISHERS)).await?;
     let publisher = |(key, stored): (_, kv::Stored)| Publisher {
         key,
         name: String::from_utf8_lossy(&stored.value).into(),
     };
-    Ok(kv::below(view, PUBLISHERS)?.into_iter().map(publisher).collect())
-}
-
-/// The keys of the trusted publishers. Blocks.
-pub(crate) fn keys(view: &View) -> Result<Vec<PublicKey>> {
-    Ok(publishers(view)?.iter().filter_map(|publisher| publisher.key.parse().ok()).collect())
+    Ok(Trusted { publishers: all.into_iter().map(publisher).collect() })
 }

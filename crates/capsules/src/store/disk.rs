@@ -53,6 +53,11 @@ impl Disk {
         Ok(forms)
     }
 
+    /// The place of the keyring's copy of the wrapped keys.
+    pub(crate) fn spare_keys(&self) -> PathBuf {
+        self.dir.join("keys.json")
+    }
+
     /// Holds files that are not whole yet, and the cache. A start empties it.
     fn scratch(&self) -> PathBuf {
         self.dir.join("scratch")

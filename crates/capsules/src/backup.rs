@@ -131,8 +131,7 @@ impl Refill {
 
     /// Whether the disk has a whole copy of the chunk.
     pub fn has(&self, name: Hash) -> bool {
-        let part = Part::copy(name);
-        self.disk.get(part).is_ok_and(|bytes| bytes.is_some_and(|bytes| part.is(&bytes)))
+        matches!(self.disk.get(Part::copy(name)), Ok(Some(_)))
     }
 
     /// Adds a copy of a chunk. It is on disk after the next [`flush`](Self::flush).

@@ -52,12 +52,8 @@ fn has_parts(disk: &Disk, links: Vec<Link>) -> Result<bool> {
     };
     let (lists, leaves): (Vec<_>, Vec<_>) = links.into_iter().partition(|link| link.is_list);
     for list in lists {
-        let part = Part::copy(list.name);
-        let stored = disk.get(part)?.filter(|stored| part.is(stored));
-        let Some(more) = stored.and_then(|stored| chunk::unpack_list(&stored)) else {
-            return Ok(false);
-        };
-        if !has_all(more)? {
+        let more = disk.get(Part::copy(list.name))?.and_then(|stored| chunk::unpack_list(&stored));
+        if !more.map_or(Ok(false), has_all)? {
             return Ok(false);
         }
     }

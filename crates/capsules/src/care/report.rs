@@ -68,7 +68,8 @@ impl Capsules {
             return Ok(Report::default());
         }
         let report = self.look(Freshness::Local, |this, view| {
-            let (keys, keeps) = (this.keyring.get(view), this.store.is_keeper()?);
+            let keys = this.keyring.get(view);
+            let keeps = this.store.placement()?.keepers.contains(&this.realm.me());
             let needs_import = keys.as_ref().is_err_and(|error| error.kind == Kind::Conflict);
             let keys = keys.ok().flatten().map_or(0, |keys| keys.all().len() as u64);
             let needs_rotation = keys > 0 && this.keyring.needs_rotation(view)?;

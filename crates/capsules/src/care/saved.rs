@@ -4,8 +4,7 @@ use crate::{
     Options,
     chunk::{self, Link},
     record::Record,
-    store::failed,
-    store::{Part, Shelf, found},
+    store::{Part, Shelf, failed, found},
 };
 use althing_protocol::{Error, Result};
 use althing_realm::{Realm, blocking};
@@ -64,10 +63,8 @@ pub async fn incomplete(options: &Options, snapshot: &Path, member: u64) -> Resu
 async fn has_all(shelf: &Shelf, links: Vec<Link>) -> Result<bool> {
     let (lists, mut leaves): (Vec<_>, Vec<_>) = links.into_iter().partition(|link| link.is_list);
     for list in lists {
-        let Some(more) = shelf.get(list.name).await?.and_then(|stored| chunk::unpack_list(&stored))
-        else {
-            return Ok(false);
-        };
+        let stored = shelf.read(Part::copy(list.name)).await?;
+        let Some(more) = stored.as_deref().and_then(chunk::unpack_list) else { return Ok(false) };
         leaves.extend(more);
     }
     // No member has two shards of one stripe, so only a copy gives a chunk without the other members.

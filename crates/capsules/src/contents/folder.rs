@@ -3,16 +3,12 @@
 //! The file `entry` in a directory has the index of the last entry that opened the capsule. The directory's time of
 //! change is the time of the last use.
 
-use crate::{
-    store::failed,
-    store::read_part,
-    store::{found, write_whole},
-};
+use crate::store::{Part, failed, found, read_part, write_whole};
 use althing_protocol::{Hash, Result};
 use parking_lot::Mutex;
 use std::{
     fs::{self, File},
-    io::{self},
+    io,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
     time::{Duration, SystemTime},
@@ -78,9 +74,9 @@ impl Folder {
         Ok(text.and_then(|text| String::from_utf8(text).ok()?.parse().ok()))
     }
 
-    /// None if the chunk is missing or damaged.
+    /// None if the chunk is missing or damaged. A file that cannot be read counts as damaged.
     pub(super) fn get(&self, id: &Hash, name: &Hash) -> Option<Vec<u8>> {
-        read_checked(&self.file(id, name), name)
+        read_part(&self.file(id, name), Part::copy(*name)).ok()?
     }
 
     pub(super) fn put(&self, id: &Hash, name: &Hash, stored: &[u8]) -> Result<()> {
@@ -138,11 +134,6 @@ impl Folder {
         drop(using);
         delete()
     }
-}
-
-/// The bytes of a file, if they have the hash `name`. A file that cannot be read counts as damaged.
-pub(super) fn read_checked(file: &Path, name: &Hash) -> Option<Vec<u8>> {
-    read_part(file).ok().filter(|bytes| Hash::of(bytes) == *name)
 }
 
 fn named_by_hashes(dir: &Path) -> io::Result<impl Iterator<Item = (Hash, fs::DirEntry)> + use<>> {

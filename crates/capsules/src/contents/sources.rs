@@ -1,10 +1,10 @@
 //! Finds chunks and keys: on this node first, then on the others. Each function makes one attempt.
 
-use super::{Supplier, folder::read_checked, serve::Request};
+use super::{Supplier, serve::Request};
 use crate::{
     chunk::{self, Link},
     keys::Keys,
-    store::lost,
+    store::{Part, lost},
     wire::of_member,
 };
 use althing_protocol::{Error, Hash, Kind, PublicKey, Result};
@@ -88,10 +88,10 @@ impl Supplier {
             if let Some(stored) = this.folder.get(&id, &name) {
                 return Ok(Some(stored));
             }
-            let shelved = this.shelf.whole_file(&name);
-            let Some(stored) = read_checked(&shelved, &name) else { return Ok(None) };
+            let part = Part::copy(name);
+            let Ok(Some(stored)) = this.shelf.get(part) else { return Ok(None) };
             // Some file systems have no hard links.
-            if stays && this.folder.link(&id, &name, &shelved).is_err() {
+            if stays && this.folder.link(&id, &name, &this.shelf.file(part)).is_err() {
                 this.folder.put(&id, &name, &stored)?;
             }
             Ok(Some(stored))

@@ -5,6 +5,7 @@ use crate::{
     chunk::{Link, Packing},
     keys::Keys,
     record::{Details, Record},
+    store::Part,
 };
 use althing_machine::capsules::{NewCapsule, Writer};
 use althing_protocol::{Hash, Result};
@@ -41,7 +42,8 @@ impl Writing {
     fn store(&mut self) -> Result<()> {
         let stored = self.packer.pack()?;
         let Some(supplier) = &self.supplier else { return Ok(()) };
-        self.patience.wait("room for a capsule", || ready(supplier.shelf.put_whole(stored.clone())))
+        let copy = [(Part::copy(Hash::of(&stored)), stored.into())];
+        self.patience.wait("room for a capsule", || ready(supplier.shelf.put(&copy)))
     }
 }
 

@@ -35,13 +35,8 @@ impl Disk {
         self.root(part.form).join(format!("{:02x}", part.name.0[0]))
     }
 
-    fn file(&self, part: Part) -> PathBuf {
+    pub(crate) fn file(&self, part: Part) -> PathBuf {
         self.folder(part).join(part.name.to_string())
-    }
-
-    /// The place of the copy of a chunk.
-    pub(crate) fn whole_file(&self, name: &Hash) -> PathBuf {
-        self.file(Part::copy(*name))
     }
 
     /// The forms that this disk may have. They are few, so the search for a chunk's shards lists no large folder.
@@ -95,11 +90,6 @@ impl Disk {
         self.write(parts).map_err(failed(&self.dir))
     }
 
-    /// Flushes a copy of the chunk with these stored bytes.
-    pub(crate) fn put_whole(&self, stored: Vec<u8>) -> Result<()> {
-        self.put(&[(Part::copy(Hash::of(&stored)), stored.into())])
-    }
-
     /// Each step is done for all parts before the next step, so the file system can join their flushes.
     fn write(&self, parts: &[(Part, Bytes)]) -> io::Result<()> {
         let write = |(_, bytes): &(Part, Bytes)| {
@@ -119,9 +109,9 @@ impl Disk {
         folders.iter().try_for_each(|folder| File::open(folder)?.sync_all())
     }
 
-    /// The bytes are not checked.
+    /// None if the part is missing, or if its file has other bytes.
     pub(crate) fn get(&self, part: Part) -> Result<Option<Vec<u8>>> {
-        found(read_part(&self.file(part))).map_err(failed(&self.dir))
+        read_part(&self.file(part), part).map_err(failed(&self.dir))
     }
 
     /// Drops the part from the page cache, so that the next read shows the bytes on the disk.
@@ -163,12 +153,13 @@ impl Disk {
     }
 }
 
-/// The bytes of a file, up to the size of the largest part.
-pub(crate) fn read_part(file: &Path) -> io::Result<Vec<u8>> {
-    let file = File::open(file)?;
+/// The bytes of `file`, if they are `part`. Reads no more than the size of the largest part.
+pub(crate) fn read_part(file: &Path, part: Part) -> io::Result<Option<Vec<u8>>> {
+    let Some(file) = found(File::open(file))? else { return Ok(None) };
     let length = file.metadata()?.len().min(PART_BYTES_MAX as u64);
     let mut bytes = Vec::with_capacity(length as usize);
-    file.take(length).read_to_end(&mut bytes).map(|_| bytes)
+    file.take(length).read_to_end(&mut bytes)?;
+    Ok(part.is(&bytes).then_some(bytes))
 }
 
 /// Names `path` in an error of its disk.

@@ -120,10 +120,6 @@ impl Store {
         Ok(Placement::of(&self.realm.members()?))
     }
 
-    pub(crate) fn is_keeper(&self) -> Result<bool> {
-        Ok(self.placement()?.keepers.contains(&self.realm.me()))
-    }
-
     /// Opens a line to another member, and says the request.
     pub(crate) async fn ask(&self, member: u64, request: &Request) -> Result<Line> {
         let mut line = Line::new(self.realm.pipe(member).await?, Arc::clone(&self.counters));

@@ -1,6 +1,6 @@
 //! From links to a stream of bytes.
 
-use super::{Store, Trail};
+use super::Store;
 use crate::{
     Body,
     chunk::{self, Link},
@@ -8,7 +8,6 @@ use crate::{
 };
 use althing_protocol::{Error, Result};
 use althing_realm::blocking;
-use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 use std::{ops::Range, sync::Arc};
 
@@ -36,23 +35,15 @@ impl Store {
         let trail = self.trail.branch();
         let loads = leaves.try_flatten().map_ok(move |(link, range)| {
             let _until_the_stream_ends = &hold;
-            let load = Arc::clone(&store).load(Arc::clone(&keys), trail.clone(), link, range);
-            store.tasks.spawn(load)
+            let (this, keys, trail) = (Arc::clone(&store), Arc::clone(&keys), trail.clone());
+            store.tasks.spawn(async move {
+                let stored = this.get_along(&trail, link.name).await?.ok_or_else(|| lost(&link))?;
+                let plain = blocking(move || chunk::unpack(&keys, stored, link.size)).await?;
+                this.counters.read_bytes.add(range.end - range.start);
+                Ok(plain.slice(range.start as usize..range.end as usize))
+            })
         });
         loads.try_buffered(AHEAD).boxed()
-    }
-
-    async fn load(
-        self: Arc<Self>,
-        keys: Arc<Keys>,
-        trail: Trail,
-        link: Link,
-        range: Range<u64>,
-    ) -> Result<Bytes> {
-        let stored = self.get_along(&trail, link.name).await?.ok_or_else(|| lost(&link))?;
-        let plain = blocking(move || chunk::unpack(&keys, stored, link.size)).await?;
-        self.counters.read_bytes.add(range.end - range.start);
-        Ok(plain.slice(range.start as usize..range.end as usize))
     }
 
     /// The chunks of data that `link` stands for. None if `link` names a list that no member has.

@@ -74,8 +74,7 @@ pub(super) fn is(shard: &[u8], name: Hash, stripe: Stripe, index: u8) -> bool {
     let Some((hashed, hash)) = shard.split_last_chunk() else { return false };
     let width = chunk_bytes(hashed).map(|bytes| payload_bytes(bytes, stripe));
     hashed.starts_with(&title(name, stripe, index))
-        && width == hashed.len().checked_sub(HEAD_BYTES)
-        && width.is_some()
+        && width.is_some_and(|width| hashed.len().checked_sub(HEAD_BYTES) == Some(width))
         && Hash::of(hashed) == Hash(*hash)
 }
 

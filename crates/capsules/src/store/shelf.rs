@@ -42,18 +42,12 @@ impl Shelf {
         }
     }
 
-    /// This node's copy of a chunk.
-    pub(crate) async fn get(&self, name: Hash) -> Result<Option<Vec<u8>>> {
-        self.read(Part::copy(name)).await
-    }
-
     /// None if the part is missing, or if its file has other bytes.
     pub(crate) async fn read(&self, part: Part) -> Result<Option<Vec<u8>>> {
-        let whole = move |bytes: Option<Vec<u8>>| Ok(bytes.filter(|bytes| part.is(bytes)));
-        match (self.on_disk(move |disk| whole(disk.get(part)?)).await?, &self.bucket) {
+        match (self.on_disk(move |disk| disk.get(part)).await?, &self.bucket) {
             (None, Some(bucket)) => {
                 let bytes = bucket.get(part).await?;
-                blocking(move || whole(bytes)).await
+                blocking(move || Ok(bytes.filter(|bytes| part.is(bytes)))).await
             }
             (bytes, _) => Ok(bytes),
         }

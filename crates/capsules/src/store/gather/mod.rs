@@ -64,7 +64,7 @@ impl Store {
     }
 
     pub(super) async fn gather(&self, trail: &Trail, name: Hash) -> Result<Option<Gathered>> {
-        if let Ok(Some(bytes)) = self.shelf.get(name).await {
+        if let Ok(Some(bytes)) = self.shelf.read(Part::copy(name)).await {
             return Ok(Some(Gathered { bytes, damaged: Vec::new() }));
         }
         let _place = turn(&self.fetches, "fetches of chunks").await?;

@@ -8,7 +8,7 @@ use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use goal::{Goal, Seat};
-use std::{collections::HashMap, sync::Arc};
+use std::sync::Arc;
 use tokio::time::Instant;
 
 impl Store {
@@ -30,7 +30,7 @@ impl Store {
         forms.dedup();
         let batch = Batch {
             store: self,
-            parts: compute(move || parts_by_form(&chunks, &forms)).await?,
+            parts: compute(move || chunks.iter().map(|it| it.parts(&forms)).collect()).await?,
             sends: FuturesUnordered::new(),
             running: Vec::new(),
             flushed: Vec::new(),
@@ -40,20 +40,11 @@ impl Store {
     }
 }
 
-fn parts_by_form(chunks: &[Chunk], forms: &[Form]) -> Result<HashMap<Form, Vec<(Part, Bytes)>>> {
-    let mut all = HashMap::<_, Vec<_>>::new();
-    for chunk in chunks {
-        for (part, bytes) in chunk.parts(forms)? {
-            all.entry(part.form).or_default().push((part, bytes));
-        }
-    }
-    Ok(all)
-}
-
 /// Chunks on their way. A member flushes its form of all of them, or of none.
 struct Batch<'a> {
     store: &'a Arc<Store>,
-    parts: HashMap<Form, Vec<(Part, Bytes)>>,
+    /// For each chunk, its parts in all forms that a member may get.
+    parts: Vec<Vec<(Part, Bytes)>>,
     sends: FuturesUnordered<BoxFuture<'static, (Seat, Result<()>)>>,
     running: Vec<(Seat, Instant)>,
     flushed: Vec<Seat>,
@@ -94,8 +85,8 @@ impl Batch<'_> {
     }
 
     fn send(&mut self, seat @ (member, form): Seat) {
-        let parts = self.parts.get(&form).cloned().unwrap_or_default();
-        let send = Arc::clone(self.store).send_in_turn(member, parts);
+        let parts = self.parts.iter().flatten().filter(|(part, _)| part.form == form);
+        let send = Arc::clone(self.store).send_in_turn(member, parts.cloned().collect());
         self.sends.push(send.map(move |sent| (seat, sent)).boxed());
         self.running.push((seat, Instant::now()));
     }

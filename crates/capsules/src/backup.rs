@@ -4,7 +4,7 @@ use crate::{
     Capsules,
     care::each_value,
     chunk::{Link, STORED_BYTES_MAX},
-    keys::carried,
+    keys::Keys,
     record::Record,
     store::{Disk, Hold, Part, write_whole},
 };
@@ -47,7 +47,7 @@ impl Capsules {
     /// # Errors
     /// `conflict` when no member has the keys, `unavailable` while this node waits for them.
     pub fn exposed_keys(&self, view: &View) -> Result<Option<Zeroizing<Vec<u8>>>> {
-        Ok(self.keyring.get(view)?.map(|keys| carried::expose(&keys)))
+        Ok(self.keyring.get(view)?.map(|keys| keys.expose()))
     }
 
     /// Holds the chunks of all capsules in the view of a [`Moment`](althing_realm::Moment). A collection waits for
@@ -125,7 +125,9 @@ impl Refill {
     /// # Errors
     /// When the keys are damaged, or the disk fails.
     pub fn keys(&self, exposed: &[u8], realm: &RealmId, node: &PublicKey) -> Result<()> {
-        let spare = carried::spare(exposed, realm, node)?;
+        let damaged =
+            || Error::invalid("realm keys: are damaged in the backup; use another backup");
+        let spare = Keys::from_exposed(exposed).ok_or_else(damaged)?.wrap(realm, &[*node])?;
         write_whole(&self.disk.spare_keys(), &spare)
     }
 

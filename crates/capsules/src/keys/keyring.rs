@@ -53,8 +53,7 @@ impl Keyring {
     }
 
     fn spared(&self) -> Option<Keys> {
-        let wrapped: Wrapped = json::decode(KEYS, &fs::read(&self.spare).ok()?).ok()?;
-        wrapped.open(&self.realm.id(), &self.node)
+        Keys::from_wrapped(&fs::read(&self.spare).ok()?, &self.realm.id(), &self.node)
     }
 
     fn lacking(&self, wrapped: &Wrapped) -> Error {

@@ -3,8 +3,8 @@
 //! The row in the state is not enough: a node that joins runs entries from before the keys were wrapped for it, and
 //! an observer is never in the row.
 
-use super::{Keys, Secret, wrapped::Wrapped};
-use crate::{json, store::write_whole};
+use super::{Keys, Secret};
+use crate::store::write_whole;
 use althing_protocol::{Error, PublicKey, RealmId, Result, SecretKey};
 use parking_lot::Mutex;
 use std::{
@@ -45,14 +45,13 @@ impl Known {
 
     /// The keys in the output of [`wrap`](Self::wrap), if they are wrapped for this node.
     pub(crate) fn unwrap(&self, wrapped: &[u8]) -> Option<Keys> {
-        serde_json::from_slice::<Wrapped>(wrapped).ok()?.open(&self.realm, &self.node)
+        Keys::from_wrapped(wrapped, &self.realm, &self.node)
     }
 
     /// All known keys, so that only `nodes` can read them.
     pub(crate) fn wrap(&self, nodes: &[PublicKey]) -> Result<Vec<u8>> {
-        let keys =
-            self.get().ok_or_else(|| Error::unavailable("realm keys: are not on this node"))?;
-        Ok(json::encode(&Wrapped::new(&self.realm, &keys, nodes)?))
+        let missing = || Error::unavailable("realm keys: are not on this node");
+        self.get().ok_or_else(missing)?.wrap(&self.realm, nodes)
     }
 
     /// Adds keys. They are on disk before any entry uses them.
@@ -66,8 +65,7 @@ impl Known {
         }
         held.extend(new);
         let keys = Keys { held, lost: Vec::new(), seed: None };
-        let wrapped = json::encode(&Wrapped::new(&self.realm, &keys, &[self.node()])?);
-        write_whole(&self.file, &wrapped)?;
+        write_whole(&self.file, &keys.wrap(&self.realm, &[self.node()])?)?;
         *known = Some(Arc::new(keys));
         Ok(())
     }

@@ -3,7 +3,6 @@
 //! No realm key encrypts anything itself. Each message has its own salt, and a key that is derived with the salt.
 //! So no key is used twice, and the nonce can be constant.
 
-pub(crate) mod carried;
 mod keyring;
 mod known;
 mod wrapped;
@@ -74,6 +73,18 @@ pub(crate) struct Keys {
 impl Keys {
     pub(crate) fn of(secret: Secret) -> Self {
         Self { held: vec![secret], lost: Vec::new(), seed: None }
+    }
+
+    /// The keys in the clear: 32 bytes each, the oldest first.
+    pub(crate) fn expose(&self) -> Zeroizing<Vec<u8>> {
+        Zeroizing::new(self.held.iter().flat_map(|key| *key.bytes).collect())
+    }
+
+    /// None if `exposed` is no output of [`expose`](Self::expose).
+    pub(crate) fn from_exposed(exposed: &[u8]) -> Option<Self> {
+        let (all @ [_, ..], []) = exposed.as_chunks() else { return None };
+        let held = all.iter().copied().map(Secret::new).collect();
+        Some(Self { held, lost: Vec::new(), seed: None })
     }
 
     /// Only the key `id`, with salts that follow from `seed`. None if that key is not here.

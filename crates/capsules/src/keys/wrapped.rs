@@ -1,6 +1,7 @@
 //! The realm keys as the state holds them: the newest key wrapped for each member, and all keys under the newest.
 
-use super::{Keys, Secret, carried};
+use super::{Keys, Secret};
+use crate::json;
 use althing_protocol::{PublicKey, RealmId, Result, SecretKey};
 use curve25519_dalek::{MontgomeryPoint, edwards::CompressedEdwardsY};
 use data_encoding::BASE64;
@@ -19,11 +20,22 @@ pub(super) struct Wrapped {
     nodes: BTreeMap<String, String>,
 }
 
+impl Keys {
+    /// The keys as JSON, so that only `nodes` can read them.
+    pub(crate) fn wrap(&self, realm: &RealmId, nodes: &[PublicKey]) -> Result<Vec<u8>> {
+        Ok(json::encode(&Wrapped::new(realm, self, nodes)?))
+    }
+
+    /// The keys in the output of [`wrap`](Self::wrap), if they are wrapped for `node`.
+    pub(super) fn from_wrapped(wrapped: &[u8], realm: &RealmId, node: &SecretKey) -> Option<Self> {
+        serde_json::from_slice::<Wrapped>(wrapped).ok()?.open(realm, node)
+    }
+}
+
 impl Wrapped {
     pub(super) fn new(realm: &RealmId, keys: &Keys, nodes: &[PublicKey]) -> Result<Self> {
-        let all = carried::expose(keys);
         let ids = keys.lost.iter().cloned().chain(keys.held.iter().map(Secret::id)).collect();
-        let sealed = BASE64.encode(&keys.seal(&realm.0, &all)?);
+        let sealed = BASE64.encode(&keys.seal(&realm.0, &keys.expose())?);
         let mut wrapped = Self { ids, keys: sealed, nodes: BTreeMap::new() };
         wrapped.add(realm, keys, nodes)?;
         Ok(wrapped)

@@ -2,10 +2,9 @@
 
 use crate::{
     Capsules,
-    care::each_value,
+    care::each_record,
     chunk::{Link, STORED_BYTES_MAX},
     keys::Keys,
-    record::Record,
     store::{Disk, Hold, Part, write_whole},
 };
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
@@ -58,8 +57,8 @@ impl Capsules {
     pub fn needed(&self, view: &View) -> Result<Needed> {
         let mut links = Vec::new();
         // As in a collection, seals are not checked: a key that is lost now may come back.
-        each_value(view, |_, value| {
-            links.extend(Record::claimed_links(value).unwrap_or_default());
+        each_record(view, |_, _, more| {
+            links.extend(more);
             Ok(())
         })?;
         let mut roots: Vec<_> = links.iter().map(root).collect();
@@ -92,8 +91,7 @@ impl Capsules {
     /// When the state cannot be read.
     pub fn paths_with(&self, view: &View, roots: &BTreeSet<Root>) -> Result<Vec<String>> {
         let mut paths = Vec::new();
-        each_value(view, |path, value| {
-            let links = Record::claimed_links(value).unwrap_or_default();
+        each_record(view, |path, _, links| {
             if links.iter().any(|link| roots.contains(&root(link))) {
                 paths.push(String::from_utf8_lossy(path).into());
             }

@@ -2,7 +2,7 @@
 //!
 //! The order of the steps makes this safe beside puts; `docs/internals/capsules.md` says why.
 
-use super::{known::each_value, witness};
+use super::{known::each_record, witness};
 use crate::{Capsules, chunk::Link, record::Record, store::Placement};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, View};
@@ -133,8 +133,7 @@ struct Recorded {
 fn recorded(capsules: &Capsules, view: &View) -> Result<Recorded> {
     let mut recorded = Recorded { index: view.applied().index, ..Recorded::default() };
     let keys = capsules.keyring.get(view)?;
-    each_value(view, |path, value| {
-        let links = Record::claimed_links(value).unwrap_or_default();
+    each_record(view, |path, value, links| {
         let is_sealed = |keys| Record::open(keys, path, value) != Ok(None);
         if links.iter().any(|link| link.is_list) && keys.as_deref().is_some_and(is_sealed) {
             let path = String::from_utf8_lossy(path);

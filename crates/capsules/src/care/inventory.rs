@@ -1,10 +1,9 @@
 //! The capsules of a stopped node, compared with the files on its disk. No key is needed for this.
 
-use super::known::each_value;
+use super::known::each_record;
 use crate::{
     Options,
     chunk::{self, Link},
-    record::Record,
     store::{Disk, Part},
 };
 use althing_protocol::Result;
@@ -31,8 +30,7 @@ pub struct Inventory {
 /// When the state or the disk cannot be read.
 pub fn inventory(options: &Options, view: &View) -> Result<Inventory> {
     let (disk, mut found) = (Disk::new(options.dir.clone(), 0), Inventory::default());
-    each_value(view, |path, value| {
-        let Some(links) = Record::claimed_links(value) else { return Ok(()) };
+    each_record(view, |path, _, links| {
         found.capsules += 1;
         if !has_parts(&disk, links)? {
             found.incomplete += 1;

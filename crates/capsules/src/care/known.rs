@@ -1,8 +1,8 @@
 //! Reads the records and the row of a capsule that the census names.
 
-use super::{Fleet, Name, Row};
+use super::{Name, Row, row};
 use crate::{
-    Capsules, Change, Layout, catalog::Path, chunk::Link, halted, keys::Keys, record::Record,
+    Capsules, Change, Layout, catalog::Path, chunk::Link, halted, json, keys::Keys, record::Record,
     store::Part,
 };
 use althing_machine::capsules as holds;
@@ -28,6 +28,7 @@ pub(super) struct Known {
     pub(super) layout: Layout,
     /// The last entry of the state.
     pub(super) index: u64,
+    keys: Arc<Keys>,
 }
 
 impl Known {
@@ -39,9 +40,14 @@ impl Known {
     }
 
     /// The change that puts `row` in force. A row that only repeats the record is not stored.
-    pub(super) fn replace_row(&self, keys: &Keys, row: &Row) -> Result<Change> {
-        let is_needed = self.records.iter().any(|(_, record)| Row::of(record) != *row);
-        Row::write(keys, self.id, self.revision, is_needed.then_some(row))
+    /// If the capsule is gone, the change deletes its row.
+    pub(super) fn replace_row(&self, row: &Row) -> Result<Change> {
+        let key = row::key(self.id);
+        let change = Change::default().expect(&key, Some(self.revision));
+        if self.records.iter().all(|(_, record)| Row::of(record) == *row) {
+            return Ok(change.delete(&key));
+        }
+        Ok(change.put(&key, self.keys.seal(key.as_bytes(), &json::encode(row))?))
     }
 
     /// The part of the chunk `link` that the layout gives `member`.
@@ -54,26 +60,24 @@ impl Known {
 impl Capsules {
     /// The capsules `ids` in this node's state of now.
     pub(super) async fn known(self: &Arc<Self>, ids: Vec<Uuid>) -> Result<Vec<Known>> {
-        self.look(Freshness::Local, move |this, view| {
-            let (keys, fleet) = (this.keys(view)?, this.fleet(view)?);
-            ids.into_iter().map(|id| this.known_in(view, &keys, &fleet, id)).collect()
-        })
-        .await
-    }
-
-    /// The keys of a realm that has capsules. Blocks.
-    pub(super) fn keys(&self, view: &View) -> Result<Arc<Keys>> {
-        self.keyring.get(view)?.ok_or_else(|| Error::unavailable("realm keys: are not here yet"))
+        self.look(Freshness::Local, move |this, view| this.known_in(view, ids)).await
     }
 
     /// Blocks.
-    pub(super) fn known_in(
-        &self,
-        view: &View,
-        keys: &Keys,
-        fleet: &Fleet,
-        id: Uuid,
-    ) -> Result<Known> {
+    pub(super) fn known_in(&self, view: &View, ids: Vec<Uuid>) -> Result<Vec<Known>> {
+        let missing = || Error::unavailable("realm keys: are not here yet");
+        let (keys, fleet) = (self.keyring.get(view)?.ok_or_else(missing)?, self.fleet(view)?);
+        let read = |id| {
+            let records = self.records(view, &keys, id)?;
+            let (row, revision) = Row::get(view, &keys, id)?;
+            let row = row.or_else(|| Some(Row::of(&records.first()?.1))).unwrap_or_default();
+            let (layout, index) = (fleet.resolve(row.layout()), view.applied().index);
+            Ok(Known { id, records, row, revision, layout, index, keys: Arc::clone(&keys) })
+        };
+        ids.into_iter().map(read).collect()
+    }
+
+    fn records(&self, view: &View, keys: &Keys, id: Uuid) -> Result<Vec<(Path, Record)>> {
         let names: Vec<Name> =
             self.catalog.index().census.names(id).take(NAMES_MAX).cloned().collect();
         let mut records = Vec::new();
@@ -87,10 +91,7 @@ impl Capsules {
             // The state may be ahead of the census.
             records.extend(record.filter(|it| it.details.id == id).map(|record| (path, record)));
         }
-        let (row, revision) = Row::get(view, keys, id)?;
-        let row = row.or_else(|| Some(Row::of(&records.first()?.1))).unwrap_or_default();
-        let (layout, index) = (fleet.resolve(row.layout()), view.applied().index);
-        Ok(Known { id, records, row, revision, layout, index })
+        Ok(records)
     }
 }
 
@@ -108,11 +109,15 @@ pub(crate) fn each_held(
     }
 }
 
-/// Hands the path and the value of everything that may be a record to `take`: keys, then holds. Blocks.
-pub(crate) fn each_value(
+/// Hands path, value and links of each value that looks like a record to `take`: keys, then holds. No seal is
+/// checked. Blocks.
+pub(crate) fn each_record(
     view: &View,
-    mut take: impl FnMut(&[u8], &[u8]) -> Result<()>,
+    mut take: impl FnMut(&[u8], &[u8], Vec<Link>) -> Result<()>,
 ) -> Result<()> {
+    let mut take = |path: &[u8], value: &[u8]| {
+        Record::claimed_links(value).map_or(Ok(()), |links| take(path, value, links))
+    };
     kv::each(view, "/", None, |key, stored| take(&key, &stored.value).map(ControlFlow::Continue))?;
     each_held(view, |held| take(held.path.as_bytes(), &held.record))
 }

@@ -44,7 +44,7 @@ pub use collect::Collected;
 use fleet::Fleet;
 pub use health::{Affected, Drained, Health, MemberHealth, Presence, State, Warning};
 pub use inventory::{Inventory, inventory};
-pub(crate) use known::{each_held, each_value};
+pub(crate) use known::{each_held, each_record};
 use parking_lot::Mutex;
 pub use report::Report;
 pub(crate) use row::Row;

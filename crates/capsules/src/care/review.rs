@@ -161,20 +161,20 @@ impl Capsules {
         }
         let reads = self.reads_for_review().await;
         let changes = self.look(Freshness::Local, move |this, view| {
-            let (keys, fleet, nodes) = (this.keys(view)?, this.fleet(view)?, this.nodes(view)?);
+            let (fleet, nodes) = (this.fleet(view)?, this.nodes(view)?);
             let situation =
                 Situation { fleet: &fleet, now_us: now_us(), steady_us: this.steady_us() };
             let review = Review { capsules: this, view, nodes, reads: &reads, situation };
             let mut changes = Vec::new();
-            for id in ids {
-                let known = this.known_in(view, &keys, &fleet, id)?;
+            for known in this.known_in(view, ids)? {
                 if known.records.is_empty() {
                     // If the census still has a name, the capsule may only have been renamed.
-                    if known.revision != 0 && this.catalog.index().census.shape(id).is_none() {
-                        changes.push(Row::write(&keys, id, known.revision, None)?);
+                    let has_name = this.catalog.index().census.shape(known.id).is_some();
+                    if known.revision != 0 && !has_name {
+                        changes.push(known.replace_row(&Row::default())?);
                     }
                 } else if let Some(row) = review.next_row(&known).filter(|row| *row != known.row) {
-                    changes.push(known.replace_row(&keys, &row)?);
+                    changes.push(known.replace_row(&row)?);
                 }
             }
             Ok(changes)

@@ -2,7 +2,7 @@
 //!
 //! The key of a row has the capsule's UUID. So a capsule keeps its layout when it is copied, renamed or held.
 
-use crate::{Capsules, Change, Layout, decide::Placed, json, keys::Keys, record::Record};
+use crate::{Capsules, Layout, decide::Placed, json, keys::Keys, record::Record};
 use althing_protocol::Result;
 use althing_realm::{View, kv};
 use serde::{Deserialize, Serialize};
@@ -84,24 +84,9 @@ impl Row {
         let open = |stored: kv::Stored| (Self::open(keys, &key, &stored.value), stored.modify);
         Ok(kv::get(view, &key)?.map_or((None, 0), open))
     }
-
-    /// Replaces the row at `revision`. None deletes the row.
-    pub(super) fn write(
-        keys: &Keys,
-        id: Uuid,
-        revision: u64,
-        row: Option<&Self>,
-    ) -> Result<Change> {
-        let key = key(id);
-        let change = Change::default().expect(&key, Some(revision));
-        Ok(match row {
-            Some(row) => change.put(&key, keys.seal(key.as_bytes(), &json::encode(row))?),
-            None => change.delete(&key),
-        })
-    }
 }
 
-fn key(id: Uuid) -> String {
+pub(super) fn key(id: Uuid) -> String {
     format!("{LAYOUTS}{id}")
 }
 

@@ -44,13 +44,9 @@ impl Capsules {
             let has = |member| complete.get(member).is_some_and(|ids| ids.contains(id));
             !layout.members.is_empty() && layout.members.iter().all(has)
         });
-        let has_ended = !all.is_empty();
-        let changes = self.look(Freshness::Local, move |this, view| {
-            let keys = this.keys(view)?;
-            let settled = |known: &Known| Row { moving_from: None, ..known.row.clone() };
-            all.iter().map(|known| known.replace_row(&keys, &settled(known))).collect()
-        });
-        self.write_rows(changes.await?).await.map(|()| has_ended)
+        let settle = |it: &Known| it.replace_row(&Row { moving_from: None, ..it.row.clone() });
+        let changes = all.iter().map(settle).collect::<Result<_>>()?;
+        self.write_rows(changes).await.map(|()| !all.is_empty())
     }
 
     /// Those of `ids` for which this node has done its work, by the rows at entry `index` or later.

@@ -2,7 +2,7 @@
 //!
 //! The order of the steps keeps each chunk readable; `docs/internals/capsules.md` says why.
 
-use super::{Question, Row, ask::ANSWER_WAIT, known::each_value, witness};
+use super::{Question, Row, ask::ANSWER_WAIT, known::each_record, witness};
 use crate::{Capsules, Layout, chunk::Link, record::Record, store::Part, wire::Line};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Freshness, View, blocking_with};
@@ -181,8 +181,7 @@ impl Capsules {
             ));
         }
         let Some(keys) = self.keyring.get(view)? else { return Ok(linked) };
-        each_value(view, |path, value| {
-            let mut links = Record::claimed_links(value).unwrap_or_default();
+        each_record(view, |path, value, mut links| {
             links.retain(|link| link.is_list || names.contains(&link.name));
             if links.is_empty() {
                 return Ok(());

@@ -4,7 +4,7 @@ use crate::{Capsules, json, tasks::turn, wire::Request};
 use althing_protocol::{Error, Result};
 use futures::{future::BoxFuture, future::join_all};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::time::{Instant, timeout};
 use uuid::Uuid;
 
@@ -61,7 +61,7 @@ impl Capsules {
     pub(super) async fn ask_members<T: DeserializeOwned>(
         self: &Arc<Self>,
         question: Question,
-    ) -> Vec<(u64, Result<T>)> {
+    ) -> BTreeMap<u64, Result<T>> {
         let members = self.store.placement().map(|placement| placement.members);
         self.ask_each(members.unwrap_or_default(), question).await
     }
@@ -70,7 +70,7 @@ impl Capsules {
         self: &Arc<Self>,
         members: Vec<u64>,
         question: Question,
-    ) -> Vec<(u64, Result<T>)> {
+    ) -> BTreeMap<u64, Result<T>> {
         // The leader has waited for these members already.
         let silent = timeout(ANSWER_WAIT, self.realm.silences()).await.ok().and_then(Result::ok);
         let wait = |member| match silent.as_ref().is_some_and(|all| all.contains_key(&member)) {
@@ -78,7 +78,7 @@ impl Capsules {
             false => ANSWER_WAIT,
         };
         let ask = |member| Arc::clone(self).ask_one(member, question.clone(), wait(member));
-        join_all(members.into_iter().map(ask)).await
+        join_all(members.into_iter().map(ask)).await.into_iter().collect()
     }
 
     /// The answer of `member`, with its number. This node answers itself, and `wait` does not bound that.

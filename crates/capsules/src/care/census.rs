@@ -47,6 +47,7 @@ impl Shape {
 }
 
 /// The parts of a capsule that this node has yet to obtain or to read back.
+#[derive(Default)]
 pub(super) struct Job {
     /// Bytes of the capsule in these parts.
     pub(super) left_bytes: u64,
@@ -57,12 +58,6 @@ pub(super) struct Job {
     pub(super) is_stuck: bool,
     /// Whether the members that answered had too little of a chunk.
     pub(super) is_unreadable: bool,
-}
-
-impl Job {
-    pub(super) fn new(left_bytes: u64, reads_back: bool, is_move: bool) -> Self {
-        Self { left_bytes, reads_back, is_move, is_stuck: false, is_unreadable: false }
-    }
 }
 
 /// A capsule that has a name, a row, or both.
@@ -147,7 +142,7 @@ impl Census {
         let is_new = self.fleet.resolve(None) != fleet.resolve(None);
         self.fleet = fleet;
         if is_new {
-            self.select(|shape| shape.layout.is_none()).into_iter().for_each(|id| self.check(id));
+            self.check_where(|shape| shape.layout.is_none());
         }
     }
 
@@ -195,17 +190,17 @@ impl Census {
         }
     }
 
-    pub(super) fn check_all(&mut self) {
-        self.select(|_| true).into_iter().for_each(|id| self.check(id));
+    pub(super) fn check_where(&mut self, test: impl Fn(&Shape) -> bool) {
+        self.select(test).into_iter().for_each(|id| self.check(id));
     }
 
     /// Has this node read its parts of a capsule, unless other work on the capsule waits.
     pub(super) fn doubt(&mut self, id: Uuid) {
         if let Some(entry) = self.entries.get(&id).filter(|entry| entry.own.is_some())
-            && !self.to_check.contains(id)
-            && !self.to_obtain.contains(id)
+            && !self.has_work(id)
         {
-            self.to_obtain.push(id, Job::new(entry.size, true, false));
+            let job = Job { left_bytes: entry.size, reads_back: true, ..Job::default() };
+            self.to_obtain.push(id, job);
         }
     }
 
@@ -218,10 +213,16 @@ impl Census {
 
     /// Whether this node has all parts that the layout in force gives it.
     pub(super) fn is_complete(&self, id: Uuid) -> bool {
-        self.shape(id).is_some()
-            && !self.to_check.contains(id)
-            && !self.to_obtain.contains(id)
-            && !self.damaged.contains_key(&id)
+        self.shape(id).is_some() && !self.has_work(id) && !self.damaged.contains_key(&id)
+    }
+
+    fn has_work(&self, id: Uuid) -> bool {
+        self.to_check.contains(id) || self.to_obtain.contains(id)
+    }
+
+    /// The capsules whose parts this node has yet to look for, or to obtain.
+    pub(super) fn to_fill(&self) -> u64 {
+        self.to_check.len() + self.to_obtain.len()
     }
 
     /// Queues all capsules for a decision. Without `has_programs`, a capsule that no program has placed needs none.

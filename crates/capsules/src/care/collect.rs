@@ -77,7 +77,7 @@ impl Capsules {
     ) -> Result<(HashSet<Hash>, HashSet<Hash>)> {
         let (witness, mut others) = (self.store.ledger.witness(), Vec::new());
         for &member in placement.members.iter().filter(|member| **member != self.realm.me()) {
-            let line = witness::call(Arc::clone(&self.store), member).await;
+            let line = witness::call(&self.store, member).await;
             others.push((member, line.map_err(silent(member))?));
         }
         let Recorded { index, links, owners } =

@@ -31,8 +31,8 @@ impl Default for Progress {
 
 /// The parts of one capsule on this node.
 pub(super) struct Survey {
-    /// The parts that the layout gives this node, each with the bytes of the capsule in it.
-    pub(super) wanted: Vec<(Part, u64)>,
+    /// The parts that this node must obtain or read back, each with the bytes of the capsule in it.
+    pub(super) due: Vec<(Part, u64)>,
     /// A list of chunks that no member has.
     pub(super) lost: Option<Hash>,
     /// False if a collection has overtaken the state, so that the prints need another try.
@@ -53,9 +53,7 @@ impl Capsules {
             }
             let all = self.known(tickets.iter().map(|ticket| ticket.id).collect()).await?;
             for (ticket, known) in tickets.into_iter().zip(all) {
-                // A capsule that fails holds up no other one. Its job tries again, and tells the reason.
-                let failed = |_| Some(Job::new(0, false, known.row.moving_from.is_some()));
-                let job = self.check_one(&known).await.unwrap_or_else(failed);
+                let job = self.check_one(&known).await;
                 let census = &mut self.catalog.index().census;
                 let since = census.to_check.since(ticket.id);
                 if let (Some(()), Some(job)) = (census.to_check.finish(ticket), job) {
@@ -65,17 +63,19 @@ impl Capsules {
         }
     }
 
-    async fn check_one(&self, known: &Known) -> Result<Option<Job>> {
-        let is_move = known.row.moving_from.is_some();
-        let Survey { wanted, lost, is_learned } = self.survey(known).await?;
-        let due = if is_move { wanted } else { self.lacking(wanted).await? };
-        let bytes = due.iter().map(|(_, bytes)| bytes).sum();
-        Ok((!due.is_empty() || lost.is_some() || !is_learned)
-            .then(|| Job::new(bytes, is_move, is_move)))
+    async fn check_one(&self, known: &Known) -> Option<Job> {
+        let is_move = !known.row.is_settled();
+        let job = Job { is_move, ..Job::default() };
+        // A capsule that fails holds up no other one. Its job tries again, and tells the reason.
+        let Ok(survey) = self.survey(known, is_move).await else { return Some(job) };
+        let has_work = !survey.due.is_empty() || survey.lost.is_some() || !survey.is_learned;
+        let left_bytes = survey.due.iter().map(|(_, bytes)| bytes).sum();
+        has_work.then_some(Job { left_bytes, reads_back: is_move, ..job })
     }
 
+    /// With `reads_back`, all parts that the layout gives this node are due. Otherwise only the missing ones are.
     /// Also lets puts share the chunks, and notes the parts that the layout does not give this node.
-    pub(super) async fn survey(&self, known: &Known) -> Result<Survey> {
+    pub(super) async fn survey(&self, known: &Known, reads_back: bool) -> Result<Survey> {
         let (mut links, mut lost) = (known.links(), None);
         for list in links.clone().into_iter().filter(|link| link.is_list) {
             match self.store.leaves(list).await? {
@@ -98,34 +98,26 @@ impl Capsules {
         }
         let weigh =
             |link: &Link| Some((known.part(link, me)?, if link.is_list { 0 } else { link.size }));
-        Ok(Survey { wanted: links.iter().filter_map(weigh).collect(), lost, is_learned })
-    }
-
-    async fn lacking(&self, mut parts: Vec<(Part, u64)>) -> Result<Vec<(Part, u64)>> {
-        let lacking =
-            self.store.shelf.lacking(parts.iter().map(|(part, _)| *part).collect()).await?;
-        let lacking: HashSet<Part> = lacking.into_iter().collect();
-        parts.retain(|(part, _)| lacking.contains(part));
-        Ok(parts)
+        let mut due: Vec<_> = links.iter().filter_map(weigh).collect();
+        if !reads_back {
+            let parts = due.iter().map(|(part, _)| *part).collect();
+            let lacking: HashSet<_> = self.store.shelf.lacking(parts).await?.into_iter().collect();
+            due.retain(|(part, _)| lacking.contains(part));
+        }
+        Ok(Survey { due, lost, is_learned })
     }
 
     /// Does the jobs. A job that fails stays, and holds up no other one.
     pub(super) async fn obtain_backlog(self: Arc<Self>) -> Result<()> {
-        let is_idle = {
-            let census = &self.catalog.index().census;
-            census.to_obtain.len() + census.to_check.len() == 0
-        };
-        if is_idle {
+        if self.catalog.index().census.to_fill() == 0 {
             *self.care.progress.lock() = Progress::default();
             return Ok(());
         }
-        let this = Arc::clone(&self);
-        let next = move |after| {
-            let ticket = this.catalog.index().census.to_obtain.page(after, 1).pop();
+        let next = |after| {
+            let ticket = self.catalog.index().census.to_obtain.page(after, 1).pop();
             std::future::ready(ticket.map(|ticket| (ticket, Some(ticket.id))))
         };
-        let this = Arc::clone(&self);
-        let jobs = stream::unfold(None, next).map(move |ticket| Arc::clone(&this).do_job(ticket));
+        let jobs = stream::unfold(None, next).map(|ticket| self.do_job(ticket));
         let worse = |so_far: Result<()>, one: Result<()>| std::future::ready(so_far.and(one));
         let outcome = jobs.buffer_unordered(OBTAINS_MAX).fold(Ok(()), worse).await;
         if outcome.is_ok() {
@@ -134,7 +126,7 @@ impl Capsules {
         outcome
     }
 
-    async fn do_job(self: Arc<Self>, ticket: Ticket) -> Result<()> {
+    async fn do_job(self: &Arc<Self>, ticket: Ticket) -> Result<()> {
         let outcome = self.obtain_all(ticket).await;
         let census = &mut self.catalog.index().census;
         let Some(job) = census.to_obtain.get(ticket) else {
@@ -142,50 +134,33 @@ impl Capsules {
             census.check(ticket.id);
             return Ok(());
         };
-        match outcome {
-            Ok(lost) => {
-                // Only a job that read all parts can clear the finding of a scrub.
-                if job.reads_back || lost.is_some() {
-                    census.set_damaged(ticket.id, lost);
-                }
-                census.to_obtain.remove(ticket.id);
-                Ok(())
-            }
-            Err(error) => {
-                job.is_stuck = true;
-                self.care.progress.lock().obstacle = Some(error.message.clone());
-                Err(error)
-            }
+        let lost = outcome.inspect_err(|error| {
+            job.is_stuck = true;
+            self.care.progress.lock().obstacle = Some(error.message.clone());
+        })?;
+        // Only a job that read all parts can clear the finding of a scrub.
+        if job.reads_back || lost.is_some() {
+            census.set_damaged(ticket.id, lost);
         }
+        census.to_obtain.remove(ticket.id);
+        Ok(())
     }
 
     /// Gives a chunk that no member has.
     async fn obtain_all(self: &Arc<Self>, ticket: Ticket) -> Result<Option<Hash>> {
         let Some(known) = self.known(vec![ticket.id]).await?.pop() else { return Ok(None) };
         let Some(reads_back) = self.with_job(ticket, |job| job.reads_back) else { return Ok(None) };
-        let Survey { wanted, lost, .. } = self.survey(&known).await?;
-        let due = if reads_back { wanted } else { self.lacking(wanted).await? };
+        let Survey { due, lost, .. } = self.survey(&known, reads_back).await?;
         self.with_job(ticket, |job| job.left_bytes = due.iter().map(|(_, bytes)| bytes).sum());
-        let this = Arc::clone(self);
-        let parts = stream::iter(due).map(move |(part, bytes)| {
-            Arc::clone(&this).obtain_one(ticket, part, bytes, reads_back)
-        });
+        let parts = stream::iter(due).map(|(part, bytes)| self.obtain_one(ticket, part, bytes));
         let first = |lost: Option<Hash>, one| std::future::ready(Ok(lost.or(one)));
         parts.buffer_unordered(OBTAINS_MAX).try_fold(lost, first).await
     }
 
     /// Gives the name of the chunk if no member has the chunk.
-    async fn obtain_one(
-        self: Arc<Self>,
-        ticket: Ticket,
-        part: Part,
-        bytes: u64,
-        reads_back: bool,
-    ) -> Result<Option<Hash>> {
+    async fn obtain_one(&self, ticket: Ticket, part: Part, bytes: u64) -> Result<Option<Hash>> {
         let _place = self.care.obtains.acquire().await;
-        if self.with_job(ticket, |_| ()).is_none() {
-            return Ok(None);
-        }
+        let Some(reads_back) = self.with_job(ticket, |job| job.reads_back) else { return Ok(None) };
         let spent = match self.provide(part, reads_back).await {
             Ok(provided) => provided.map(|provided| provided.bytes),
             Err(error) => {

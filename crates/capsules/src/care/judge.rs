@@ -30,13 +30,8 @@ impl Capsules {
         Ok(self.survey_members(read, None).await?.health)
     }
 
-    /// Begins or continues to move the data of `member` away.
-    pub(crate) async fn drain(self: &Arc<Self>, member: u64) -> Result<Drained> {
-        self.mark_leaving(member).await?;
-        self.survey_members(Freshness::Linearizable, Some(member)).await
-    }
-
-    async fn survey_members(
+    /// The health, and the capsules that depend on the member that is `leaving`.
+    pub(crate) async fn survey_members(
         self: &Arc<Self>,
         read: Freshness,
         leaving: Option<u64>,
@@ -46,8 +41,7 @@ impl Capsules {
         self.catch_up(Freshness::AtLeast(index)).await?;
         // A move that ends while the members answer leaves a surplus that they have not seen yet.
         let was_moving = self.catalog.index().census.moving.len() > 0;
-        let standings: Standings =
-            self.ask_members(Question::Standing { index }).await.into_iter().collect();
+        let standings: Standings = self.ask_members(Question::Standing { index }).await;
         blocking_with(self, move |this| {
             let census = &this.catalog.index().census;
             let mut health = health(census, &standings);

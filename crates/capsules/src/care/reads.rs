@@ -67,11 +67,10 @@ impl Capsules {
     /// The reads of the last day on all members that answer.
     pub(crate) async fn reads_a_day(self: &Arc<Self>) -> HashMap<Uuid, u32> {
         let mut all = HashMap::<Uuid, u32>::new();
-        for (_, reads) in self.ask_members::<Vec<(Uuid, u32)>>(Question::Reads).await {
-            for (id, count) in reads.unwrap_or_default() {
-                let sum = all.entry(id).or_default();
-                *sum = sum.saturating_add(count);
-            }
+        let answers = self.ask_members::<Vec<(Uuid, u32)>>(Question::Reads).await;
+        for (id, count) in answers.into_values().flat_map(Result::unwrap_or_default) {
+            let sum = all.entry(id).or_default();
+            *sum = sum.saturating_add(count);
         }
         all
     }

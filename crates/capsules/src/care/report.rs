@@ -87,7 +87,7 @@ impl Capsules {
                 bytes: index.totals.1.saturating_add(mounted.1),
                 keeps,
                 placed,
-                to_fill: census.to_check.len() + census.to_obtain.len(),
+                to_fill: census.to_fill(),
                 to_measure: if this.realm.leads() { index.to_measure.len() as u64 } else { 0 },
                 damaged: census.damaged.len() as u64,
                 degraded: count(State::Degraded),

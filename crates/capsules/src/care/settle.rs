@@ -7,10 +7,7 @@ use super::{
 use crate::Capsules;
 use althing_protocol::Result;
 use althing_realm::Freshness;
-use std::{
-    collections::{HashMap, HashSet},
-    sync::Arc,
-};
+use std::{collections::HashSet, sync::Arc};
 use uuid::Uuid;
 
 impl Capsules {
@@ -36,12 +33,10 @@ impl Capsules {
         let Some(index) = all.first().map(|known| known.index) else { return Ok(false) };
         let targets: HashSet<_> =
             all.iter().flat_map(|known| known.layout.members.clone()).collect();
-        let answers =
-            self.ask_each(Vec::from_iter(targets), Question::Complete { index, ids }).await;
-        let complete: HashMap<u64, HashSet<Uuid>> =
-            answers.into_iter().map(|(member, ids)| (member, ids.unwrap_or_default())).collect();
+        let question = Question::Complete { index, ids };
+        let complete = self.ask_each::<HashSet<Uuid>>(Vec::from_iter(targets), question).await;
         all.retain(|Known { id, layout, .. }| {
-            let has = |member| complete.get(member).is_some_and(|ids| ids.contains(id));
+            let has = |member| matches!(complete.get(member), Some(Ok(ids)) if ids.contains(id));
             !layout.members.is_empty() && layout.members.iter().all(has)
         });
         let settle = |it: &Known| it.replace_row(&Row { moving_from: None, ..it.row.clone() });

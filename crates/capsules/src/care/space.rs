@@ -43,7 +43,7 @@ impl Capsules {
         let mut before = self.care.births.lock();
         let now = FOLDERS.map(birth);
         if before.iter().zip(&now).any(|(before, now)| before.is_some() && before != now) {
-            self.catalog.index().census.check_all();
+            self.catalog.index().census.check_where(|_| true);
         }
         *before = now;
     }

@@ -206,14 +206,10 @@ impl Capsules {
         if proofs.keys().any(|(member, _)| failed.contains(member)) {
             return false;
         }
-        let all: Vec<_> = proofs.iter().map(|(&(member, part), &id)| (member, part, id)).collect();
-        let check = |&(member, part, _): &(u64, Part, Uuid)| {
-            let store = Arc::clone(&self.store);
-            async move { store.check_at(member, part).await }
-        };
-        let checks: Vec<_> = all.iter().map(check).collect();
+        let check = |&(member, part): &(u64, Part)| self.store.check_at(member, part);
+        let checks: Vec<_> = proofs.keys().map(check).collect();
         let mut largest = 0;
-        for ((member, _, id), read) in all.into_iter().zip(join_all(checks).await) {
+        for ((&(member, _), &id), read) in proofs.iter().zip(join_all(checks).await) {
             if let Ok(Some(bytes)) = read {
                 largest = largest.max(bytes);
                 continue;
@@ -232,7 +228,7 @@ impl Capsules {
         let (mut others, fleet) =
             (self.store.placement()?.members, self.catalog.index().census.fleet.clone());
         others.retain(|member| *member != self.realm.me() && fleet.is_there(*member));
-        let call = |member| timeout(ANSWER_WAIT, witness::call(Arc::clone(&self.store), member));
+        let call = |member| timeout(ANSWER_WAIT, witness::call(&self.store, member));
         let calls: Vec<_> = others.iter().copied().map(call).collect();
         let mut lines = Vec::new();
         for (member, line) in others.into_iter().zip(join_all(calls).await) {

@@ -6,7 +6,10 @@ use althing_protocol::{Hash, Result};
 use althing_realm::Freshness;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{HashMap, hash_map::Entry},
+    sync::Arc,
+};
 
 /// The findings of one node. A node that keeps no chunks checks nothing.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -68,27 +71,21 @@ impl Capsules {
     /// Gives a chunk that no member has.
     async fn verify_one(&self, known: &Known, pass: &mut Pass) -> Result<Option<Hash>> {
         let _hold = self.store.ledger.hold(&known.links());
-        let Survey { wanted, mut lost, .. } = self.survey(known).await?;
-        for (part, _) in wanted {
-            if !self.check(part, pass).await? {
+        let Survey { due, mut lost, .. } = self.survey(known, true).await?;
+        for (part, _) in due {
+            if let Entry::Vacant(unseen) = pass.seen.entry(part) {
+                let provided = self.provide(part, true).await?;
+                unseen.insert(provided.is_some());
+                let (bytes, is_mended) = provided.map_or((0, false), |it| (it.bytes, it.is_mended));
+                pass.checked.chunks += 1;
+                pass.checked.bytes += bytes;
+                pass.checked.mended += u64::from(is_mended);
+                pass.pace.spend(bytes).await;
+            }
+            if !pass.seen[&part] {
                 lost = Some(part.name);
             }
         }
         Ok(lost)
-    }
-
-    /// Whether `part` is whole on this node afterwards.
-    async fn check(&self, part: Part, pass: &mut Pass) -> Result<bool> {
-        if let Some(is_whole) = pass.seen.get(&part) {
-            return Ok(*is_whole);
-        }
-        let provided = self.provide(part, true).await?;
-        pass.checked.mended += u64::from(provided.as_ref().is_some_and(|it| it.is_mended));
-        let bytes = provided.map(|provided| provided.bytes);
-        pass.seen.insert(part, bytes.is_some());
-        pass.checked.chunks += 1;
-        pass.checked.bytes += bytes.unwrap_or(0);
-        pass.pace.spend(bytes.unwrap_or(0)).await;
-        Ok(bytes.is_some())
     }
 }

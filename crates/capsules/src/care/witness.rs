@@ -17,7 +17,7 @@ use std::{collections::HashSet, sync::Arc};
 pub(super) type Unrecorded<'a> = Option<(u64, &'a [Hash])>;
 
 /// Makes `member` a witness, until the line is heard or dropped.
-pub(super) async fn call(store: Arc<Store>, member: u64) -> Result<Line> {
+pub(super) async fn call(store: &Store, member: u64) -> Result<Line> {
     let mut line = store.ask(member, &Request::Witness).await?;
     line.hear::<()>().await.map(|()| line)
 }

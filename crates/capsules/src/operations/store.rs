@@ -9,6 +9,7 @@ use crate::{
 };
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{Result, SYS};
+use althing_realm::Freshness;
 use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -131,7 +132,9 @@ struct DrainInput {
 
 async fn drain(capsules: Arc<Capsules>, context: Context, input: DrainInput) -> Result<Drained> {
     capsules.keyring.check_is_member()?;
-    let mut drained = capsules.drain(input.member.unwrap_or_else(|| capsules.realm.me())).await?;
+    let member = input.member.unwrap_or_else(|| capsules.realm.me());
+    capsules.mark_leaving(member).await?;
+    let mut drained = capsules.survey_members(Freshness::Linearizable, Some(member)).await?;
     hide_paths(&context, &mut drained.health);
     Ok(drained)
 }

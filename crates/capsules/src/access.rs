@@ -5,8 +5,8 @@ use althing_operations::Context;
 use althing_protocol::{NODE_ROLE, Need, PublicKey, Result, SYS, v1};
 use althing_realm::Realm;
 
-/// Reads a capsule without its `on-read` transforms.
-pub(crate) const GET_RAW: &str = "get_raw";
+pub(crate) use althing_protocol::capsules::GET_RAW;
+
 /// Puts a capsule without its `on-write` transforms.
 pub(crate) const PUT_RAW: &str = "put_raw";
 /// Has a node prepare a write that another key signs.

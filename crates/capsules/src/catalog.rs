@@ -3,7 +3,7 @@
 //! The tree holds other keys too, perhaps millions. With the catalog, a list costs only as much as it shows.
 
 use crate::{
-    Capsules, Rule,
+    Capsules,
     care::{Census, Name, Row, each_held},
     halted,
     keys::Keys,
@@ -60,7 +60,7 @@ impl Index {
         let Ok(path) = str::from_utf8(key) else { return };
         if let Some(prefix) = path.strip_prefix(path::POLICIES) {
             let paths = self.under(prefix).into_iter();
-            self.to_measure.extend(paths.filter(|path| Rule::applies_to(path)));
+            self.to_measure.extend(paths.filter(|path| path::has_policy(path)));
         }
         if let Some(id) = Row::id(path) {
             let row = value.and_then(|value| Row::open(keys, path, value));
@@ -77,7 +77,7 @@ impl Index {
             let path = Path::from(path);
             self.totals = (self.totals.0 + weight, self.totals.1 + weight * record.size());
             self.census.add(Name { path: Arc::clone(&path), held: None }, &record);
-            self.to_measure.extend(Rule::applies_to(&path).then(|| Arc::clone(&path)));
+            self.to_measure.extend(path::has_policy(&path).then(|| Arc::clone(&path)));
             self.paths.insert(path, (record.details.id, record.size()));
         }
     }
@@ -192,9 +192,9 @@ impl Capsules {
         blocking_with(self, move |this| {
             for entry in &entries {
                 let (changes, mut index) = (changed_keys(entry)?, this.catalog.index());
-                changes
-                    .iter()
-                    .for_each(|change| index.note(&keys, &change.key, change.value.as_deref()));
+                for change in changes {
+                    index.note(&keys, &change.key, change.value.as_deref());
+                }
             }
             Ok(entries.last().map(|entry| entry.index))
         })

@@ -2,22 +2,22 @@
 
 use std::time::Duration;
 
-/// A capsule, in bytes.
-pub const CAPSULE_BYTES_MAX: u64 = 1 << 40;
+pub use althing_protocol::capsules::CAPSULE_BYTES_MAX;
+
 /// A path, in bytes.
 pub const PATH_BYTES_MAX: usize = 2 << 10;
 /// The type of a capsule, in bytes.
-pub const TYPE_BYTES_MAX: usize = 256;
+pub(crate) const TYPE_BYTES_MAX: usize = 256;
 /// Names and values of a capsule's metadata, in bytes.
 pub const METADATA_BYTES_MAX: usize = 8 << 10;
 /// A chunk before compression, in bytes.
 pub const CHUNK_BYTES_MAX: usize = 3 << 20;
 /// Copies of a chunk in the realm.
-pub const COPIES_MAX: usize = 3;
+pub(crate) const COPIES_MAX: usize = 3;
 /// Capsules and folders on one page of a list.
 pub const PAGE_ITEMS_MAX: usize = 1_000;
 /// Puts that take bytes at once on a node; one more waits.
-pub const PUTS_MAX: usize = 64;
+pub(crate) const PUTS_MAX: usize = 64;
 /// Uploads that can be resumed on a node. Each counts as a put.
 pub const UPLOADS_MAX: usize = 32;
 /// Uploads of one caller, beyond which `action:capsule.append.v1` takes no piece of a further one.
@@ -25,12 +25,12 @@ pub const UPLOADS_EACH_MAX: usize = 8;
 /// An upload for the scratch path, in bytes.
 pub const SCRATCH_BYTES_MAX: u64 = 64 << 20;
 /// Transactions that wait for a client's signature on a node.
-pub const UNSIGNED_MAX: usize = 1_024;
+pub(crate) const UNSIGNED_MAX: usize = 1_024;
 /// A node forgets an upload, or a transaction without signature, that nobody touches for this long.
 pub const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
 /// A client or another node must send or take the next bytes within this time. Work waits for its turn as long.
 pub const STALL_MAX: Duration = Duration::from_secs(60);
 /// Results of transforms in the cache of a node.
-pub const CACHED_RESULTS_MAX: usize = 16_384;
+pub(crate) const CACHED_RESULTS_MAX: usize = 16_384;
 /// Paths that one answer names as damaged, or as the paths of one capsule.
 pub const PATHS_SHOWN_MAX: usize = 100;

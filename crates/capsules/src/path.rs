@@ -4,7 +4,7 @@ use crate::{attached, limits::PATH_BYTES_MAX};
 use althing_protocol::{Error, ProgramId, Result, jobs::TASKS};
 
 pub use althing_protocol::capsules::is_reserved;
-pub(crate) use althing_protocol::capsules::{POLICIES, prefixes};
+pub(crate) use althing_protocol::capsules::{POLICIES, has_policy, prefixes};
 
 /// Only the realm's owner writes below this path.
 pub const RESERVED: &str = "/.althing";

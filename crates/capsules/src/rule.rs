@@ -40,12 +40,7 @@ impl Rule {
 
     /// The rule for the capsule at `path`. Blocks.
     pub(crate) fn of(view: &View, path: &str) -> Result<Self> {
-        if Self::applies_to(path) { Self::nearest(view, path) } else { Ok(Self::default()) }
-    }
-
-    /// No transform runs on a pinned module, so modules cannot form a cycle. The mark of a folder has no bytes.
-    pub(crate) fn applies_to(path: &str) -> bool {
-        althing_protocol::capsules::has_policy(path)
+        if path::has_policy(path) { Self::nearest(view, path) } else { Ok(Self::default()) }
     }
 
     pub(crate) fn transforms(&self, trigger: Trigger) -> Vec<Transform> {

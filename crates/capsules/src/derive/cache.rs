@@ -93,8 +93,8 @@ impl Cache {
         bytes < self.bytes_max / 2
     }
 
-    /// The entry of a result to read. If the entry is new, it comes a second time, to be filled.
-    pub(super) fn open(self: &Arc<Self>, result: Hash) -> (Entry, Option<Entry>) {
+    /// The entry of a result, and whether the entry is new. The caller must fill a new entry.
+    pub(super) fn open(self: &Arc<Self>, result: Hash) -> (Entry, bool) {
         if self.runs.lock().len() >= CACHED_RESULTS_MAX {
             self.evict();
         }
@@ -106,8 +106,7 @@ impl Cache {
             Arc::new(Run { file: OnceLock::new(), progress, cost: AtomicU64::new(0), cache_bytes })
         });
         runs.insert(result, (Instant::now(), Arc::clone(&run)));
-        let entry = Entry { cache: Arc::clone(self), result, run };
-        (entry.clone(), is_new.then_some(entry))
+        (Entry { cache: Arc::clone(self), result, run }, is_new)
     }
 
     /// Drops the idle run that was used least recently. False if all runs are in use.

@@ -101,14 +101,14 @@ impl Capsules {
         if is_direct || !self.cache.takes(found.size().unwrap_or(found.record.size())) {
             return self.compute(found, range);
         }
-        let (reader, filler) = self.cache.open(result);
-        match filler {
-            Some(filler) => self.tasks.detach(filler.fill(self.compute(found, WHOLE))),
-            None => self.store.counters.cache_hits.add(1),
+        let (entry, is_new) = self.cache.open(result);
+        match is_new {
+            true => self.tasks.detach(entry.clone().fill(self.compute(found, WHOLE))),
+            false => self.store.counters.cache_hits.add(1),
         }
         let (this, found) = (Arc::clone(self), found.clone());
         // Transforms have no clock and no chance, so a second run goes on where the cache ends.
-        reader.read(range, move |rest| this.compute(&found, rest))
+        entry.read(range, move |rest| this.compute(&found, rest))
     }
 
     /// A run of the transforms for one reader.

@@ -2,15 +2,14 @@
 
 use super::{on_sys, with};
 use crate::{
-    CapsuleFacts, Capsules, Decision, Facts, Found, Labels, Layout, NodeFacts, Rule, Selection,
+    CapsuleFacts, Capsules, Decision, Facts, Found, Labels, Layout, NodeFacts, Selection,
     access::{self, need},
     decide::{Draw, Placed, Recorded},
     layout::Form,
-    path::rooted,
+    path::{has_policy, rooted},
 };
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, Hash, Result};
-use althing_realm::View;
 use althing_transforms::Placement;
 use futures::{StreamExt, stream};
 use schemars::JsonSchema;
@@ -288,38 +287,26 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     let forecasts = capsules.look(context.read, move |this, view| {
         // A wrong image is the caller's mistake, and no warning for each capsule.
         this.placement_program(&image)?;
-        let (nodes, mut all) = (this.nodes(view)?, Vec::new());
-        for found in listing.capsules.iter().filter(|found| Rule::applies_to(&found.path)) {
+        let (nodes, default, mut all) = (this.nodes(view)?, default_layout(this)?, Vec::new());
+        for found in listing.capsules.iter().filter(|found| has_policy(&found.path)) {
             let own = || Some(found.rule.policy.placement.as_ref()?.args.clone());
             let args = args.clone().or_else(own).unwrap_or_default();
             let reads = reads.get(&found.record.details.id).copied();
             let facts = facts(found, reads, nodes.clone(), args);
-            all.push(forecast(this, view, found, image, &facts)?);
+            let before = this.row(view, &found.record)?.layout().unwrap_or(&default).clone();
+            let draw = Draw { seed: found.record.details.id, old: Some(&before), silent: &[] };
+            let answer = this.ask_image(&image, &facts)?.map_err(|error| error.message);
+            let after = answer.clone().and_then(|decision| draw.layout(&decision, &facts));
+            all.push(Forecast {
+                path: found.path.clone(),
+                size: found.record.size(),
+                before,
+                decision: answer.ok(),
+                warning: after.as_ref().err().cloned(),
+                after: after.unwrap_or_else(|_| default.clone()),
+            });
         }
         Ok(Forecasts { capsules: all, next: listing.next })
     });
     forecasts.await
-}
-
-/// Blocks.
-fn forecast(
-    capsules: &Capsules,
-    view: &View,
-    found: &Found,
-    image: Hash,
-    facts: &Facts,
-) -> Result<Forecast> {
-    let default = default_layout(capsules)?;
-    let before = capsules.row(view, &found.record)?.layout().unwrap_or(&default).clone();
-    let draw = Draw { seed: found.record.details.id, old: Some(&before), silent: &[] };
-    let answer = capsules.ask_image(&image, facts)?.map_err(|error| error.message);
-    let after = answer.clone().and_then(|decision| draw.layout(&decision, facts));
-    Ok(Forecast {
-        path: found.path.clone(),
-        size: found.record.size(),
-        before,
-        decision: answer.ok(),
-        warning: after.as_ref().err().cloned(),
-        after: after.unwrap_or(default),
-    })
 }

@@ -154,7 +154,7 @@ fn reach(
 ) -> Result<(u64, Vec<Found>)> {
     let (mut count, mut first) = (0, Vec::new());
     let paths = capsules.catalog.index().under(prefix);
-    for path in paths.iter().filter(|path| Rule::applies_to(path)) {
+    for path in paths.iter().filter(|path| path::has_policy(path)) {
         if Rule::nearest(view, path)?.prefix.len() <= prefix.len() {
             count += 1;
             if first.len() < SAMPLES_MAX

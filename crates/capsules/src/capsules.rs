@@ -76,7 +76,7 @@ impl Capsules {
             catalog: Catalog::default(),
             care: care::Care::new(&options),
             chains: Chains::new(options.chains_max),
-            cache: Arc::new(Cache::new(store.shelf.disk.clone(), options.cache_bytes)),
+            cache: Arc::new(Cache::new(Arc::clone(&store.shelf.disk), options.cache_bytes)),
             decisions: Decisions::default(),
             uploads: Uploads::default(),
             pending: Pending::default(),

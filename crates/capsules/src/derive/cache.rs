@@ -36,7 +36,7 @@ const BLOCK_PIECES_MAX: usize = 16;
 const BLOCK_COST_BYTES_MIN: u64 = 4 << 10;
 
 pub(crate) struct Cache {
-    disk: Disk,
+    disk: Arc<Disk>,
     keys: Keys,
     bytes_max: u64,
     /// The cost of all runs, also of those that only a reader still holds.
@@ -79,7 +79,7 @@ enum End {
 }
 
 impl Cache {
-    pub(crate) fn new(disk: Disk, bytes_max: u64) -> Self {
+    pub(crate) fn new(disk: Arc<Disk>, bytes_max: u64) -> Self {
         let keys = Keys::of(Secret::random());
         Self { disk, keys, bytes_max, bytes: Arc::default(), runs: Mutex::default() }
     }

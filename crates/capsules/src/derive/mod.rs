@@ -49,10 +49,7 @@ impl Capsules {
     async fn keepers_of(self: &Arc<Self>, found: &Found) -> Result<Vec<u64>> {
         let record = found.record.clone();
         let row = self.look(Freshness::Local, move |this, view| this.row(view, &record)).await?;
-        let mut keepers = match row.layout() {
-            Some(layout) => layout.members.clone(),
-            None => self.store.placement()?.keepers,
-        };
+        let mut keepers = self.store.layout(row.layout())?.members;
         keepers.sort_by_cached_key(|keeper| self.store.pulses.is_suspect(*keeper));
         Ok(keepers)
     }

@@ -143,7 +143,7 @@ async fn explain(
         let decided = row.placed.map(|placed| shown(placed.into(), &found, &context));
         Ok(Explanation {
             path: found.path,
-            layout: chosen.map_or_else(|| default_layout(this), Ok)?,
+            layout: this.store.layout(chosen.as_ref())?,
             is_settled,
             again: decided.as_ref().map(|run| again(this, run)),
             decided,
@@ -157,10 +157,6 @@ async fn explain(
 
 fn facts(found: &Found, reads: Option<u32>, nodes: Vec<NodeFacts>, args: Labels) -> Facts {
     Facts { capsule: CapsuleFacts::of(&found.path, &found.record, reads.unwrap_or(0)), nodes, args }
-}
-
-fn default_layout(capsules: &Capsules) -> Result<Layout> {
-    Ok(Layout { stripe: None, members: capsules.store.placement()?.keepers })
 }
 
 /// A copy keeps the record of its source. So the facts may have a path that the caller must not learn, or metadata
@@ -287,7 +283,7 @@ async fn test(capsules: Arc<Capsules>, context: Context, input: TestInput) -> Re
     let forecasts = capsules.look(context.read, move |this, view| {
         // A wrong image is the caller's mistake, and no warning for each capsule.
         this.placement_program(&image)?;
-        let (nodes, default, mut all) = (this.nodes(view)?, default_layout(this)?, Vec::new());
+        let (nodes, default, mut all) = (this.nodes(view)?, this.store.layout(None)?, Vec::new());
         for found in listing.capsules.iter().filter(|found| has_policy(&found.path)) {
             let own = || Some(found.rule.policy.placement.as_ref()?.args.clone());
             let args = args.clone().or_else(own).unwrap_or_default();

@@ -13,7 +13,6 @@ use std::{
 };
 use tempfile::NamedTempFile;
 
-#[derive(Clone)]
 pub(crate) struct Disk {
     pub(super) dir: PathBuf,
     free_bytes_min: u64,

@@ -39,7 +39,7 @@ pub(crate) use shelf::Shelf;
 pub use write::Content;
 
 use crate::{
-    Options,
+    Layout, Options,
     counters::Counters,
     limits::PUTS_MAX,
     tasks::Tasks,
@@ -118,6 +118,12 @@ impl Store {
 
     pub(crate) fn placement(&self) -> Result<Placement> {
         Ok(Placement::of(&self.realm.members()?))
+    }
+
+    /// `chosen`, or else copies on the keepers.
+    pub(crate) fn layout(&self, chosen: Option<&Layout>) -> Result<Layout> {
+        let default = || Ok(Layout { stripe: None, members: self.placement()?.keepers });
+        chosen.cloned().map_or_else(default, Ok)
     }
 
     /// Opens a line to another member, and says the request.

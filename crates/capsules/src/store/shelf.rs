@@ -5,13 +5,13 @@
 use super::{Part, bucket::Bucket, disk::Disk, disk::failed};
 use crate::{Options, layout::Form};
 use althing_protocol::{Hash, RealmId, Result};
-use althing_realm::blocking;
+use althing_realm::{blocking, blocking_with};
 use bytes::Bytes;
-use std::collections::HashSet;
+use std::{collections::HashSet, sync::Arc};
 use tokio::sync::Mutex;
 
 pub(crate) struct Shelf {
-    pub(crate) disk: Disk,
+    pub(crate) disk: Arc<Disk>,
     bucket: Option<Bucket>,
     /// Surplus parts that may go. Work that begins to rely on a part takes the part out of this set.
     doomed: Mutex<HashSet<Part>>,
@@ -20,16 +20,8 @@ pub(crate) struct Shelf {
 impl Shelf {
     pub(crate) fn open(options: &Options, realm: &RealmId, member: u64) -> Result<Self> {
         let bucket = options.bucket.as_ref().map(|bucket| Bucket::open(bucket, realm, member));
-        let disk = Disk::new(options.dir.clone(), options.free_bytes_min);
+        let disk = Arc::new(Disk::new(options.dir.clone(), options.free_bytes_min));
         Ok(Self { disk, bucket: bucket.transpose()?, doomed: Mutex::default() })
-    }
-
-    async fn on_disk<T: Send + 'static>(
-        &self,
-        work: impl FnOnce(&Disk) -> Result<T> + Send + 'static,
-    ) -> Result<T> {
-        let disk = self.disk.clone();
-        blocking(move || work(&disk)).await
     }
 
     /// Stores and flushes `parts`.
@@ -38,13 +30,13 @@ impl Shelf {
         match &self.bucket {
             _ if parts.is_empty() => Ok(()),
             Some(bucket) => bucket.put(parts).await,
-            None => self.on_disk(move |disk| disk.put(&parts)).await,
+            None => blocking_with(&self.disk, move |disk| disk.put(&parts)).await,
         }
     }
 
     /// None if the part is missing, or if its file has other bytes.
     pub(crate) async fn read(&self, part: Part) -> Result<Option<Vec<u8>>> {
-        match (self.on_disk(move |disk| disk.get(part)).await?, &self.bucket) {
+        match (blocking_with(&self.disk, move |disk| disk.get(part)).await?, &self.bucket) {
             (None, Some(bucket)) => {
                 let bytes = bucket.get(part).await?;
                 blocking(move || Ok(bytes.filter(|bytes| part.is(bytes)))).await
@@ -60,13 +52,14 @@ impl Shelf {
             disk.uncache(part);
             Ok(())
         };
-        self.on_disk(uncache).await?;
+        blocking_with(&self.disk, uncache).await?;
         Ok(self.read(part).await?.map(|bytes| bytes.len() as u64))
     }
 
     /// The forms in which this node has each of `names`. No part is read.
     pub(super) async fn forms(&self, names: Vec<Hash>) -> Result<Vec<Vec<Form>>> {
-        let (mut all, names) = self.on_disk(|disk| Ok((disk.forms(&names)?, names))).await?;
+        let (mut all, names) =
+            blocking_with(&self.disk, |disk| Ok((disk.forms(&names)?, names))).await?;
         let Some(bucket) = &self.bucket else { return Ok(all) };
         for (forms, name) in all.iter_mut().zip(names) {
             forms.extend(bucket.forms(name).await?);
@@ -80,7 +73,7 @@ impl Shelf {
     pub(crate) async fn lacking(&self, parts: Vec<Part>) -> Result<Vec<Part>> {
         self.pardon(parts.clone()).await;
         let absent = |disk: &Disk| Ok(parts.into_iter().filter(|part| !disk.has(*part)).collect());
-        let parts: Vec<_> = self.on_disk(absent).await?;
+        let parts: Vec<_> = blocking_with(&self.disk, absent).await?;
         let Some(bucket) = &self.bucket else { return Ok(parts) };
         let mut lacking = Vec::new();
         for part in parts {
@@ -95,7 +88,7 @@ impl Shelf {
         if let Some(bucket) = &self.bucket {
             bucket.remove(part).await?;
         }
-        self.on_disk(move |disk| disk.remove(part)).await
+        blocking_with(&self.disk, move |disk| disk.remove(part)).await
     }
 
     /// Names the parts that [`remove_doomed`](Self::remove_doomed) may remove, in place of the earlier ones.
@@ -120,7 +113,7 @@ impl Shelf {
 
     /// Each part, with its stored size.
     pub(crate) async fn list(&self) -> Result<Vec<(Part, u64)>> {
-        let mut all = self.on_disk(|disk| disk.list().map_err(failed(&disk.dir))).await?;
+        let mut all = blocking_with(&self.disk, |it| it.list().map_err(failed(&it.dir))).await?;
         if let Some(bucket) = &self.bucket {
             all.extend(bucket.list().await?);
         }

@@ -120,8 +120,11 @@ impl Capsules {
     pub(crate) fn nodes(&self, view: &View) -> Result<Vec<NodeFacts>> {
         let (roster, _) = Roster::get(view)?;
         let facts = |member: v1::Member| {
-            let mut labels: BTreeMap<_, _> =
-                member.labels.into_iter().map(|label| (label.name, label.value)).collect();
+            let mut labels: BTreeMap<_, _> = member
+                .labels()
+                .into_iter()
+                .map(|(name, value)| (name.to_owned(), value.to_owned()))
+                .collect();
             let free = labels.remove(space::LABEL).and_then(|free| free.parse().ok());
             let (id, free_bytes) = (member.id, free.unwrap_or(u64::MAX));
             NodeFacts { id, labels, free_bytes, is_absent: roster.is_absent(id) }

@@ -125,10 +125,13 @@ fn explain(machine: &Machine, path: &str) -> Value {
 #[tokio::test]
 async fn the_disks_follow_the_answer_and_no_program_stops_a_put() {
     let room = |name| Machine::new(&[&format!("node.labels={{room=\"{name}\"}}")]);
-    let mut machines = ["loft", "hall", "loft"].map(room);
+    let mut machines = ["loft"; 3].map(room);
     let s3 = format!("{}:9000", machines[0].address);
     machines[0].set(&format!("s3.listen={s3}"));
     let cluster = Cluster::on(machines.into()).await;
+    // A label that the owner gives overrides the node's own label.
+    let hall = json!({"id": 2, "given": {"room": "hall"}});
+    cluster.machines[0].http().call("action:member.set.v1", hall);
     cluster.machines[0].http().put("/first", b"makes the keys").ok();
     cluster.machines[0].http().settle().await;
     deploy(&cluster, &unruly(&cluster.machines[0])).await;

@@ -1,16 +1,20 @@
 //! The names of tools. Clients refuse dots and colons.
 
 use althing_operations::{Descriptor, OperationKind};
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// The operations by the names of their tools.
 pub(crate) type Catalog<'a> = BTreeMap<String, &'a Descriptor>;
 
 /// If a query and an action have one name, the query's tool ends with `_read`.
-pub(crate) fn catalog(operations: &[Descriptor]) -> Catalog<'_> {
+pub(crate) fn catalog(operations: &[Arc<Descriptor>]) -> Catalog<'_> {
+    let operations = operations.iter().map(Arc::as_ref);
     let is_action = |operation: &&Descriptor| operation.kind == OperationKind::Action;
-    let actions: BTreeSet<_> = operations.iter().filter(is_action).map(short).collect();
-    let named = operations.iter().map(|operation| match short(operation) {
+    let actions: BTreeSet<_> = operations.clone().filter(is_action).map(short).collect();
+    let named = operations.map(|operation| match short(operation) {
         name if !is_action(&operation) && actions.contains(&name) => (name + "_read", operation),
         name => (name, operation),
     });

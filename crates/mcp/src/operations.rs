@@ -8,7 +8,7 @@ use crate::{
 };
 use althing_capsules::{Capsules, Change, Concluded, write_need};
 use althing_operations::{
-    Context, Descriptor, Descriptors, GrantNeeded, Need, Operation, text::on_one_line, with,
+    Context, Descriptor, GrantNeeded, Need, Operation, text::on_one_line, with,
 };
 use althing_protocol::{Error, Result, SYS};
 use althing_realm::View;
@@ -24,11 +24,14 @@ pub const PICK: &str = "action:mcp.pick.v1";
 
 struct Toolbox {
     capsules: Arc<Capsules>,
-    listed: Arc<OnceLock<Descriptors>>,
+    listed: Arc<OnceLock<Vec<Arc<Descriptor>>>>,
 }
 
 /// All operations of this crate. The node fills in `listed` before it serves.
-pub fn operations(capsules: &Arc<Capsules>, listed: &Arc<OnceLock<Descriptors>>) -> Vec<Operation> {
+pub fn operations(
+    capsules: &Arc<Capsules>,
+    listed: &Arc<OnceLock<Vec<Arc<Descriptor>>>>,
+) -> Vec<Operation> {
     let toolbox = Arc::new(Toolbox { capsules: Arc::clone(capsules), listed: Arc::clone(listed) });
     vec![
         Operation::query(
@@ -102,7 +105,7 @@ struct PickInput {
 impl Toolbox {
     fn catalog(&self) -> Result<Catalog<'_>> {
         let listed = self.listed.get().ok_or_else(|| Error::unavailable("node: starts; try again"));
-        Ok(names::catalog(&listed?.operations))
+        Ok(names::catalog(listed?))
     }
 
     /// Blocks.

@@ -1,7 +1,9 @@
 //! The operation that lists all operations, itself included.
 
 use crate::tokens::PROGRAM;
-use althing_operations::{Descriptors, GrantNeeded, Need, Nothing, Operation, Registry};
+use althing_operations::{
+    Descriptor, Descriptors, GrantNeeded, Need, Nothing, Operation, Registry,
+};
 use althing_protocol::{Error, Result};
 use std::sync::{Arc, OnceLock};
 
@@ -13,23 +15,24 @@ const METHOD: &str = "operation_list";
 /// `internal` when a name is there twice.
 pub(crate) fn registry(
     mut operations: Vec<Operation>,
-    listed: &Arc<OnceLock<Descriptors>>,
+    listed: &Arc<OnceLock<Vec<Arc<Descriptor>>>>,
 ) -> Result<Registry> {
     operations.push(list(Arc::clone(listed)));
     let registry = Registry::new(operations).map_err(internal)?;
-    let descriptors = Descriptors { operations: registry.list().cloned().collect() };
-    listed.set(descriptors).map_err(|_| internal("the list was filled in twice"))?;
+    listed.set(registry.shared()).map_err(|_| internal("the list was filled in twice"))?;
     Ok(registry)
 }
 
-fn list(listed: Arc<OnceLock<Descriptors>>) -> Operation {
+fn list(listed: Arc<OnceLock<Vec<Arc<Descriptor>>>>) -> Operation {
     Operation::query(
         Descriptors::LIST,
         "Lists all operations of this node: schemas of input and output, and the grant each needs.",
         GrantNeeded::new(PROGRAM, METHOD),
         |_: &Nothing| Ok(Need::new(PROGRAM, METHOD)),
         move |_, _: Nothing| {
-            let listed = listed.get().cloned();
+            let copies =
+                listed.get().map(|all| all.iter().map(|one| Descriptor::clone(one)).collect());
+            let listed = copies.map(|operations| Descriptors { operations });
             async move { listed.ok_or_else(|| internal("the list is not there yet")) }
         },
     )

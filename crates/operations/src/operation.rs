@@ -22,7 +22,7 @@ enum Body {
 
 /// A named thing that the node can do.
 pub struct Operation {
-    descriptor: Descriptor,
+    pub(crate) descriptor: Arc<Descriptor>,
     body: Body,
 }
 
@@ -94,7 +94,7 @@ impl Operation {
 
     /// The same operation, with an input that works in its descriptor.
     pub fn example(mut self, input: Value) -> Self {
-        self.descriptor.example = Some(input);
+        Arc::make_mut(&mut self.descriptor).example = Some(input);
         self
     }
 
@@ -193,8 +193,8 @@ fn describe<I: JsonSchema, O: JsonSchema>(
     replicated: bool,
     summary: &str,
     grant: GrantNeeded,
-) -> Descriptor {
-    Descriptor {
+) -> Arc<Descriptor> {
+    Arc::new(Descriptor {
         name: name.to_owned(),
         kind,
         replicated,
@@ -203,7 +203,7 @@ fn describe<I: JsonSchema, O: JsonSchema>(
         output: output_schema::<O>(),
         grant,
         example: None,
-    }
+    })
 }
 
 /// The grant is asked for before `run` is called, whatever `run` does.

@@ -3,7 +3,10 @@
 use crate::{Context, Descriptor, Operation, name};
 use althing_protocol::{Error, Result};
 use serde_json::Value;
-use std::collections::{BTreeMap, btree_map::Entry};
+use std::{
+    collections::{BTreeMap, btree_map::Entry},
+    sync::Arc,
+};
 
 /// Why a set of operations is not a registry. A defect of the program, found when it starts.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -71,6 +74,11 @@ impl Registry {
     /// All descriptors, by name.
     pub fn list(&self) -> impl Iterator<Item = &Descriptor> {
         self.operations.values().map(Operation::descriptor)
+    }
+
+    /// The same descriptors, to keep. Their schemas take megabytes, so they are not copied.
+    pub fn shared(&self) -> Vec<Arc<Descriptor>> {
+        self.operations.values().map(|operation| Arc::clone(&operation.descriptor)).collect()
     }
 
     /// Runs the operation called `name`: alias, input, grant, then the operation.

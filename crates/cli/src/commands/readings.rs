@@ -3,29 +3,22 @@
 use crate::{
     answer::Answer,
     context::{Context, Remote},
-    exit::{Outcome, Stop},
+    exit::Outcome,
     output::{self, table},
-    values,
 };
-use althing_node::outputs::readings::{self, HistoryOutput, QualityShown, Reading, Readings};
+use althing_node::outputs::readings::{self, QualityShown, Reading, Readings};
 use althing_operations::known_fields;
 use althing_protocol::{Error, Result};
 use serde::Deserialize;
 use serde_json::json;
-use std::{
-    collections::BTreeMap,
-    time::{Duration, SystemTime, UNIX_EPOCH},
-};
+use std::{collections::BTreeMap, time::Duration};
 
 pub(super) mod csv;
+mod export;
 mod import;
 
 /// How often `watch` asks.
 const WATCH_PAUSE: Duration = Duration::from_secs(1);
-/// Values of one answer.
-const PAGE_VALUES: u64 = 5_000;
-/// So much of the history is asked for at once, if all values are wanted.
-const PAGE_US: u64 = 3_600_000_000;
 
 /// Read the measurements of sensors, and their history
 #[derive(Debug, clap::Subcommand)]
@@ -41,7 +34,7 @@ pub(crate) enum Command {
     List(List),
     Get(Get),
     Watch(Watch),
-    Export(Export),
+    Export(export::Args),
     Import(import::Args),
     Keep(Keep),
 }
@@ -66,26 +59,6 @@ pub(crate) struct Get {
     /// The series, as `list` shows it
     #[arg(value_name = "NODE/PLUGIN/NAME")]
     series: String,
-}
-
-/// Print the history of series, value by value
-#[derive(Debug, clap::Args)]
-pub(crate) struct Export {
-    /// The series, as `list` shows them
-    #[arg(value_name = "NODE/PLUGIN/NAME", required = true)]
-    series: Vec<String>,
-    /// Print CSV for a spreadsheet
-    #[arg(long)]
-    csv: bool,
-    /// The beginning: a time in UTC like 2026-09-21T14:00:00Z or 2026-09-21, or so long ago, like 7d
-    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = moment)]
-    from: u64,
-    /// The end, likewise
-    #[arg(long, value_name = "TIME", default_value = "0s", value_parser = moment)]
-    to: u64,
-    /// Print one value for so much time, like 10m, with the least and the greatest
-    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
-    every: Option<Duration>,
 }
 
 /// Show for how many days the history is kept, or change it
@@ -116,26 +89,13 @@ fn days(text: &str) -> std::result::Result<Days, String> {
     }
 }
 
-/// A time, or how long ago it was, in microseconds since the Unix epoch.
-fn moment(text: &str) -> std::result::Result<u64, String> {
-    let time = match humantime::parse_duration(text) {
-        Ok(ago) => SystemTime::now().checked_sub(ago),
-        Err(_) => [text, &format!("{text}T00:00:00Z")]
-            .into_iter()
-            .find_map(|time| humantime::parse_rfc3339_weak(time).ok()),
-    };
-    let since = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
-    let us = since.and_then(|since| u64::try_from(since.as_micros()).ok());
-    us.ok_or_else(|| "wants a time like 2026-09-21T14:00:00Z, or how long ago, like 7d".into())
-}
-
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote();
     match command {
         Command::List(args) => list(context, &remote.await?, args).await,
         Command::Get(args) => get(context, &remote.await?, args).await,
         Command::Watch(args) => watch(context, &remote.await?, args).await,
-        Command::Export(args) => export(context, &remote.await?, args).await,
+        Command::Export(args) => export::run(context, &remote.await?, args).await,
         Command::Import(args) => import::run(context, args).await,
         Command::Keep(args) => keep(context, &remote.await?, args).await,
     }
@@ -211,79 +171,6 @@ fn notes(reading: &Reading) -> String {
     let stale = reading.stale.then(|| "stale".to_owned());
     let simulated = reading.simulated.then(|| "simulated".to_owned());
     [stale, quality, simulated].into_iter().flatten().collect::<Vec<_>>().join(", ")
-}
-
-async fn export(context: &Context, remote: &Remote, args: Export) -> Outcome {
-    let is_csv = args.csv && !context.out.json();
-    if is_csv {
-        context.out.bytes(csv::HEAD.as_bytes())?;
-    }
-    // One value less than there is room for: the first step may begin before the time.
-    let every_us = args.every.map(|every| every.as_micros() as u64);
-    let page_us = every_us.map_or(PAGE_US, |every| every.saturating_mul(PAGE_VALUES - 1));
-    for series in &args.series {
-        let mut is_empty = true;
-        let mut from_us = args.from;
-        while from_us < args.to {
-            let to_us = from_us.saturating_add(page_us);
-            let page = json!({
-                "series": series, "from_us": from_us, "to_us": to_us, "points": PAGE_VALUES,
-            });
-            let page: HistoryOutput = remote.ask("query:readings.history.v1", page).await?;
-            is_empty &= page.times_us.is_empty();
-            print(context, &page, args.to, is_csv)?;
-            from_us = to_us;
-        }
-        if is_empty {
-            check_series(context, remote, series).await?;
-        }
-    }
-    Ok(())
-}
-
-/// Tells a series without values in this time from one that there never was.
-async fn check_series(context: &Context, remote: &Remote, series: &str) -> Outcome {
-    let known = read(remote, None).await?;
-    if let Some(reading) = known.readings.iter().find(|reading| reading.series == series) {
-        let newest = output::time(reading.time_us);
-        context.out.note(&format!(
-            "{series} has no values between --from and --to; its newest is of {newest}"
-        ));
-        return Ok(());
-    }
-    let text =
-        format!("series {series:?}: has no readings; `althing readings list` shows all series");
-    Err(Error::not_found(text).into())
-}
-
-/// Prints the values of a page before `until_us`.
-fn print(context: &Context, page: &HistoryOutput, until_us: u64, is_csv: bool) -> Result<(), Stop> {
-    let (series, unit) = (&page.series, &page.unit);
-    let mut lines = String::new();
-    for (at, &time_us) in page.times_us.iter().enumerate() {
-        let of = |column: &[Option<f64>]| column.get(at).copied().flatten();
-        // A gap has no value to print.
-        let (Some(mean), Some(min), Some(max)) = (of(&page.mean), of(&page.min), of(&page.max))
-        else {
-            continue;
-        };
-        if time_us >= until_us {
-            break;
-        }
-        if is_csv {
-            lines.push_str(&csv::line(time_us, series, [mean, min, max], unit));
-            continue;
-        }
-        let item = json!({
-            "series": series, "time_us": time_us, "mean": mean, "min": min, "max": max, "unit": unit,
-        });
-        context.out.item(&item, || {
-            let range = if min == max { String::new() } else { format!("  ({min} to {max})") };
-            let unit = output::printable(unit);
-            format!("{}  {series}  {mean} {unit}{range}", output::time(time_us))
-        })?;
-    }
-    if lines.is_empty() { Ok(()) } else { context.out.bytes(lines.as_bytes()) }
 }
 
 /// The answer of `query:readings.keep.v1`.

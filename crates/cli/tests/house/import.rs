@@ -2,7 +2,11 @@
 
 use crate::common::User;
 use serde_json::{Value, json};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::{
+    fs,
+    process::Command,
+    time::{SystemTime, UNIX_EPOCH},
+};
 
 /// The first of January 2026, and the time up to the third.
 const BEGIN_S: u64 = 1_767_225_600;
@@ -53,6 +57,24 @@ fn a_file_with_a_mark_semicolons_and_decimal_commas_becomes_series() {
     );
     let needs = user.json(&["status"])["house"]["needs"].to_string();
     assert!(!needs.contains("kuhl-truhe"), "a file is no sensor that fell silent: {needs}");
+}
+
+#[test]
+fn an_export_does_not_ask_for_each_empty_hour() {
+    let user = User::new();
+    let (_node, said) = user.up_with(&[]);
+    import(&user, "log.csv", &format!("time,air\n{BEGIN_S},1\n{},2\n", BEGIN_S + 600), &[]);
+    let year = ["--from", "2025-01-03", "--to", "2026-01-03"];
+    let long = user.says(&[&["readings", "export", "--csv", "import/log/air"], &year[..]].concat());
+    assert_eq!(long.lines().count(), 3, "{long}");
+
+    let token = fs::read_to_string(user.path("data/callers/local.token")).unwrap();
+    let url = format!("{}/metrics", said["address"].as_str().unwrap());
+    let metrics = Command::new("curl").args(["--oauth2-bearer", token.trim(), &url]).output();
+    let metrics = String::from_utf8(metrics.unwrap().stdout).unwrap();
+    let name = r#"althing_requests_total{operation="query:readings.history.v1",result="ok"} "#;
+    let asked = metrics.lines().find_map(|line| line.strip_prefix(name)).unwrap();
+    assert!(asked.parse::<u32>().unwrap() < 365, "{asked} questions for a year");
 }
 
 #[test]

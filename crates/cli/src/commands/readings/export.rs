@@ -1,0 +1,142 @@
+//! `althing readings export`: the history of series, page by page.
+
+use super::{csv, read};
+use crate::{
+    context::{Context, Remote},
+    exit::{Outcome, Stop},
+    output, values,
+};
+use althing_node::outputs::readings::HistoryOutput;
+use althing_protocol::{Error, Result};
+use serde_json::json;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+/// Values of one answer.
+const PAGE_VALUES: u64 = 5_000;
+/// So much of the history is asked for at once, if all values are wanted.
+const PAGE_US: u64 = 3_600_000_000;
+/// One question skips so much empty time. For a longer time, the node would read summaries, not the measured values.
+const SKIP_US: u64 = 80 * PAGE_US;
+
+/// Print the history of series, value by value
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// The series, as `list` shows them
+    #[arg(value_name = "NODE/PLUGIN/NAME", required = true)]
+    series: Vec<String>,
+    /// Print CSV for a spreadsheet
+    #[arg(long)]
+    csv: bool,
+    /// The beginning: a time in UTC like 2026-09-21T14:00:00Z or 2026-09-21, or so long ago, like 7d
+    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = moment)]
+    from: u64,
+    /// The end, likewise
+    #[arg(long, value_name = "TIME", default_value = "0s", value_parser = moment)]
+    to: u64,
+    /// Print one value for so much time, like 10m, with the least and the greatest
+    #[arg(long, value_name = "DURATION", value_parser = values::duration)]
+    every: Option<Duration>,
+}
+
+/// A time, or how long ago it was, in microseconds since the Unix epoch.
+fn moment(text: &str) -> std::result::Result<u64, String> {
+    let time = match humantime::parse_duration(text) {
+        Ok(ago) => SystemTime::now().checked_sub(ago),
+        Err(_) => [text, &format!("{text}T00:00:00Z")]
+            .into_iter()
+            .find_map(|time| humantime::parse_rfc3339_weak(time).ok()),
+    };
+    let since = time.and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    let us = since.and_then(|since| u64::try_from(since.as_micros()).ok());
+    us.ok_or_else(|| "wants a time like 2026-09-21T14:00:00Z, or how long ago, like 7d".into())
+}
+
+pub(super) async fn run(context: &Context, remote: &Remote, args: Args) -> Outcome {
+    let is_csv = args.csv && !context.out.json();
+    if is_csv {
+        context.out.bytes(csv::HEAD.as_bytes())?;
+    }
+    // One value less than there is room for: the first step may begin before the time.
+    let every_us = args.every.map(|every| every.as_micros() as u64);
+    let page_us = every_us.map_or(PAGE_US, |every| every.saturating_mul(PAGE_VALUES - 1));
+    for series in &args.series {
+        let mut is_empty = true;
+        let mut from_us = args.from;
+        while from_us < args.to {
+            // If the long question fails, the pages give the values or the reason.
+            if every_us.is_none()
+                && (from_us - args.from).is_multiple_of(SKIP_US)
+                && let Ok(ahead) = history(remote, series, from_us, SKIP_US).await
+                && ahead.times_us.is_empty()
+            {
+                from_us += SKIP_US;
+                continue;
+            }
+            let page = history(remote, series, from_us, page_us).await?;
+            is_empty &= page.times_us.is_empty();
+            print(context, &page, args.to, is_csv)?;
+            from_us = from_us.saturating_add(page_us);
+        }
+        if is_empty {
+            check_series(context, remote, &args, series).await?;
+        }
+    }
+    Ok(())
+}
+
+async fn history(
+    remote: &Remote,
+    series: &str,
+    from_us: u64,
+    span_us: u64,
+) -> Result<HistoryOutput> {
+    let to_us = from_us.saturating_add(span_us);
+    let input =
+        json!({ "series": series, "from_us": from_us, "to_us": to_us, "points": PAGE_VALUES });
+    remote.ask("query:readings.history.v1", input).await
+}
+
+/// Tells a series without values in this time from one that there never was.
+async fn check_series(context: &Context, remote: &Remote, args: &Args, series: &str) -> Outcome {
+    let known = read(remote, None).await?;
+    if let Some(reading) = known.readings.iter().find(|reading| reading.series == series) {
+        let [from, to, newest] = [args.from, args.to, reading.time_us].map(output::time);
+        context.out.note(&format!(
+            "{series} has no values between --from {from} and --to {to}; its newest is of {newest}"
+        ));
+        return Ok(());
+    }
+    let text =
+        format!("series {series:?}: has no readings; `althing readings list` shows all series");
+    Err(Error::not_found(text).into())
+}
+
+/// Prints the values of a page before `until_us`.
+fn print(context: &Context, page: &HistoryOutput, until_us: u64, is_csv: bool) -> Result<(), Stop> {
+    let (series, unit) = (&page.series, &page.unit);
+    let mut lines = String::new();
+    for (at, &time_us) in page.times_us.iter().enumerate() {
+        let of = |column: &[Option<f64>]| column.get(at).copied().flatten();
+        // A gap has no value to print.
+        let (Some(mean), Some(min), Some(max)) = (of(&page.mean), of(&page.min), of(&page.max))
+        else {
+            continue;
+        };
+        if time_us >= until_us {
+            break;
+        }
+        if is_csv {
+            lines.push_str(&csv::line(time_us, series, [mean, min, max], unit));
+            continue;
+        }
+        let item = json!({
+            "series": series, "time_us": time_us, "mean": mean, "min": min, "max": max, "unit": unit,
+        });
+        context.out.item(&item, || {
+            let range = if min == max { String::new() } else { format!("  ({min} to {max})") };
+            let unit = output::printable(unit);
+            format!("{}  {series}  {mean} {unit}{range}", output::time(time_us))
+        })?;
+    }
+    if lines.is_empty() { Ok(()) } else { context.out.bytes(lines.as_bytes()) }
+}

@@ -77,20 +77,25 @@ impl AtRest {
         Ok(Self { store, machine: repair::machine(id), dir: dir.to_owned() })
     }
 
-    /// Reads the whole log, and looks for the marks that keep a node from starting.
+    /// Reads the whole log, and looks for the marks that keep a node from starting. Gives the number of entries
+    /// that the log has beyond the state.
     ///
     /// # Errors
     /// The reason why the node would not start.
-    pub fn check_start(&self) -> Result<()> {
+    pub fn check_start(&self) -> Result<u64> {
         cluster::check_is_member(&self.store, cluster::member_of(&self.store)?)?;
         if let Some(found) = Divergence::read(&self.dir)? {
             return Err(Error::conflict(found.reason(&self.dir)));
         }
         let restored = self.store.meta_get(snapshot::RESTORED).map_err(internal)?;
-        let is_new = self.view().applied().index == 0 || restored.is_some_and(|it| !it.is_empty());
+        let applied = self.view().applied().index;
+        let is_new = applied == 0 || restored.is_some_and(|it| !it.is_empty());
         let log = self.dir.join("log");
         // The first start makes the log.
-        if is_new && !log.join("wal").exists() { Ok(()) } else { Kept::read(&log).map(drop) }
+        if is_new && !log.join("wal").exists() {
+            return Ok(0);
+        }
+        Ok(Kept::read(&log)?.last.saturating_sub(applied))
     }
 
     /// As [`Realm::examine`].

@@ -109,7 +109,11 @@ fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {
     };
     let found = read.inspect_err(unreadable).ok()?;
     match found.realm.check_start() {
-        Ok(()) => notes.see("Its state and its log are whole."),
+        Ok(0) => notes.see("Its state and its log are whole."),
+        Ok(_) => notes.see(
+            "Its state and its log are whole. The log is ahead of the state, so the other checks may lack the newest \
+             members, capsules and backups. The next start catches up.",
+        ),
         Err(error) => {
             let remedy = "If the realm has other members, `althing repair` mends this node or says how it \
                           joins anew. Otherwise restore a backup.";

@@ -201,7 +201,7 @@ fn check_running(data_dir: &Path) -> Result<()> {
         ". That directory does not exist, so `up` would make a new realm"
     };
     Err(Error::unavailable(format!(
-        "node of {}: does not run; start it with `{}`, or name another data directory with --data{caution}",
+        "node of {}: does not run; start it with `{}`, or name another node with --data or --url{caution}",
         data_dir.display(),
         start_command(data_dir)
     )))

@@ -1,6 +1,6 @@
 //! The realm takes any grant. These notes name a grant that probably opens something else than its giver means.
 
-use super::names::Names;
+use super::{names::Names, presets};
 use crate::context::Remote;
 use althing_operations::Descriptors;
 use althing_protocol::SYS;
@@ -19,11 +19,27 @@ pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
     ))
 }
 
-/// Commands for files add a missing slash to a path, but a grant compares bytes.
+/// Commands for files add a missing slash to a path, and shells expand a star. But a grant compares bytes.
 pub(super) fn of_prefix(program: &str, methods: &str, prefix: &str) -> Option<String> {
     let is_on_keys = program == SYS && methods.split('|').any(|method| ON_KEYS.contains(&method));
-    (is_on_keys && !prefix.is_empty() && !prefix.starts_with('/')).then(|| {
+    if !is_on_keys || prefix.is_empty() {
+        return None;
+    }
+    if prefix.ends_with('*') {
+        return Some(format!(
+            "the * of the prefix {prefix} is no wildcard; leave it out, because a prefix covers all paths below it"
+        ));
+    }
+    (!prefix.starts_with('/')).then(|| {
         format!("the prefix {prefix} has no slash in front, so it does not cover /{prefix}")
+    })
+}
+
+/// The realm takes any name of a role.
+pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
+    let (grants, _) = presets::grants_of(remote, role).await.ok()?;
+    grants.is_empty().then(|| {
+        format!("role {role} has no grants yet; `althing token new --help` names the roles that are ready to use")
     })
 }
 

@@ -19,9 +19,9 @@ use serde_json::json;
 use std::path::Path;
 
 const NEW_KEYS: &str = "
-This machine has new keys, so the callers of the lost machine need new tokens.
+This machine has new keys, so the tokens that only the lost machine took do not work here.
 
-The old keys and tokens keep their rights. If a stranger may have them, end them:
+All other tokens, and the old keys, keep their rights. If a stranger may have them, end them:
   althing key revoke founder
   althing grants                 a key with */* and no name is the `local` of a lost machine
   althing key revoke KEY

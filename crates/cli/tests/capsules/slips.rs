@@ -26,6 +26,28 @@ fn a_grant_that_opens_something_else_gets_a_note() {
 }
 
 #[test]
+fn a_token_that_opens_nothing_gets_a_note() {
+    let house = House::new();
+    for (flags, note) in [
+        ("a --role viewer", "role viewer has no grants"),
+        ("b --role reader --prefix photos", "does not cover /photos"),
+        ("c --role reader --prefix /photos/*", "is no wildcard"),
+    ] {
+        let said = house.says(&format!("token new {flags}"));
+        assert!(said.contains(note), "{said}");
+    }
+    let good = house.says("token new d --role reader --prefix /photos");
+    assert_eq!(good.lines().count(), 2, "{good}");
+}
+
+#[test]
+fn a_folder_that_may_not_be_listed_names_the_missing_grant() {
+    let house = House::new();
+    house.says("token new guest --grant sys/get --prefix /photos --out guest.token");
+    house.ends("--token-file guest.token capsule get /photos out", 3, "sys/list");
+}
+
+#[test]
 fn an_empty_list_names_the_place_that_it_searched() {
     let house = House::new();
     house.ends("capsule ls /bakup", 0, "no capsules in /bakup");

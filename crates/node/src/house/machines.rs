@@ -38,7 +38,7 @@ fn condition(facts: &Facts, member: &MemberFacts, leads: bool, here: bool) -> (S
     let is_behind = live.and_then(|live| live.behind).is_some_and(|behind| behind > BEHIND_MAX);
     if member.silent_since_us.is_some() {
         // For how long, the time says: words about that would be old a second later.
-        return (State::Away, "silent".to_owned());
+        return (State::Away, "away".to_owned());
     }
     if here && facts.stopped.is_some() {
         return (State::Unfit, "has stopped".to_owned());

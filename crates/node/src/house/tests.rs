@@ -241,7 +241,7 @@ fn machines_say_what_they_do() {
     let says = house.machines.iter().map(|machine| (machine.state, machine.says.as_str()));
     let expected = [
         (State::Well, "leads"),
-        (State::Away, "silent"),
+        (State::Away, "away"),
         (State::Unfit, "its clock is wrong"),
         (State::CatchingUp, "catches up"),
         (State::Well, "follows"),

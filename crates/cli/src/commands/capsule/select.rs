@@ -53,7 +53,9 @@ pub(crate) async fn select(remote: &Remote, path: &str) -> Result<Selected> {
     let folder = folder(path);
     match starting_with(remote, &folder).await {
         Ok(items) if items.is_empty() => Err(missing),
-        Err(error) if error.kind == Kind::Denied && !path.ends_with('/') => Err(missing),
+        Err(error) if error.kind == Kind::Denied && !path.ends_with('/') => Err(Error::not_found(
+            format!("{}. If {path} is a folder: {}", missing.message, error.message),
+        )),
         items => Ok(Selected::Folder(folder, items?)),
     }
 }

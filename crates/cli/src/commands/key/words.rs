@@ -42,6 +42,11 @@ pub(crate) fn read(file: Option<&str>) -> Result<SecretKey> {
         None if stdin().is_terminal() => ask()?,
         _ => Zeroizing::new(secret::read(file.map(str::to_owned), "")?),
     };
+    if file.is_none() && text.trim().is_empty() {
+        return Err(Error::invalid(
+            "recovery words: none were given; type them in a terminal, or name their file (see --help)",
+        ));
+    }
     let source = file.map_or_else(String::new, |file| format!(" in {file}"));
     parse(&text).map_err(|reason| Error::invalid(format!("recovery words{source}: {reason}")))
 }

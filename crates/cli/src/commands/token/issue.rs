@@ -4,7 +4,7 @@
 
 use super::{New, s3};
 use crate::{
-    commands::{grant, members, page, presets},
+    commands::{doubts, grant, members, page, presets},
     context::Remote,
     values,
 };
@@ -81,6 +81,7 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
     match &args.role {
         Some(role) if ends == 0 && args.prefix.is_none() => {
             notes.extend(presets::prepare(remote, role).await?);
+            notes.extend(doubts::of_role(remote, role).await);
             remote.call("action:role.add.v1", json!({ "role": role, "key": key })).await?;
         }
         // A role has no end and no path, so the token gets the grants that the role has now.
@@ -96,6 +97,8 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
         }
         None => {}
     }
+    let doubt = |it: &Grant| doubts::of_prefix(&it.program, &it.method, it.prefix.as_deref()?);
+    notes.extend(grants.iter().find_map(doubt));
     for grant in grants {
         let own = Grant { subject: subject.clone(), expires_us: Some(ends), ..grant };
         grant::add(remote, &own).await?;

@@ -6,6 +6,7 @@ import { start as startSession } from "./session.ts";
 import "./style/base.css";
 import "./style/parts.css";
 import "./style/sensors.css";
+import "./style/house.css";
 import "./style/commands.css";
 import "./style/capsules.css";
 import "./style/extensions.css";

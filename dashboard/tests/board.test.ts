@@ -31,6 +31,7 @@ const home = new Machine([
 const other = new Machine();
 const TEMPERATURE = "kitchen/bme680/temperature";
 const NUMBER = /\d °C/;
+const LAPTOP = { width: 1366, height: 768 };
 
 let browser: Browser;
 
@@ -78,6 +79,16 @@ test("each page is whole, fits, and can be read out", () =>
       await checkAccess(page, hash);
     }
   }));
+
+test("the whole house fits the screen of a laptop", async () => {
+  const page = await open("#/", "desktop");
+  await page.setViewportSize(LAPTOP);
+  const parts = ["All sensors", "Jobs wait", "Entries in the log", "No backup was made yet"];
+  await Promise.all(parts.map((words) => page.locator(".house").getByText(words).waitFor()));
+  const bottom = await page.locator(".house").evaluate((all) => all.getBoundingClientRect().bottom);
+  assert.ok(bottom <= LAPTOP.height, `the house ends at ${bottom} px`);
+  await page.context().close();
+});
 
 test("values change as they are measured", () =>
   onEach("#/sensors", async (page) => {

@@ -8,7 +8,7 @@ import { launch, visitor } from "./support/browser.ts";
 import { Machine } from "./support/node.ts";
 import { openIn } from "./support/world.ts";
 
-const VIEW = { width: 1120, height: 1055 };
+const VIEW = { width: 1366, height: 660 };
 /** What the owner of the home wants to see first. */
 const CHOSEN = [
   "aht20/temperature",

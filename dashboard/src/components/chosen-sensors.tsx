@@ -10,16 +10,16 @@ export function ChosenSensors() {
   const chosen = series?.flatMap((each) => readings?.find(({ series }) => series === each) ?? []);
   if (!chosen || chosen.length === 0) return null;
   return (
-    <>
+    <div class="chosen">
       <h2>Sensors</h2>
+      <a class="soft" href={to.sensors}>
+        All sensors
+      </a>
       <ul class="sensors">
         {chosen.map((reading) => (
           <SensorCard key={reading.series} reading={reading} hasPlace />
         ))}
       </ul>
-      <p class="after">
-        <a href={to.sensors}>All sensors</a>
-      </p>
-    </>
+    </div>
   );
 }

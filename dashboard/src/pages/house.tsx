@@ -37,11 +37,15 @@ export function HousePage() {
           ))}
         </ul>
       )}
-      <ChosenSensors />
-      {isMember ? <MemberNumbers now={now} /> : <Numbers now={now} />}
-      <h2>Machines</h2>
-      <Machines machines={machines} />
-      {isMember && <BackupLine />}
+      <div class="house">
+        <ChosenSensors />
+        <div>{isMember ? <MemberNumbers now={now} /> : <Numbers now={now} />}</div>
+        <div>
+          <h2>Machines</h2>
+          <Machines machines={machines} />
+          {isMember && <BackupLine />}
+        </div>
+      </div>
       <Lately />
     </>
   );

@@ -73,7 +73,7 @@ export function connection(world: World): void {
       await needs.getByRole("button", { name: "What to do" }).first().click();
       await needs.getByText("althing remove 3").waitFor();
       await page.setViewportSize(SIZES.phone);
-      const lines = await page.getByRole("cell", { name: "silent" }).evaluate((cell) => {
+      const lines = await page.getByRole("cell", { name: "away" }).evaluate((cell) => {
         const text = document.createRange();
         text.selectNodeContents(cell);
         return text.getClientRects().length;

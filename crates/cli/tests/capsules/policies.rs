@@ -36,7 +36,7 @@ fn with_policy() -> House {
 fn a_picture_is_resized_for_the_command_and_for_curl() {
     let house = House::new();
     house.take("target/transforms/resize.wasm", "resize.wasm");
-    house.take("docs/house.png", "a.png");
+    image::RgbImage::new(1200, 1440).save(house.user.path("a.png")).unwrap();
     house.says("capsule put resize.wasm wasm-registry/");
     house.says("capsule put a.png /photos/");
     house.says("key new release");

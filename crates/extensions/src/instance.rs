@@ -24,8 +24,6 @@ use wasmtime::{
     component::{self, ComponentExportIndex, ComponentNamedList, ComponentType, Lift, Lower},
 };
 
-/// How often a guest that computes looks at its limits.
-const TICK: Duration = Duration::from_millis(20);
 /// The events of a batch share the limits of one call. So no event begins after this time, or after this part of a limit.
 const BATCH_MAX: Duration = Duration::from_millis(10);
 const BATCH_SHARE: u32 = 100;
@@ -122,8 +120,8 @@ impl Instance {
         most: Duration,
         run: impl Run<Gate, R>,
     ) -> Result<R> {
-        let ((done, answer), ticking) = (oneshot::channel(), self.tick());
-        self.guest.send(run, move |result| drop((ticking, done.send(result))));
+        let (done, answer) = oneshot::channel();
+        self.guest.send(run, move |result| drop(done.send(result)));
         let wall = Duration::from_millis(self.code.limits().wall_ms_max.into());
         let reason = match timeout(wall.min(most), answer).await {
             Ok(Ok(Ok(result))) => return Ok(result),
@@ -133,19 +131,6 @@ impl Instance {
             Err(_) => format!("{} (limits.wall_ms_max)", Ended::Late(wall)),
         };
         Err(Error::guest_failed(format!("{name}: {reason}")))
-    }
-
-    /// Ticks until the guest's thread drops the guard. So a guest that misses one tick still learns of its end.
-    fn tick(&self) -> DropGuard {
-        let (engine, returned) =
-            (self.code.compiled.program.linked().engine().clone(), CancellationToken::new());
-        let guard = returned.clone().drop_guard();
-        tokio::spawn(async move {
-            while timeout(TICK, returned.cancelled()).await.is_err() {
-                engine.increment_epoch();
-            }
-        });
-        guard
     }
 }
 

@@ -1,6 +1,6 @@
 //! Compiling and linking.
 
-use crate::{State, wasi};
+use crate::{Clock, State, wasi};
 use althing_protocol::{Error, Result};
 use althing_sandbox::{Compiler, LoadError};
 use std::{path::Path, sync::Arc};
@@ -9,6 +9,7 @@ use wasmtime::component::{Component, InstancePre, Linker};
 /// Compiles components of guests that are not replicated. One for a machine is enough.
 pub struct Engine {
     compiler: Compiler,
+    clock: Arc<Clock>,
 }
 
 impl Engine {
@@ -17,9 +18,9 @@ impl Engine {
     /// # Errors
     /// When the directory cannot be used.
     pub fn new(cache_dir: &Path) -> Result<Self> {
-        let compiler = Compiler::new(cache_dir)
-            .map_err(|halt| Error::unavailable(format!("engine for plugins: {halt}")))?;
-        Ok(Self { compiler })
+        Compiler::new(cache_dir)
+            .map(Self::with)
+            .map_err(|halt| Error::unavailable(format!("engine for plugins: {halt}")))
     }
 
     /// As [`new`](Self::new), for guests whose [`Bounds`](crate::Bounds) allow up to 4 GiB of memory.
@@ -28,8 +29,17 @@ impl Engine {
     /// When the directory cannot be used.
     pub fn for_large_guests(cache_dir: &Path) -> Result<Self> {
         Compiler::for_large_guests(cache_dir)
-            .map(|compiler| Self { compiler })
+            .map(Self::with)
             .map_err(|halt| Error::unavailable(format!("engine for large guests: {halt}")))
+    }
+
+    fn with(compiler: Compiler) -> Self {
+        Self { clock: Clock::new(compiler.wasmtime()), compiler }
+    }
+
+    /// The clock, for a feature that makes its instances without [`Guest`](crate::Guest).
+    pub fn clock(&self) -> Arc<Clock> {
+        Arc::clone(&self.clock)
     }
 
     /// A linker, for a feature to define its interfaces in.
@@ -49,7 +59,7 @@ impl Engine {
     ) -> Result<Program<T>> {
         let component = self.load_component(bytes)?;
         link(&component, linker)
-            .map(|pre| Program { pre })
+            .map(|pre| Program { pre, clock: self.clock() })
             .map_err(|error| Error::invalid(format!("does not fit this host: {error:#}")))
     }
 
@@ -94,6 +104,7 @@ fn link<T: Send + 'static>(
 /// A component, compiled and linked. Guests are made of it.
 pub struct Program<T: 'static> {
     pub(crate) pre: InstancePre<State<T>>,
+    pub(crate) clock: Arc<Clock>,
 }
 
 impl<T> Program<T> {
@@ -105,6 +116,6 @@ impl<T> Program<T> {
 
 impl<T> Clone for Program<T> {
     fn clone(&self) -> Self {
-        Self { pre: self.pre.clone() }
+        Self { pre: self.pre.clone(), clock: Arc::clone(&self.clock) }
     }
 }

@@ -1,6 +1,6 @@
 //! A guest on its thread.
 
-use crate::{Bounds, Lines, Program, State, Stop, limits};
+use crate::{Bounds, Clock, Lines, Program, State, Stop, Ticking, limits};
 use althing_protocol::Error;
 use althing_sandbox::limits::STACK_BYTES_MAX;
 use std::{
@@ -16,8 +16,6 @@ use wasmtime::{Store, UpdateDeadline, component::Instance};
 
 /// A guest's own stack, and what host functions use above it. The system gives pages as they are used.
 const THREAD_STACK_BYTES: usize = STACK_BYTES_MAX + (2 << 20);
-/// Until a late call returns, the epoch moves this often.
-const URGE_EVERY: Duration = Duration::from_millis(10);
 
 /// A call gets the instance, or the reason why there is none. It says whether the guest lives on.
 type Call<T> = Box<dyn FnOnce(Made<'_, T>) -> bool + Send>;
@@ -60,7 +58,7 @@ impl fmt::Display for Ended {
 pub struct Guest<T: 'static> {
     calls: Sender<Call<T>>,
     stop: Arc<Stop>,
-    engine: wasmtime::Engine,
+    clock: Arc<Clock>,
 }
 
 impl<T: Send + 'static> Guest<T> {
@@ -78,15 +76,16 @@ impl<T: Send + 'static> Guest<T> {
     ) -> Result<Self, Error> {
         let (calls, taken) = mpsc::channel();
         let stop = Arc::<Stop>::default();
-        let engine = program.pre.engine().clone();
+        let clock = Arc::clone(&program.clock);
+        let starting = clock.start()?;
         let (program, state) =
             (program.clone(), State::new(data, Arc::clone(lines), Arc::clone(&stop), bounds));
         thread::Builder::new()
             .name(name.into())
             .stack_size(THREAD_STACK_BYTES)
-            .spawn(move || serve(&program, state, bounds, &taken))
+            .spawn(move || serve(&program, state, bounds, starting, &taken))
             .map_err(|error| Error::unavailable(format!("thread for {name}: {error}")))?;
-        Ok(Self { calls, stop, engine })
+        Ok(Self { calls, stop, clock })
     }
 
     /// Begins a call whose caller keeps the deadline, and drops the guest then. `done` gets the answer.
@@ -95,8 +94,10 @@ impl<T: Send + 'static> Guest<T> {
         run: impl Run<T, R>,
         done: impl FnOnce(Result<R, Ended>) + Send + 'static,
     ) {
+        let ticking = self.clock.start();
         let call: Call<T> = Box::new(move |made| {
             let result = made.and_then(|(store, instance)| {
+                let _ticking = ticking.map_err(|error| error.message)?;
                 let result = run(store, instance);
                 store.data_mut().flush();
                 result.map_err(|error| reason(store, &error))
@@ -130,37 +131,16 @@ impl<T: Send + 'static> Guest<T> {
             Ok(answer) => answer,
             Err(RecvTimeoutError::Disconnected) => Err(Ended::Gone),
             Err(RecvTimeoutError::Timeout) => {
-                self.end();
-                self.urge(answer);
+                self.stop.tell();
                 Err(Ended::Late(within))
             }
         }
-    }
-
-    /// Moves the epoch until the late `answer` comes. If a guest was just taking its next deadline, it has missed the
-    /// move of `end`. The caller does not wait, because the guest may hang in a slow bus.
-    fn urge<R: Send + 'static>(&self, answer: Receiver<R>) {
-        let engine = self.engine.clone();
-        // Without a thread, the end of the next guest moves the epoch.
-        let _ = thread::Builder::new().name("althing-urge".into()).spawn(move || {
-            while matches!(answer.recv_timeout(URGE_EVERY), Err(RecvTimeoutError::Timeout)) {
-                engine.increment_epoch();
-            }
-        });
-    }
-}
-
-impl<T: 'static> Guest<T> {
-    fn end(&self) {
-        self.stop.tell();
-        // Every running guest looks whether it is the one.
-        self.engine.increment_epoch();
     }
 }
 
 impl<T: 'static> Drop for Guest<T> {
     fn drop(&mut self) {
-        self.end();
+        self.stop.tell();
     }
 }
 
@@ -169,6 +149,7 @@ fn serve<T: 'static>(
     program: &Program<T>,
     state: State<T>,
     bounds: Bounds,
+    starting: Ticking,
     calls: &Receiver<Call<T>>,
 ) {
     let mut store = Store::new(program.pre.engine(), state);
@@ -181,6 +162,7 @@ fn serve<T: 'static>(
         false => store.data_mut().cpu.check().map(|()| UpdateDeadline::Continue(1)),
     });
     let instance = refuel(&mut store).and_then(|()| program.pre.instantiate(&mut store));
+    drop(starting);
     let instance = match instance {
         Ok(instance) => instance,
         Err(error) => {
@@ -225,6 +207,18 @@ mod tests {
         (core module $m (func (export "spin") (loop (br 0))))
         (core instance $i (instantiate $m))
         (func (export "spin") (canon lift (core func $i "spin"))))"#;
+
+    #[test]
+    fn a_dropped_guest_ends_in_its_start_function() {
+        let cache = tempfile::tempdir().unwrap();
+        let engine = Engine::new(cache.path()).unwrap();
+        let text = SPINS.replace("(loop (br 0)))", "(loop (br 0))) (start 0)");
+        let program = engine.load(&wat::parse_str(text).unwrap(), &engine.linker()).unwrap();
+        // The instance's data goes with the guest's thread.
+        let (data, gone) = mpsc::channel::<()>();
+        drop(Guest::start(Bounds::default(), "spins", &program, &Arc::default(), data).unwrap());
+        assert_eq!(gone.recv_timeout(Duration::from_secs(30)), Err(RecvTimeoutError::Disconnected));
+    }
 
     #[test]
     fn a_late_guest_that_missed_one_move_of_the_epoch_still_ends() {

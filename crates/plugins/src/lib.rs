@@ -4,6 +4,7 @@
 //!   Engine    compiles components, with the configuration and the cache of the sandbox
 //!   Program   a component, linked with WASI and with what a feature offers it
 //!   Guest     an instance on a thread of its own; it lives on between two calls
+//!   Clock     makes each running guest look at its limits
 //!   Lines     what it has logged last
 //! ```
 //!
@@ -12,6 +13,7 @@
 //! a guest even while it sleeps.
 
 mod bounds;
+mod clock;
 mod engine;
 mod guest;
 mod lines;
@@ -20,6 +22,7 @@ mod stop;
 mod wasi;
 
 pub use bounds::Bounds;
+pub use clock::{Clock, Ticking};
 pub use engine::{Engine, Program};
 pub use guest::{Ended, Guest, Run};
 pub use lines::{Level, Line, Lines, now_us};

@@ -151,10 +151,8 @@ impl Task {
         } else {
             drop(guest);
             ended.tell();
-            // A guest may miss one move of the epoch.
-            while !matches!(requests.recv_timeout(TICK), Err(RecvTimeoutError::Disconnected)) {
-                self.program.linked().engine().increment_epoch();
-            }
+            // The channel closes when the instance is gone.
+            requests.iter().for_each(drop);
             Err(Ended::Late(attempt.bounds.time_max))
         };
         answer.map_err(|ended| {

@@ -2,7 +2,6 @@
 
 use crate::{
     Chain, Transform,
-    clock::Clock,
     guest::{self, Guest, Image, Program},
     limits::{CALL_TIME_MAX, RUNNING_MAX},
 };
@@ -14,7 +13,6 @@ use tokio::sync::Semaphore;
 /// Compiles transforms. One for a machine is enough.
 pub struct Transforms {
     engine: Engine,
-    clock: Arc<Clock>,
     call_time: Duration,
     /// A permit for each transform that may run.
     places: Arc<Semaphore>,
@@ -27,9 +25,8 @@ impl Transforms {
     /// When the directory cannot be used.
     pub fn new(cache_dir: &Path) -> Result<Self> {
         let engine = Engine::new(cache_dir)?;
-        let (clock, places) =
-            (Clock::new(engine.wasmtime()), Arc::new(Semaphore::new(RUNNING_MAX)));
-        Ok(Self { engine, clock, call_time: CALL_TIME_MAX, places })
+        let places = Arc::new(Semaphore::new(RUNNING_MAX));
+        Ok(Self { engine, call_time: CALL_TIME_MAX, places })
     }
 
     /// Gives each call of a guest less time than [`CALL_TIME_MAX`].
@@ -72,7 +69,7 @@ impl Transforms {
         Ok(Arc::new(Program {
             transform: transform.clone(),
             image: Image::compile(&self.engine, image)?,
-            clock: Arc::clone(&self.clock),
+            clock: self.engine.clock(),
             call_time: self.call_time,
         }))
     }

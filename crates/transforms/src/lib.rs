@@ -9,7 +9,6 @@
 //! Does not know: where bytes come from and go to.
 
 mod chain;
-mod clock;
 mod compile;
 mod guest;
 mod pipe;

@@ -1,8 +1,8 @@
 //! The limits of a guest, and the errors that name them.
 
 use super::Program;
-use crate::{Resources, clock::Ticking, limits};
-use althing_plugins::Stop;
+use crate::{Resources, limits};
+use althing_plugins::{Stop, Ticking};
 use althing_protocol::{Error, Result};
 use std::{
     sync::Arc,

@@ -12,10 +12,9 @@ mod v1;
 
 use crate::{
     Transform,
-    clock::Clock,
     limits::{CHUNK_BYTES, IMAGE_BYTES_MAX},
 };
-use althing_plugins::{Engine, Stop};
+use althing_plugins::{Clock, Engine, Stop};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use std::{

@@ -1,14 +1,14 @@
-//! The thread that makes running guests look at their deadlines. It runs only while there are guests.
+//! The thread that makes running guests look at their deadlines. It runs only while a guest runs.
 
 use althing_protocol::{Error, Result};
 use parking_lot::{Mutex, MutexGuard};
 use std::{sync::Arc, thread, time::Duration};
 
 /// A guest that has to end runs on for this long at most.
-const TICK: Duration = Duration::from_millis(50);
+const TICK: Duration = Duration::from_millis(20);
 
 /// The clock of all guests of an engine.
-pub(crate) struct Clock {
+pub struct Clock {
     engine: wasmtime::Engine,
     state: Mutex<State>,
 }
@@ -20,14 +20,19 @@ struct State {
 }
 
 /// Keeps the clock going.
-pub(crate) struct Ticking(Arc<Clock>);
+pub struct Ticking(Arc<Clock>);
 
 impl Clock {
     pub(crate) fn new(engine: &wasmtime::Engine) -> Arc<Self> {
         Arc::new(Self { engine: engine.clone(), state: Mutex::default() })
     }
 
-    pub(crate) fn start(self: &Arc<Self>) -> Result<Ticking> {
+    /// Moves the engine's epoch at each tick, until the result is dropped. One move would not end a guest: if the
+    /// guest is just taking its next deadline, it misses that move.
+    ///
+    /// # Errors
+    /// `unavailable` when the system gives no thread.
+    pub fn start(self: &Arc<Self>) -> Result<Ticking> {
         let mut state = self.state();
         if !state.has_thread {
             let clock = Arc::clone(self);

@@ -35,7 +35,7 @@ fn well(voters: u64) -> Facts {
         stopped: None,
         has_diverged: false,
         waits_for: None,
-        disk_free_bytes: Some(120_000_000),
+        disk_free_bytes: Some(120 << 20),
         is_disk_low: false,
         letters: 0,
         newest_letter_us: None,
@@ -167,7 +167,7 @@ fn what_a_machine_says_of_itself_is_told() {
             1,
             "too little of its disk is free",
             0,
-            "member-1-disk: The disk of kitchen-pi is nearly full. Only 120 MB are free. It takes no \
+            "member-1-disk: The disk of kitchen-pi is nearly full. Only 120 MiB are free. It takes no \
              writes until there is more room. Delete or move what is not needed there. [-]",
         ),
         (

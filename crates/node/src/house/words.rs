@@ -74,10 +74,10 @@ pub(crate) fn time(us: u64, now_us: u64) -> String {
     }
 }
 
-/// A size in the unit that people buy disks in.
+/// A size in the units of the page and of the commands.
 pub(crate) fn size(bytes: u64) -> String {
-    match bytes {
-        0..=999_999_999 => format!("{} MB", bytes / 1_000_000),
-        _ => format!("{}.{} GB", bytes / 1_000_000_000, bytes % 1_000_000_000 / 100_000_000),
+    match bytes >> 20 {
+        mib @ ..1024 => format!("{mib} MiB"),
+        mib => format!("{:.1} GiB", mib as f64 / 1024.0),
     }
 }

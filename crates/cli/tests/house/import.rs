@@ -60,21 +60,34 @@ fn a_file_with_a_mark_semicolons_and_decimal_commas_becomes_series() {
 }
 
 #[test]
-fn an_export_does_not_ask_for_each_empty_hour() {
+fn an_export_looks_ahead_only_in_empty_time() {
     let user = User::new();
     let (_node, said) = user.up_with(&[]);
     import(&user, "log.csv", &format!("time,air\n{BEGIN_S},1\n{},2\n", BEGIN_S + 600), &[]);
-    let year = ["--from", "2025-01-03", "--to", "2026-01-03"];
-    let long = user.says(&[&["readings", "export", "--csv", "import/log/air"], &year[..]].concat());
-    assert_eq!(long.lines().count(), 3, "{long}");
-
     let token = fs::read_to_string(user.path("data/callers/local.token")).unwrap();
     let url = format!("{}/metrics", said["address"].as_str().unwrap());
-    let metrics = Command::new("curl").args(["--oauth2-bearer", token.trim(), &url]).output();
-    let metrics = String::from_utf8(metrics.unwrap().stdout).unwrap();
-    let name = r#"althing_requests_total{operation="query:readings.history.v1",result="ok"} "#;
-    let asked = metrics.lines().find_map(|line| line.strip_prefix(name)).unwrap();
-    assert!(asked.parse::<u32>().unwrap() < 365, "{asked} questions for a year");
+    let asked = || {
+        let metrics = Command::new("curl").args(["--oauth2-bearer", token.trim(), &url]).output();
+        let metrics = String::from_utf8(metrics.unwrap().stdout).unwrap();
+        let name = r#"althing_requests_total{operation="query:readings.history.v1",result="ok"} "#;
+        metrics.lines().find_map(|line| line.strip_prefix(name)).unwrap().parse::<u32>().unwrap()
+    };
+    for (from, to, questions_max) in
+        [("2026-01-01", "2026-01-01T01:00:00Z", 1), ("2025-01-03", "2026-01-03", 365)]
+    {
+        let csv = user.says(&[
+            "readings",
+            "export",
+            "--csv",
+            "import/log/air",
+            "--from",
+            from,
+            "--to",
+            to,
+        ]);
+        assert_eq!(csv.lines().count(), 3, "{csv}");
+        assert!(asked() <= questions_max, "{} questions from {from} to {to}", asked());
+    }
 }
 
 #[test]

@@ -62,9 +62,12 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: Args) -> Outco
     for series in &args.series {
         let mut is_empty = true;
         let mut from_us = args.from;
+        // Where values are dense, a look ahead would only make the node read them twice.
+        let mut is_in_gap = false;
         while from_us < args.to {
             // If the long question fails, the pages give the values or the reason.
-            if every_us.is_none()
+            if is_in_gap
+                && every_us.is_none()
                 && (from_us - args.from).is_multiple_of(SKIP_US)
                 && let Ok(ahead) = history(remote, series, from_us, SKIP_US).await
                 && ahead.times_us.is_empty()
@@ -73,7 +76,8 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: Args) -> Outco
                 continue;
             }
             let page = history(remote, series, from_us, page_us).await?;
-            is_empty &= page.times_us.is_empty();
+            is_in_gap = page.times_us.is_empty();
+            is_empty &= is_in_gap;
             print(context, &page, args.to, is_csv)?;
             from_us = from_us.saturating_add(page_us);
         }

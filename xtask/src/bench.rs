@@ -39,3 +39,28 @@ fn measures_extensions(args: &[OsString]) -> bool {
     args.iter().any(|arg| arg == "extensions" || arg == "o")
         || args.iter().all(|arg| arg == "--" || arg == "--quick")
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::output;
+
+    #[test]
+    fn the_bench_adds_no_feature_to_the_binary_that_it_measures() -> Result<()> {
+        let crates = |more: &[&str]| {
+            let mut tree = cargo();
+            tree.args(["tree", "--locked", "--edges", "normal,no-proc-macro", "--prefix", "none"]);
+            tree.args(["--format", "{p} {f}", "--package", "althing-cli"]).args(more);
+            output(&mut tree).map(|text| text.replace(" (*)", ""))
+        };
+        let (alone, both) = (crates(&[])?, crates(&["--package", "althing-bench"])?);
+        assert!(alone.contains("wasmtime "), "{alone}");
+        for line in alone.lines() {
+            assert!(
+                both.lines().any(|other| other.trim() == line.trim()),
+                "the bench changes {line}"
+            );
+        }
+        Ok(())
+    }
+}

@@ -1,6 +1,6 @@
 //! `althing alarm`: be told when a reading leaves its limits, or stops.
 
-use super::packages;
+use super::{packages, readings};
 use crate::{
     answer::Answer,
     context::{Context, Remote},
@@ -111,9 +111,22 @@ async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
         "for_seconds": lasting, "calm_seconds": calm, "webhooks": webhooks, "mqtt": mqtt,
     });
     let alarm = set_with_program(context, remote, input).await?;
+    note_stale(context, remote, &series).await;
     context.out.show(&alarm, || {
         format!("{name}: comes when {}; told by {}", printable(&alarm.rule), receivers(&alarm))
     })
+}
+
+/// An alarm on an imported file or a dead sensor would look like a watch. The alarm is set, so a failed read is no error.
+async fn note_stale(context: &Context, remote: &Remote, series: &str) {
+    if let Ok(known) = readings::read(remote, Some(series)).await
+        && let Some(last) = known.readings.iter().find(|it| it.series == series && it.stale)
+    {
+        context.out.note(&format!(
+            "{series} has had no value since {}; --above and --below judge only fresh values",
+            output::time(last.time_us)
+        ));
+    }
 }
 
 /// The node checks the rule first, so nobody waits for a build only to learn of a typo.

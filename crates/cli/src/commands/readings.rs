@@ -101,7 +101,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     }
 }
 
-async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Answer<Readings>> {
+pub(super) async fn read(remote: &Remote, prefix: Option<&str>) -> Result<Answer<Readings>> {
     remote.ask("query:readings.list.v1", json!({ "prefix": prefix })).await
 }
 

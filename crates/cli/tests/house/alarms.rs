@@ -183,3 +183,23 @@ async fn mistakes_are_named_and_a_failing_webhook_needs_a_person() {
     shows(&user, "webhook:phone: sent").await;
     assert!(!user.run(&["status"]).out.contains("do not reach"));
 }
+
+#[test]
+fn an_alarm_on_a_stale_series_gets_a_note() {
+    let user = User::new();
+    user.json(&["init"]);
+    user.share_images();
+    let _node = user.up();
+    user.deploy("alarm");
+    freezer_is(&user, -18.0);
+    user.write("log.csv", "time,air\n2026-01-01T00:00:00Z,1\n2026-01-01T00:10:00Z,2\n");
+    user.says(&["readings", "import", user.path("log.csv").to_str().unwrap()]);
+    for (series, is_stale) in [(SERIES, false), ("import/log/air", true)] {
+        let set = user.run(&["alarm", "set", "freezer", series, "--above", "-15"]);
+        assert_eq!(
+            (set.code, set.err.contains("has had no value since")),
+            (0, is_stale),
+            "{set:?}"
+        );
+    }
+}

@@ -198,7 +198,7 @@ fn check_running(data_dir: &Path) -> Result<()> {
     let caution = if data_dir.exists() {
         ""
     } else {
-        ". That directory does not exist, so `up` would make a new realm"
+        ". That directory does not exist, so `up` would make a new realm. `althing restore` brings a backup back"
     };
     Err(Error::unavailable(format!(
         "node of {}: does not run; start it with `{}`, or name another node with --data or --url{caution}",

@@ -83,8 +83,8 @@ impl Lock {
     pub(crate) fn take(dir: &Path) -> Result<Self> {
         if !realm(dir).is_dir() {
             return Err(Error::not_found(format!(
-                "data directory {}: holds no realm; make one with `althing init`, or join one with \
-                 `althing join`",
+                "data directory {}: holds no realm; make one with `althing init`, join one with \
+                 `althing join`, or bring a backup back with `althing restore`",
                 dir.display()
             )));
         }

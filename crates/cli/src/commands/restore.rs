@@ -18,6 +18,9 @@ use althing_node::{RestoredBackup, restore_backup};
 use serde_json::json;
 use std::path::Path;
 
+const OLD_RIGHTS: &str = "
+If you revoked a token or a grant after the backup, it works again. See `althing token list` and `althing grants`.";
+
 const NEW_KEYS: &str = "
 This machine has new keys, so the tokens that only the lost machine took do not work here.
 
@@ -139,6 +142,7 @@ fn next_steps(restored: &RestoredBackup, data: &Path, is_dry_run: bool) -> Strin
             counted(others as u64, "other member")
         );
     }
+    text += OLD_RIGHTS;
     if recovered.is_elsewhere {
         text += NEW_KEYS;
     }

@@ -1,6 +1,6 @@
 //! Commands as new users have typed them. Each slip used to succeed without a word.
 
-use crate::House;
+use crate::{House, common::User};
 
 #[test]
 fn a_verb_behind_backup_becomes_no_file_with_the_realm_in_it() {
@@ -61,4 +61,16 @@ fn a_snapshot_is_found_by_the_name_that_saved_it() {
     let House { node, user, .. } = house;
     drop(node);
     assert!(user.says(&["snapshot", "restore", "one", "--dry-run"]).contains("dry run"));
+}
+
+#[test]
+fn a_restore_warns_that_revoked_tokens_work_again() {
+    let house = House::new();
+    house.says("backup usb/");
+    let new = User::new();
+    for command in ["status", "doctor"] {
+        assert!(new.fails(&[command]).2.contains("althing restore"), "{command}");
+    }
+    let said = new.says(&["restore", house.user.path("usb/").to_str().unwrap()]);
+    assert!(said.contains("after the backup, it works again"), "{said}");
 }

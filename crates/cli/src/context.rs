@@ -257,6 +257,15 @@ impl Context {
             if !named.is_empty() && !self.is_here(&token)? {
                 return Ok(named);
             }
+            // On a machine without a node, the usual advice would found a second realm.
+            let data = self.find_data()?;
+            if matches!(data.try_exists(), Ok(false)) {
+                return Err(Error::unavailable(format!(
+                    "token in {}: names no address, and {} holds no node; name the node with --url or --data",
+                    path.display(),
+                    data.display()
+                )));
+            }
         }
         let token = self.globals.token_file.as_deref().map(token).transpose()?;
         Ok(vec![match (&self.globals.url, token) {

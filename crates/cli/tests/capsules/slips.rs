@@ -74,3 +74,14 @@ fn a_restore_warns_that_revoked_tokens_work_again() {
     let said = new.says(&["restore", house.user.path("usb/").to_str().unwrap()]);
     assert!(said.contains("after the backup, it works again"), "{said}");
 }
+
+#[test]
+fn a_guest_is_asked_for_the_node_and_then_for_the_folder() {
+    let house = House::new();
+    house.says("token new guest --role reader --prefix /photos --out guest.token");
+    let (guest, token) = (User::new(), house.user.path("guest.token"));
+    let list = ["--token-file", token.to_str().unwrap(), "capsule", "list"];
+    assert!(guest.fails(&list).2.contains("names no address"));
+    let ran = guest.run(&[&list[..], &["--url", &house.url]].concat());
+    assert!(ran.code == 4 && ran.err.contains("capsule list /FOLDER"), "{ran:?}");
+}

@@ -12,7 +12,7 @@ use althing_capsules::{
     limits::PAGE_ITEMS_MAX,
     operations::capsule::{CapsulePage, Stat},
 };
-use althing_protocol::Result;
+use althing_protocol::{Kind, Result};
 use serde_json::json;
 
 /// List the capsules and folders in a folder
@@ -34,7 +34,15 @@ pub(crate) struct Args {
 
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
-    let mut all = pages(&remote, &args).await?;
+    let mut all = pages(&remote, &args).await.inspect_err(|error| {
+        // The refusal proposes a grant for the whole realm. A guest rarely needs that grant.
+        if error.kind == Kind::Denied && args.folder == "/" {
+            context.out.note(
+                "if your token is for one folder, name it: `althing capsule list /FOLDER`. A grant of sys/list \
+                 at / shows all keys with their values",
+            );
+        }
+    })?;
     // As with `ls`, the name of a capsule lists this capsule.
     if all.capsules.is_empty() && all.folders.is_empty() && args.after.is_none() {
         all.capsules.extend(select::stat(&remote, &args.folder).await.map(|stat| stat.capsule));

@@ -56,6 +56,11 @@ impl Notes {
         self.seen.push(fact.into());
     }
 
+    /// Replaces the facts. The problems stay.
+    pub(super) fn see_only(&mut self, fact: &str) {
+        self.seen = vec![fact.to_owned()];
+    }
+
     /// Notes a problem.
     pub(super) fn find(
         &mut self,

@@ -25,6 +25,8 @@ struct Found {
     realm: AtRest,
     examined: Examined,
     members: Members,
+    /// The log has entries that the state lacks, as after a crash.
+    is_behind: bool,
 }
 
 /// Checks the stopped node in `dir`. Reads all of its state and all of its log. Blocks.
@@ -60,8 +62,18 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     diagnosis.add("certificates", ports::certificate(validity, maker, now_us));
     if let Some(found) = found.filter(|_| !data_dir::observed(dir).exists()) {
         diagnosis.add("images", contents::images(&found.examined));
-        diagnosis.add("capsules", capsules(dir, &settings, &found));
-        diagnosis.add("backup", backup::check(&found.realm.view(), false, now_us));
+        let backup = backup::check(&found.realm.view(), false, now_us);
+        for (check, mut notes) in
+            [("capsules", capsules(dir, &settings, &found)), ("backup", backup)]
+        {
+            // After a crash, an old "0 capsules" or "no backup" would read like a loss.
+            if found.is_behind {
+                notes.see_only(
+                    "The newest changes are only in the log. Run `althing up`, then check again.",
+                );
+            }
+            diagnosis.add(check, notes);
+        }
     }
     Ok(diagnosis)
 }
@@ -99,16 +111,17 @@ fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {
             None,
         );
     }
-    let read = AtRest::open(&data_dir::realm(dir)).and_then(|realm| {
-        Ok(Found { examined: realm.examine()?, members: Members::new(0, realm.members()?), realm })
-    });
+    let read = AtRest::open(&data_dir::realm(dir))
+        .and_then(|realm| Ok((realm.examine()?, Members::new(0, realm.members()?), realm)));
     let unreadable = |error: &Error| {
         let finding = format!("The state cannot be read: {}", told(error));
         let remedy = "If the realm has other members, take the state from one of them. Otherwise restore a backup.";
         notes.find("state", finding, remedy, Some("althing repair"));
     };
-    let found = read.inspect_err(unreadable).ok()?;
-    match found.realm.check_start() {
+    let (examined, members, realm) = read.inspect_err(unreadable).ok()?;
+    let ahead = realm.check_start();
+    let is_behind = matches!(ahead, Ok(1..));
+    match ahead {
         Ok(0) => notes.see("Its state and its log are whole."),
         Ok(_) => notes.see(
             "Its state and its log are whole. The log is ahead of the state, so the other checks may lack the newest \
@@ -121,7 +134,7 @@ fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {
             notes.find("start", finding, remedy, Some("althing repair --dry-run"));
         }
     }
-    Some(found)
+    Some(Found { realm, examined, members, is_behind })
 }
 
 fn capsules(dir: &Path, settings: &Settings, found: &Found) -> Notes {

@@ -79,7 +79,9 @@ async fn each_fault_of_one_machine_is_named() {
     machine.user.says(&["kv", "put", "/unflushed", "1"]);
     machine.kill();
     assert_eq!(checks(&machine), CHECKS, "a crash is no damage");
-    assert!(machine.user.run(&["doctor", "--json"]).out.contains("The log is ahead of the state"));
+    let said = machine.user.run(&["doctor", "--json"]).out;
+    assert!(said.contains("The log is ahead of the state"), "{said}");
+    assert!(!said.contains("no backup"), "the facts of an old state read like a loss: {said}");
     assert_eq!(found_without(&machine, &image, None), ["image-counter"]);
     assert_eq!(
         found_without(&machine, &machine.files("capsules/chunks")[0], None),

@@ -30,7 +30,7 @@ pub(crate) struct Args {
     /// The beginning: a time in UTC like 2026-09-21T14:00:00Z or 2026-09-21, or so long ago, like 7d
     #[arg(long, value_name = "TIME", default_value = "1d", value_parser = moment)]
     from: u64,
-    /// The end, likewise
+    /// The end, likewise. It is not included: for all of 2026-09-21, write 2026-09-22
     #[arg(long, value_name = "TIME", default_value = "0s", value_parser = moment)]
     to: u64,
     /// Print one value for so much time, like 10m, with the least and the greatest

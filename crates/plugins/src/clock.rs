@@ -45,10 +45,14 @@ impl Clock {
         Ok(Ticking(Arc::clone(self)))
     }
 
+    pub(crate) fn tick(&self) {
+        self.engine.increment_epoch();
+    }
+
     fn run(&self) {
         loop {
             thread::sleep(TICK);
-            self.engine.increment_epoch();
+            self.tick();
             let mut state = self.state();
             if state.guests == 0 {
                 state.has_thread = false;

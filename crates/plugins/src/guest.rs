@@ -131,16 +131,24 @@ impl<T: Send + 'static> Guest<T> {
             Ok(answer) => answer,
             Err(RecvTimeoutError::Disconnected) => Err(Ended::Gone),
             Err(RecvTimeoutError::Timeout) => {
-                self.stop.tell();
+                self.end();
                 Err(Ended::Late(within))
             }
         }
     }
 }
 
+impl<T: 'static> Guest<T> {
+    fn end(&self) {
+        self.stop.tell();
+        // Otherwise the guest could act until the next tick.
+        self.clock.tick();
+    }
+}
+
 impl<T: 'static> Drop for Guest<T> {
     fn drop(&mut self) {
-        self.stop.tell();
+        self.end();
     }
 }
 

@@ -165,10 +165,12 @@ async fn a_refused_path_holds_up_no_other_and_a_late_event_has_no_later_id() {
     http.call("action:kv.delete.v1", json!({"key": "/b/1"}));
     ["/b/1", "/b/2"].iter().for_each(|key| http.touch(key));
     ear.action("enable", json!({}));
-    let heard = ear.heard("written /b/2").await;
-    // A resync comes at least once, like each event. So the count of the starts varies.
-    let starts = heard.iter().take_while(|event| *event == "start").count();
-    assert_eq!(heard[starts..][..3], ["written /b/1", "deleted /b/1", "written /b/1"]);
-    let events = &ear.logged("debug")[starts..];
-    assert!(events[0]["id"].is_null() && events[2]["id"].is_string());
+    assert_eq!(
+        ear.heard("written /b/2").await,
+        ["start", "start", "written /b/1", "deleted /b/1", "written /b/1", "written /b/2"],
+        "{}",
+        ear.query("logs")
+    );
+    let events = ear.logged("debug");
+    assert!(events[2]["id"].is_null() && events[4]["id"].is_string());
 }

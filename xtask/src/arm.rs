@@ -86,7 +86,7 @@ fn corpus() -> Command {
 }
 
 fn record(lines: &Path, options: &[&str]) -> Result<()> {
-    run(cargo().args(["build", "--locked", "--package", "althing-corpus"]))?;
+    run(cargo().args(["build", "--locked", "--workspace", "--bin", "althing-corpus"]))?;
     let file = File::create(lines).map_err(|error| format!("{}: {error}", lines.display()))?;
     run(corpus().arg("run").args(options).stdout(file))
 }

@@ -11,13 +11,13 @@ use std::{ffi::OsString, process::Command};
 /// Extism has a workspace of its own, so that its engine stays apart from ours.
 pub(crate) const EXTISM: &str = "bench/extism/Cargo.toml";
 
-/// Builds node, guests and bench, and runs the bench, which gets `args`.
+/// Builds the programs, the guests and the bench, and runs the bench, which gets `args`.
 pub(crate) fn run_bench(args: &[OsString]) -> Result<()> {
     eprintln!("building althing and the bench, optimised: minutes, the first time");
     // The bench adds no feature to a crate of `althing`. So one build gives the binary that users build, and
     // compiles the engine once.
-    let packages = ["--package", "althing-cli", "--package", "althing-bench"];
-    run(cargo().args(["build", "--locked", "--release"]).args(packages))?;
+    let packages = ["althing-cli", "althing-models", "althing-bench"].map(|it| ["--package", it]);
+    run(cargo().args(["build", "--locked", "--release"]).args(packages.concat()))?;
     if measures_extensions(args) {
         eprintln!("building Extism, to compare with");
         let extism = ["--manifest-path", EXTISM, "--target-dir", "target/extism"];

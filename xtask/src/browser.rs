@@ -2,7 +2,7 @@
 
 use crate::{
     Result,
-    checkout::{debug_althing, root},
+    checkout::{build_programs, debug_althing, root},
     command::{run, works},
     debian, guests, node,
 };
@@ -49,6 +49,7 @@ pub(crate) fn screenshot() -> Result<()> {
     provide()?;
     debian::provide(&["fonts-inter"], "the picture wants the font Inter: install it")?;
     install()?;
+    build_programs()?;
     let althing = debug_althing()?;
     guests::build(&althing)?;
     let picture = root().join("docs/house.png");

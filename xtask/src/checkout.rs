@@ -9,6 +9,9 @@ use std::{
     sync::OnceLock,
 };
 
+/// A second process of `xtask` gets this variable. Its cargo would wait for the cargo of the first process.
+pub(crate) const ALTHING_IS_BUILT: &str = "XTASK_ALTHING_IS_BUILT";
+
 /// The checkout that `xtask` was built from.
 pub(crate) fn root() -> PathBuf {
     let xtask = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -31,10 +34,10 @@ pub(crate) fn cargo() -> Command {
 pub(crate) fn cargo_at(program: impl AsRef<OsStr>) -> Command {
     let mut cargo = Command::new(program);
     cargo.current_dir(root()).env("PATH", node::path());
-    // These describe `xtask` itself. The build script of ring watches them, so a change between `cargo xtask` and
+    // These describe `xtask`, or a test. The build script of ring watches them, so a change between `cargo xtask` and
     // plain `cargo` would compile ring anew, and everything above it.
     for (name, _) in env::vars_os() {
-        if ["CARGO_PKG_", "CARGO_MANIFEST_"]
+        if ["CARGO_PKG_", "CARGO_MANIFEST_", "OUT_DIR"]
             .iter()
             .any(|own| name.to_string_lossy().starts_with(own))
         {
@@ -50,22 +53,17 @@ pub(crate) fn release_althing() -> Result<PathBuf> {
     Ok(target_dir().join("release/althing"))
 }
 
-/// Builds the `althing` of the tests without the tests.
-pub(crate) fn build_althing_alone() -> Result<()> {
-    // There are no examples. The flag selects the features of the tests, so they compile no crate a second time.
-    run(cargo().args(["build", "--locked", "--workspace", "--bin", "althing", "--examples"]))
+/// Builds all programs of the workspace as the tests use them.
+pub(crate) fn build_programs() -> Result<()> {
+    run(cargo().args(["build", "--locked", "--workspace", "--bins"]))
 }
 
-/// Builds the workspace as its tests need it, once in a run of `xtask`. Lints apart, every step of the tests uses
-/// these files.
-pub(crate) fn build_for_tests() -> Result<()> {
-    static BUILT: OnceLock<Result<()>> = OnceLock::new();
-    let build = || run(cargo().args(["build", "--locked", "--workspace", "--all-targets"]));
-    BUILT.get_or_init(build).clone()
-}
-
-/// Builds `althing` as the tests use it, and gives its path.
+/// Builds `althing` as the tests use it, once in a run of `xtask`, and gives its path.
 pub(crate) fn debug_althing() -> Result<PathBuf> {
-    build_for_tests()?;
-    Ok(target_dir().join("debug/althing"))
+    static BUILT: OnceLock<Result<()>> = OnceLock::new();
+    let build = || match env::var_os(ALTHING_IS_BUILT) {
+        Some(_) => Ok(()),
+        None => run(cargo().args(["build", "--locked", "--package", "althing-cli"])),
+    };
+    BUILT.get_or_init(build).clone().map(|()| target_dir().join("debug/althing"))
 }

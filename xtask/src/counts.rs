@@ -1,6 +1,6 @@
 //! How many tests passed and failed, read from the output of a test runner.
 
-use std::ops::AddAssign;
+use std::{ops::AddAssign, time::Duration};
 
 /// How tests went.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -65,9 +65,23 @@ impl Runner {
     }
 }
 
+/// The test and its time, in a line of nextest like `PASS [ 1.250s] (3/9) althing-log::all a::b`.
+pub(crate) fn nextest_time(line: &str) -> Option<(&str, Duration)> {
+    let (seconds, rest) = line.trim_start().strip_prefix("PASS [")?.split_once("s] ")?;
+    let test = rest.split_once(") ").map_or(rest, |(_, test)| test);
+    Some((test, Duration::try_from_secs_f64(seconds.trim().parse().ok()?).ok()?))
+}
+
 #[cfg(test)]
 mod tests {
-    use super::{Runner, Tested};
+    use super::{Duration, Runner, Tested, nextest_time};
+
+    #[test]
+    fn the_time_of_a_test_is_read() {
+        let time = nextest_time("        PASS [   1.250s] (  3/900) althing-log::all a::b");
+        assert_eq!(time, Some(("althing-log::all a::b", Duration::from_millis(1250))));
+        assert_eq!(nextest_time("        SLOW [> 60.000s] althing-log::all a::b"), None);
+    }
 
     fn check(runner: Runner, line: &str, expected: Option<(i64, i64)>) {
         let expected = expected.map(|(passed, failed)| Tested { passed, failed });

@@ -1,7 +1,8 @@
 //! `cargo xtask dist`: binaries, Debian packages, man pages, completions, SBOMs and checksums, in `target/dist`.
 //!
-//! Each processor gets two binaries. The single file is static, so it runs on any Linux. The binary in the Debian
+//! Each processor gets `althing` twice. The single file is static, so it runs on any Linux. The binary in the Debian
 //! package uses the system's C library, so it gets that library's updates and finds names like `pi.local`.
+//! `althing-models` uses no network, so its static file serves both.
 
 mod deb;
 mod sbom;
@@ -22,6 +23,7 @@ use std::{
 };
 
 const USAGE: &str = "usage: cargo xtask dist [x86_64|aarch64] [--profile NAME | --binary FILE]";
+const MODELS: &str = "althing-models";
 /// Each shell, and the place of its completions below `share/`.
 const COMPLETIONS: [(&str, &str); 3] = [
     ("bash", "bash-completion/completions/althing"),
@@ -57,12 +59,23 @@ pub(crate) fn build(args: &[OsString]) -> Result<()> {
     let version = version();
     for processor in processors {
         let name = processor.name;
+        let models = out.join(format!("{MODELS}-{name}"));
+        step(&format!("making {MODELS} for {name}"), || {
+            let built = match &source {
+                Source::Profile(profile) => compile(processor, MODELS, profile, Linking::Static)?,
+                Source::Binary(file) => {
+                    file.canonicalize().map_err(at(file))?.with_file_name(MODELS)
+                }
+            };
+            strip(processor, &built, &models)
+        })?;
         let make = |linking, binary: &Path| {
             let built = match &source {
-                Source::Profile(profile) => compile(processor, profile, linking)?,
+                Source::Profile(profile) => compile(processor, "althing", profile, linking)?,
                 Source::Binary(file) => file.clone(),
             };
-            finish(processor, &tool, &built, binary)
+            finish(processor, &tool, &built, binary)?;
+            trial::try_out(processor, binary, &models)
         };
         let (single, packaged) = (out.join(format!("althing-{name}")), work.join("packaged"));
         step(&format!("making the binary for {name}"), || make(Linking::Static, &single))?;
@@ -75,7 +88,7 @@ pub(crate) fn build(args: &[OsString]) -> Result<()> {
                 Source::Profile(_) => make(Linking::Dynamic, &packaged).map(|()| &packaged)?,
                 Source::Binary(_) => &single,
             };
-            let contents = deb::Contents { binary, share: &share, sbom: &sbom };
+            let contents = deb::Contents { binary, models: &models, share: &share, sbom: &sbom };
             deb::build(processor, &version, &contents, &work.join("deb"), &out)
         })?;
     }
@@ -122,14 +135,19 @@ fn prepare(source: &Source, work: &Path) -> Result<PathBuf> {
             // Without Node.js the build succeeds too, and the binary lacks the page.
             node::provide()?;
             let here = if AARCH64.is_here() { AARCH64 } else { X86_64 };
-            copy(&compile(here, profile, Linking::Dynamic)?, &tool)?;
+            copy(&compile(here, "althing", profile, Linking::Dynamic)?, &tool)?;
             guests::build(&tool)?;
         }
     }
     Ok(tool)
 }
 
-fn compile(processor: Processor, profile: &str, linking: Linking) -> Result<PathBuf> {
+fn compile(
+    processor: Processor,
+    program: &str,
+    profile: &str,
+    linking: Linking,
+) -> Result<PathBuf> {
     let (mut cargo, built) = if processor.is_here() {
         let mut cargo = cargo();
         cargo.args(["rustc", "--locked"]);
@@ -139,22 +157,34 @@ fn compile(processor: Processor, profile: &str, linking: Linking) -> Result<Path
         let dir = target_dir().join("cross");
         (processor.cargo("rustc", &dir)?, dir.join(processor.target()))
     };
-    cargo.args(["--package", "althing-cli", "--bin", "althing", "--profile", profile]);
+    let package = if program == MODELS { MODELS } else { "althing-cli" };
+    cargo.args([
+        "--package",
+        package,
+        "--no-default-features",
+        "--bin",
+        program,
+        "--profile",
+        profile,
+    ]);
     if let Linking::Static = linking {
         // Only the last crate gets this flag, so both binaries share all other compiled crates.
         cargo.args(["--", "-C", "target-feature=+crt-static"]);
     }
     run(&mut cargo)?;
-    Ok(built.join(if profile == "dev" { "debug" } else { profile }).join("althing"))
+    Ok(built.join(if profile == "dev" { "debug" } else { profile }).join(program))
 }
 
-/// Makes `binary` of `built`: without symbols, with the guests, and tried.
+fn strip(processor: Processor, built: &Path, binary: &Path) -> Result<()> {
+    run(processor.binutil("strip").arg("-o").arg(binary).arg(built))
+}
+
+/// Makes `binary` of `built`: without symbols, and with the guests.
 fn finish(processor: Processor, tool: &Path, built: &Path, binary: &Path) -> Result<()> {
-    run(processor.binutil("strip").arg("-o").arg(binary).arg(built))?;
+    strip(processor, built, binary)?;
     let mut bundle = Command::new(tool);
     bundle.args(["packages", "bundle", "--from"]).arg(root().join("target")).arg(binary);
-    run(bundle.stdout(io::stderr()))?;
-    trial::try_out(processor, binary)
+    run(bundle.stdout(io::stderr()))
 }
 
 /// Fills `share` as a system has it below `/usr/share`, and packs it for the users of the single file.

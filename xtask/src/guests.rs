@@ -33,6 +33,17 @@ pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
     Ok(packages)
 }
 
+/// Builds one project, such as `guests/counter`.
+pub(crate) fn build_one(althing: &Path, project: &str) -> Result<PathBuf> {
+    let dir = root().join(project);
+    match project.split_once('/').filter(|_| dir.join("althing.toml").is_file()) {
+        Some(("guests", _)) => package(althing, &dir, &out()),
+        Some(("transforms", _)) => transforms::build_one(althing, &dir),
+        Some((folder, _)) => package(althing, &dir, &out_beside(folder)?),
+        None => Err(format!("{project}: is no project; name a folder like guests/counter")),
+    }
+}
+
 /// Builds `project` into the directory `out`.
 pub(crate) fn package(althing: &Path, project: &Path, out: &Path) -> Result<PathBuf> {
     let mut build = tool(althing);
@@ -84,7 +95,9 @@ pub(crate) fn out() -> PathBuf {
 /// the time would go into the SDK and its macros, and those are there already.
 pub(crate) fn out_beside(folder: &str) -> Result<PathBuf> {
     let out = root().join("target").join(folder);
-    match fs::create_dir_all(&out).and_then(|()| symlink("../guests/cargo", out.join("cargo"))) {
+    let made =
+        fs::create_dir_all(self::out().join("cargo")).and_then(|()| fs::create_dir_all(&out));
+    match made.and_then(|()| symlink("../guests/cargo", out.join("cargo"))) {
         Err(error) if error.kind() != ErrorKind::AlreadyExists => {
             Err(format!("{}: {error}", out.display()))
         }

@@ -36,14 +36,16 @@ Usage: cargo xtask COMMAND
 
   up [ARGS]       builds althing and runs a node with the sample programs, its data in ./data;
                   ARGS are for `althing up`
-  test [NAME]...  checks everything: format, lints, tests, guests, the page;
-                  with NAME only the steps whose names contain a NAME
-  guests          builds the sample programs, plugins, transforms, extensions and tasks into
-                  target/guests, target/plugins, target/transforms and so on, each as NAME.wasm
+  test            the quick tier: format, lints, the tests of each crate, and the main uses once
+  test --slow     the slow tier: faults, the manual, the page, real clients, OCR, other languages
+  test NAME...    only the steps whose names contain a NAME
+  guests [PROJECT]...
+                  builds althing-models and all sample programs, plugins, transforms, extensions and
+                  tasks, or only a PROJECT: guests/counter becomes target/guests/counter.wasm
   dist [x86_64|aarch64] [--profile NAME | --binary FILE]
                   makes binaries, Debian packages, man pages, SBOMs and checksums in target/dist, for
                   both processors or for one, and runs a node with each binary; --binary packs a
-                  binary that is built already
+                  binary that is built already, with the althing-models beside it
   screenshot      makes docs/house.png, the picture in README, from a running node
   bench [ARGS]    measures everything and prints one table; `bench --help` lists the sections
   sim [ARGS]      runs the cluster in simulation, with faults drawn from seeds; `sim --help`
@@ -87,8 +89,14 @@ fn run(task: &str, args: Vec<OsString>) -> Result<ExitCode> {
         "bench" => bench::run_bench(&args)?,
         "sim" => sim::run_seeds(&args)?,
         "soak" => soak::run_soak(&args)?,
+        "guests" if !args.is_empty() => {
+            for project in &args {
+                let althing = checkout::debug_althing()?;
+                println!("{}", guests::build_one(&althing, &project.to_string_lossy())?.display());
+            }
+        }
         "guests" => {
-            nothing_more(task, &args)?;
+            checkout::build_programs()?;
             for component in guests::build(&checkout::debug_althing()?)? {
                 println!("{}", component.display());
             }

@@ -19,7 +19,7 @@ const ENGINE: &[&str] = &["openraft", "validit"];
 /// Builds the simulation and runs it with `args`.
 pub(crate) fn run_seeds(args: &[OsString]) -> Result<()> {
     let mut build = cargo();
-    build.args(["build", "--package", "althing-sim"]);
+    build.args(["build", "--workspace", "--bin", "althing-sim"]);
     for package in ENGINE {
         build.arg("--config");
         build.arg(format!("profile.dev.package.{package}.debug-assertions=false"));

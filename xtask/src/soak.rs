@@ -1,6 +1,6 @@
 //! `cargo xtask soak`: three nodes work and suffer for an hour, and a count follows.
 //!
-//! The soak is the test in `crates/cli/tests/faults/soak`. `cargo xtask test` runs its short version.
+//! The soak is the test in `crates/cli/tests/faults/soak`. The slow tier runs its short version.
 
 use crate::{
     Result,

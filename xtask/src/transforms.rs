@@ -11,16 +11,15 @@ use std::{
 
 /// Builds all transforms.
 pub(crate) fn build(althing: &Path) -> Result<Vec<PathBuf>> {
+    guests::projects_in("transforms")?.iter().map(|project| build_one(althing, project)).collect()
+}
+
+pub(crate) fn build_one(althing: &Path, project: &Path) -> Result<PathBuf> {
     let out = guests::out_beside("transforms")?;
-    let mut modules = Vec::new();
-    for project in guests::projects_in("transforms")? {
-        modules.push(if project.join("Cargo.toml").is_file() {
-            guests::package(althing, &project, &out)?
-        } else {
-            compile(althing, &project, &out)?
-        });
+    match project.join("Cargo.toml").is_file() {
+        true => guests::package(althing, project, &out),
+        false => compile(althing, project, &out),
     }
-    Ok(modules)
 }
 
 /// Compiles the one source of `project`, which the binary `althing` holds.

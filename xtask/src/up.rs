@@ -2,7 +2,7 @@
 
 use crate::{
     Result,
-    checkout::{build_althing_alone, release_althing, root, target_dir},
+    checkout::{debug_althing, release_althing, root, target_dir},
     node,
 };
 use std::{
@@ -17,8 +17,8 @@ use std::{
 const STEPS: &str = "\
 Althing, from its sources, in three steps:
   1. tools that build the page (Node.js)
-  2. althing: takes about 20 minutes on 2 slow cores the first time, seconds from then on
-  3. the node, which prints the address of its page, and then builds the sample programs
+  2. althing: takes 10 to 15 minutes on 2 cores the first time, seconds from then on
+  3. the node, which prints the address of its page, and then builds althing-models and the samples
 ";
 
 /// Builds `althing` and becomes `althing up`, which gets `args`.
@@ -65,7 +65,7 @@ fn build() -> Result<PathBuf> {
     }
     eprintln!("    mostly unoptimised, so that the build ends soon; for a faster node, run once:");
     eprintln!("    cargo build --release --package althing-cli");
-    build_althing_alone()?;
+    debug_althing()?;
     link_to_debug(&binary).map_err(|error| format!("{}: {error}", binary.display()))?;
     Ok(binary)
 }

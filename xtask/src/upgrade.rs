@@ -1,6 +1,6 @@
 //! `cargo xtask test-upgrade`: the released binary and the present binary in one realm.
 //!
-//! The tests are in `crates/cli/tests/faults/upgrade.rs`. `cargo xtask test` leaves them out,
+//! The tests are in `crates/cli/tests/faults/upgrade.rs`. The slow tier leaves them out,
 //! because they need a second build of everything.
 
 use crate::{

@@ -11718,6 +11718,8 @@ class QueryModelsListV1OutputModel(TypedDict):
 class QueryModelsListV1Output(TypedDict):
     """The models that this node can run."""
 
+    lack: str | None
+    """If no member can run the models: the reason, and the remedy."""
     models: list[QueryModelsListV1OutputModel]
     """The models, installed or not."""
 

@@ -14997,6 +14997,8 @@ export interface components {
          * @description The models that this node can run.
          */
         QueryModelsListV1Output: {
+            /** @description If no member can run the models: the reason, and the remedy. */
+            lack: string | null;
             /** @description The models, installed or not. */
             models: {
                 /** @description Whether the realm has the files. */

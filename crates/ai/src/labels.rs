@@ -1,7 +1,7 @@
 //! Classification without a language model: the label that is nearest in meaning wins.
 
 use crate::{
-    embeddings::{Embeddings, dot},
+    embeddings::Embeddings,
     limits::{LABEL_BYTES_MAX, LABELS_MAX},
 };
 use althing_protocol::{Error, Result};
@@ -69,4 +69,8 @@ fn check(labels: &[String]) -> Result<()> {
         }
     }
     Ok(())
+}
+
+fn dot(one: &[f32], other: &[f32]) -> f32 {
+    one.iter().zip(other).map(|(a, b)| a * b).sum()
 }

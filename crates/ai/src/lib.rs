@@ -1,7 +1,7 @@
 //! AI for texts: labels, answers to prompts, embeddings, and search by meaning.
 //!
 //! ```text
-//!   operations/text ──> labels ──> embeddings/ ──> engine: the model, in this process
+//!   operations/text ──> labels ──> embeddings ───> a worker: the model, in a child process
 //!        │                          ^        └───> a member that runs models
 //!        │     operations/search ──> index/: the text of an entry; `vdfs` keeps and scans the vectors
 //!        └──> prompts/ ──> endpoint: a server that the node's owner has set; answer, schema: the checks
@@ -27,16 +27,16 @@ pub use prompts::PromptProvider;
 pub use settings::Settings;
 
 use althing_neighbours::Site;
-use althing_ocr::Ocr;
-use althing_operations::Operation;
+use althing_ocr::{Ocr, Program, Runner};
+use althing_operations::{Operation, task::spawn};
 use althing_protocol::{Error, Result};
 use althing_vdfs::Tree;
 use embeddings::Embeddings;
 use prompts::Prompts;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// The AI of one node. It has no task of its own, and loads its model at the first call.
+/// The AI of one node. It has no task of its own, and starts a worker at the first call.
 pub struct Ai {
     site: Arc<Site>,
     tree: Arc<Tree>,
@@ -51,11 +51,17 @@ impl Ai {
     /// # Errors
     /// The errors of [`Settings::check`].
     pub fn start(site: &Arc<Site>, tree: &Arc<Tree>, settings: &Settings) -> Result<Arc<Self>> {
+        let runner = Arc::new(Runner {
+            capsules: Arc::clone(&site.capsules),
+            runs_models: settings.run_models,
+            program: Program::at(&settings.program),
+            idle: Duration::from_secs(settings.idle_seconds.into()),
+        });
         Ok(Arc::new(Self {
             site: Arc::clone(site),
             tree: Arc::clone(tree),
-            ocr: Ocr::start(&site.capsules, settings.run_models),
-            embeddings: Embeddings::start(&site.capsules, settings.run_models),
+            ocr: Ocr::start(&runner),
+            embeddings: Embeddings::start(&runner),
             prompts: Prompts::start(site, settings.to_endpoint()?),
         }))
     }
@@ -88,7 +94,7 @@ impl Queue {
 async fn outliving<T: Send + 'static>(
     work: impl Future<Output = Result<T>> + Send + 'static,
 ) -> Result<T> {
-    let ended = tokio::spawn(work).await;
+    let ended = spawn(work).await;
     ended.map_err(|error| Error::unavailable(format!("AI was interrupted ({error}); try again")))?
 }
 

@@ -14,8 +14,6 @@ pub const SCHEMA_BYTES_MAX: usize = 32 << 10;
 pub const SCHEMA_PARTS_MAX: usize = 4_096;
 /// Levels of that schema.
 pub const SCHEMA_DEPTH_MAX: usize = 64;
-/// Tokens that the embedding model reads of a text. Its makers trained it for no more.
-pub const TOKENS_MAX: usize = 256;
 /// Bytes of the response of an endpoint, which may include the model's reasoning.
 pub const RESPONSE_BYTES_MAX: u64 = 1 << 20;
 /// Bytes of the JSON that a language model answers.

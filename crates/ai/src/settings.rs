@@ -17,6 +17,10 @@ const TIMEOUT_SECONDS_MAX: u32 = 900;
 pub struct Settings {
     /// Whether this node runs the installed models. If not, it asks another member.
     pub run_models: bool,
+    /// The path of the program `althing-models`; empty for the folder of `althing`.
+    pub program: String,
+    /// That program ends after this time without work.
+    pub idle_seconds: u32,
     /// The base address of an OpenAI-compatible server; empty for none.
     pub endpoint: String,
     /// The name of the language model at that server.
@@ -33,6 +37,8 @@ impl Default for Settings {
     fn default() -> Self {
         Self {
             run_models: true,
+            program: String::new(),
+            idle_seconds: 60,
             endpoint: String::new(),
             model: String::new(),
             credential: String::new(),
@@ -55,6 +61,9 @@ impl Settings {
         let refused = |message: String| Err(Error::invalid(message));
         if !(1..=TIMEOUT_SECONDS_MAX).contains(&self.timeout_seconds) {
             return refused(format!("ai.timeout_seconds: use 1 to {TIMEOUT_SECONDS_MAX}"));
+        }
+        if !(self.program.is_empty() || self.program.starts_with('/')) {
+            return refused("ai.program: is relative; give the whole path, from /".into());
         }
         if self.endpoint.is_empty() {
             return Ok(None);
@@ -120,6 +129,7 @@ mod tests {
             (with("https://localhost.example.com"), "ai.texts_may_leave"),
             (with("http://192.168.1.9:11434"), "ai.texts_may_leave"),
             (Settings { model: " ".into(), ..with("http://[::1]") }, "ai.model"),
+            (Settings { program: "bin/x".into(), ..with("") }, "ai.program"),
             (Settings { timeout_seconds: 0, ..with("") }, "ai.timeout_seconds"),
         ] {
             let message = settings.check().unwrap_err().message;

@@ -6,7 +6,7 @@ use crate::actors::Roster;
 use crate::data::{Delivery, Fate, Firing, Message, Notice, State};
 use crate::lookout::REASON_CHARS_MAX;
 use crate::{receivers, words};
-use althing_operations::text::on_one_line;
+use althing_operations::{task::spawn, text::on_one_line};
 use althing_protocol::{Kind, Result};
 use althing_realm::Freshness;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -33,7 +33,7 @@ impl Couriers {
                 self.0.entry((name.clone(), owed.to.clone())).or_insert_with_key(|(name, to)| {
                     let courier =
                         Courier { alarms: Arc::clone(alarms), name: name.clone(), to: to.clone() };
-                    tokio::spawn(async move {
+                    spawn(async move {
                         if let Err(error) = courier.run().await {
                             tracing::debug!(%error, "a notice of an alarm waits for the realm");
                         }

@@ -38,6 +38,7 @@ pub use shown::{
 };
 
 use actors::Actors;
+use althing_operations::task::spawn;
 use althing_protocol::{Result, SecretKey};
 use althing_realm::{Freshness, Realm};
 use parking_lot::Mutex;
@@ -65,7 +66,7 @@ impl Alarms {
             stopping: CancellationToken::new(),
             watch: Mutex::default(),
         });
-        let watch = tokio::spawn(watch::run(Arc::clone(&alarms)));
+        let watch = spawn(watch::run(Arc::clone(&alarms)));
         *alarms.watch.lock() = Some(watch);
         alarms
     }

@@ -9,6 +9,7 @@ mod diagnostics;
 mod exit;
 mod ingest;
 mod mistake;
+mod models_program;
 mod output;
 mod package;
 mod pages;
@@ -33,7 +34,6 @@ static ALLOCATOR: MiMalloc = MiMalloc;
 fn main() -> ExitCode {
     service::resolver::confine();
     althing_jobs::serve_if_helper();
-    althing_ocr::serve_if_worker();
     commands::lock::serve_if_guard();
     cli::main()
 }

@@ -182,8 +182,9 @@ fn standalone(manifest: &[u8]) -> Result<String> {
     let workspace = parse(WORKSPACE)?;
     let section = |name: &str| workspace.get("workspace").and_then(|all| all.get(name));
     let (package, dependencies) = (section("package"), section("dependencies"));
-    // Lints are for those who change it.
+    // These sections serve only the work on the SDK itself.
     manifest.remove("lints");
+    manifest.remove("dev-dependencies");
     inherit(manifest.get_mut("package"), package);
     inherit(manifest.get_mut("dependencies"), dependencies);
     if let Some(targets) = manifest.get_mut("target").and_then(Value::as_table_mut) {

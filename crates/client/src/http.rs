@@ -1,6 +1,7 @@
 //! `GET`, `POST` and `PUT` requests, for files and streams that gRPC does not carry.
 
 use crate::{Endpoint, client::no_answer, secure::Speaks};
+use althing_operations::task::spawn;
 use althing_protocol::{Error, Kind, Result};
 use futures::{FutureExt as _, Stream, TryStreamExt as _, stream};
 use http_body_util::{BodyExt, Empty, Full, StreamBody};
@@ -183,7 +184,7 @@ async fn send(
     let request = request.map_err(|error| Error::invalid(format!("request: {error}")))?;
     let handshake = http1::handshake(TokioIo::new(stream)).await;
     let (mut sender, connection) = handshake.map_err(|error| broken(&error))?;
-    let connection = AbortOnDropHandle::new(tokio::spawn(connection.map(drop)));
+    let connection = AbortOnDropHandle::new(spawn(connection.map(drop)));
     let answer = sender.send_request(request).await;
     let (head, incoming) = answer.map_err(|error| broken(&error))?.into_parts();
     let body = Body { incoming, _connection: connection };

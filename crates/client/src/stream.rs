@@ -7,6 +7,7 @@ use crate::{
     session::{Fate, Numbers, Session},
     stub::Stub,
 };
+use althing_operations::task::spawn;
 use althing_protocol::{Error, Result, SecretKey, limits, v1};
 use althing_rpc::{from_status, v1::SubmitReply};
 use prost::Message;
@@ -96,7 +97,7 @@ pub(crate) fn start(
         to_send: BTreeSet::new(),
         backoff,
     };
-    SubmitStream { jobs, driver: tokio::spawn(driver.run()) }
+    SubmitStream { jobs, driver: spawn(driver.run()) }
 }
 
 fn stopped() -> Error {

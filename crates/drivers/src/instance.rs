@@ -217,10 +217,10 @@ mod tests {
          [Reading('temperature', 21.5, '\u{b0}C')]";
 
     fn version(dir: &Path) -> Arc<Version> {
-        let built = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../target/plugins");
+        let interpreter = althing_testing::built("plugins/python");
         let options = Options {
             dir: dir.into(),
-            cache_dir: built.join("compiled"),
+            cache_dir: interpreter.with_file_name("compiled"),
             permission_file: dir.join("permission.toml"),
             node: "kitchen".into(),
             interval: Duration::from_secs(1),
@@ -233,7 +233,7 @@ mod tests {
         std::fs::write(dir.join("a.py"), SOURCE).unwrap();
         let plan = Plan {
             file: File::at(dir.join("a.py")).unwrap(),
-            interpreter: File::at(built.join("python.wasm")),
+            interpreter: File::at(interpreter),
             settings: Default::default(),
             foreign_bus: None,
         };

@@ -27,9 +27,11 @@ pub use command::{Argument, ArgumentType, Usage, serve_if_helper};
 pub use settings::{CommandSettings, Settings, TaskSettings};
 pub use worker::{Labels, Standing, Worker};
 
+use althing_operations::task::spawn_blocking;
+
 async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> althing_protocol::Result<T> + Send + 'static,
 ) -> althing_protocol::Result<T> {
-    let ended = tokio::task::spawn_blocking(work).await;
+    let ended = spawn_blocking(work).await;
     ended.map_err(|error| althing_protocol::Error::internal(format!("worker: {error}")))?
 }

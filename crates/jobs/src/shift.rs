@@ -10,7 +10,7 @@ use crate::{
     signer::{Signer, Verdict},
     uptime,
 };
-use althing_operations::jobs::Polled;
+use althing_operations::{jobs::Polled, task::spawn};
 use althing_protocol::{Error, Kind, Result, jobs, limits, v1};
 use futures::future::OptionFuture;
 use prost::Message as _;
@@ -51,7 +51,7 @@ struct Shift {
 pub(crate) async fn run(worker: Arc<Worker>, stop: CancellationToken) {
     let ((post, inbox), (running, watched)) =
         (mpsc::unbounded_channel(), watch::channel(Running::new()));
-    let _watch = AbortOnDropHandle::new(tokio::spawn(polls::watch(Arc::clone(&worker), watched)));
+    let _watch = AbortOnDropHandle::new(spawn(polls::watch(Arc::clone(&worker), watched)));
     let shift = Shift {
         machine: worker.machine.clone(),
         worker,
@@ -137,7 +137,7 @@ impl Shift {
         }
         let (worker, asked, seen, misses) =
             (Arc::clone(&self.worker), claim.clone(), self.signer.seen, self.misses);
-        let poll = tokio::spawn(async move {
+        let poll = spawn(async move {
             // A worker that loses each race for a job must not fill the log with claims.
             if misses > 1 {
                 sleep(Duration::from_millis(1 << misses.min(9))).await;

@@ -5,7 +5,7 @@ use crate::{
     blocking,
     workspace::{OUT, disk_error, make_private},
 };
-use althing_operations::{jobs::JobCheckpoint, text::decode_base64};
+use althing_operations::{jobs::JobCheckpoint, task::spawn, text::decode_base64};
 use althing_protocol::{Error, Result, jobs, limits, v1};
 use althing_tasks::{Done, Engine, Failure, Host, Stop, Task};
 use futures::FutureExt as _;
@@ -66,7 +66,7 @@ impl Tasks {
         let stop = Arc::new(Stop::default());
         let (halt, told) = (attempt.halt.clone(), Arc::clone(&stop));
         // Each attempt ends with a halt, so this ends too.
-        tokio::spawn(halt.cancelled_owned().map(move |()| told.tell()));
+        spawn(halt.cancelled_owned().map(move |()| told.tell()));
         let attempt = Arc::clone(attempt);
         blocking(move || run(&task, &attempt, &checkpoint, &stop)).await
     }

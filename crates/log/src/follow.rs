@@ -16,7 +16,11 @@ use std::ops::Range;
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     /// Entries as they lie in the log, with the nodes that proposed them: those that [`read`](Self::read) gives.
     pub async fn records(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Record>> {
-        let committed = self.raft_metrics().local_committed.map_or(0, |id| id.index + 1);
+        // The engine hands entries to the replica before it reports them as committed. A reader that has seen an
+        // entry applied must find it.
+        let reported = self.raft_metrics().local_committed.map_or(0, |id| id.index + 1);
+        let applied = self.replica.applied();
+        let committed = reported.max(if applied.is_start() { 0 } else { applied.index + 1 });
         self.written_records(range.start..range.end.min(committed), bytes_max).await
     }
 

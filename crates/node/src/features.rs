@@ -10,7 +10,7 @@ use althing_drivers::Drivers;
 use althing_extensions::Extensions;
 use althing_mail::Mail;
 use althing_neighbours::Neighbours;
-use althing_operations::Operation;
+use althing_operations::{Operation, task::spawn_blocking};
 use althing_protocol::{Error, Result, SecretKey};
 use althing_realm::Realm;
 use althing_spokes::Spokes;
@@ -115,7 +115,7 @@ impl Features {
         self.spokes.stop().await;
         if let Some(drivers) = self.drivers.clone() {
             // It waits until the plugins have saved their state.
-            let stopped = tokio::task::spawn_blocking(move || drivers.stop()).await;
+            let stopped = spawn_blocking(move || drivers.stop()).await;
             stopped.map_err(|error| Error::internal(format!("stopping the plugins: {error}")))?;
         }
         self.mail.stop().await;

@@ -1,7 +1,7 @@
 //! The node's own operation as a member: to leave.
 
 use crate::tokens::PROGRAM;
-use althing_operations::{GrantNeeded, Need, Nothing, Operation};
+use althing_operations::{GrantNeeded, Need, Nothing, Operation, task::spawn};
 use althing_protocol::{Error, Result};
 use althing_realm::Realm;
 use schemars::JsonSchema;
@@ -31,7 +31,7 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
 
 /// A client that goes away must not leave it half done.
 async fn leave(realm: Arc<Realm>) -> Result<Left> {
-    let left = tokio::spawn(async move { realm.leave().await }).await;
+    let left = spawn(async move { realm.leave().await }).await;
     let index = left.map_err(|error| Error::internal(format!("leaving: {error}")))??;
     Ok(Left { index })
 }

@@ -16,6 +16,7 @@ use crate::server::{
 use crate::worker::{self, Working};
 use althing_capsules::{Outside, Supplier};
 use althing_client::Keystore;
+use althing_operations::task::spawn;
 use althing_protocol::{Error, PublicKey, Result};
 use althing_realm::{Identity, Opening, Options, Realm, Reservation};
 use futures::future::{BoxFuture, OptionFuture};
@@ -100,7 +101,7 @@ impl Node {
         write_address(&dir, address)?;
         host.features.extensions.start(Arc::<Host>::downgrade(&host));
         tracing::info!(%address, realm = %host.realm.id(), "listening");
-        let server = tokio::spawn(server::run(listener, s3, Arc::clone(&host)));
+        let server = spawn(server::run(listener, s3, Arc::clone(&host)));
         let working = worker.map(|one| Working::start(one, host.realm.clone(), key.to_string()));
         let running =
             Mutex::new(Some(Running { server, observing, working, _last_run, _lock: lock }));

@@ -4,6 +4,7 @@ use crate::config::Settings;
 use crate::data_dir;
 use crate::names;
 use althing_drivers::{Drivers, Options};
+use althing_operations::task::spawn;
 use althing_protocol::{Result, SecretKey};
 use althing_readings::{Measurement, Recorder};
 use althing_realm::Realm;
@@ -40,7 +41,7 @@ pub(crate) async fn start(
         simulated,
     };
     let (cycles, measured) = mpsc::channel(CYCLES_MAX);
-    tokio::spawn(record(Recorder::open(Arc::clone(realm), secret, node), measured));
+    spawn(record(Recorder::open(Arc::clone(realm), secret, node), measured));
     let drivers = Drivers::start(options, move |cycle| {
         if cycles.try_send(cycle).is_err() {
             tracing::warn!("readings come faster than they are recorded; a cycle is left out");

@@ -8,6 +8,7 @@ use crate::config::{Config, Overrides};
 use crate::data_dir::{self, Lock};
 use crate::init::{build_machine, is_vacant, make_directory, sync};
 use althing_client::Keystore;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result};
 use althing_realm::{FormerMember, Options, Owner, Realm, Restoration, RestoredSnapshot};
 use rustix::fs::{CWD, RenameFlags, renameat_with};
@@ -64,7 +65,7 @@ pub async fn restore(dir: &Path, file: &Path, is_dry_run: bool) -> Result<Restor
         }
         build(for_a_try(&dir)?.path())
     };
-    let made = tokio::task::spawn_blocking(make).await;
+    let made = spawn_blocking(make).await;
     made.map_err(|error| Error::internal(format!("restoring: {error}")))?
 }
 

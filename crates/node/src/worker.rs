@@ -6,6 +6,7 @@
 use crate::{callers, config::Settings, data_dir, labels, names};
 use althing_client::{Endpoint, Token};
 use althing_jobs::{Labels, Standing, Worker};
+use althing_operations::task::spawn;
 use althing_protocol::{AccessToken, BEARER_PREFIX, Error, Kind, PublicKey, Result, SecretKey};
 use althing_realm::Realm;
 use std::{fs, path::Path, sync::Arc, time::Duration};
@@ -66,7 +67,7 @@ impl Working {
         let (labels, machine) = watch::channel(Labels::new());
         let telling = tell(worker.standing(), worker.key());
         let work = worker.labelled(machine).run(stop.clone());
-        let task = tokio::spawn(async move {
+        let task = spawn(async move {
             tokio::select! {
                 () = work => {}
                 () = telling => {}

@@ -1,9 +1,10 @@
 //! Finds a member that runs a model, for a node that does not.
 //!
-//! The empty question asks a desk for its offer, and a member that does not do the work answers `null`. So a text or a
-//! file goes only to a member that has said that it can use it. Offers and answers are JSON.
+//! The empty question asks a desk for its offer, and a member that does not do the work answers `null`. A member
+//! that should do the work and cannot answers `conflict`. So a text or a file goes only to a member that has said that it can use it.
+//! Offers and answers are JSON.
 
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Kind, Result};
 use althing_realm::Realm;
 use bytes::Bytes;
 use futures::{StreamExt, stream::FuturesUnordered};
@@ -49,11 +50,15 @@ impl Others {
             (id, self.ask::<Option<T>>(realm, id, Bytes::new(), OFFER_WAIT).await)
         };
         let mut answers: FuturesUnordered<_> = others.into_iter().map(ask).collect();
-        let (mut first, mut silent) = (None, None);
+        let (mut first, mut silent, mut hindered) = (None, None, None);
         while let Some((id, answer)) = answers.next().await {
             match answer {
                 Ok(Some(offer)) if is_preferred(&offer) => return Ok((id, offer)),
                 Ok(offer) => first = first.or(offer.map(|offer| (id, offer))),
+                Err(error) if error.kind == Kind::Conflict => {
+                    let message = format!("member {id}: {}", error.message);
+                    hindered = Some(Error { message, ..error });
+                }
                 Err(_) => silent = Some(id),
             }
         }
@@ -62,7 +67,7 @@ impl Others {
                 "member {id} does not answer, and apart from that member {}",
                 self.lack
             )),
-            None => Error::conflict(self.lack),
+            None => hindered.unwrap_or_else(|| Error::conflict(self.lack)),
         })
     }
 

@@ -1,7 +1,8 @@
 //! A model in the realm: a capsule for each of its files.
 
-use crate::model::Model;
+use crate::{model::Model, reader::interrupted};
 use althing_capsules::{Capsules, collect};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::Result;
 use althing_realm::{Freshness, kv};
 use bytes::Bytes;
@@ -27,13 +28,15 @@ impl Model {
     /// The bytes of the files, in their order. If this node lacks chunks, other members send them.
     ///
     /// # Errors
-    /// `conflict` when the model is not installed, and the errors of a read.
-    pub async fn load(&self, capsules: &Arc<Capsules>) -> Result<Vec<Bytes>> {
+    /// `conflict` when the model is not installed, `invalid` for a file with another hash, and the errors of a read.
+    pub(crate) async fn load(&'static self, capsules: &Arc<Capsules>) -> Result<Vec<Bytes>> {
         let mut files = Vec::new();
         for file in &self.files {
             let body = capsules.kept(&self.path(file), Freshness::Local).await?;
             let body = body.ok_or_else(|| self.missing())?;
-            files.push(collect(file.name, body, file.size as usize).await?.into());
+            let bytes = collect(file.name, body, file.size as usize).await?;
+            let checked = spawn_blocking(move || self.check(file, &bytes).map(|()| bytes));
+            files.push(checked.await.map_err(interrupted)??.into());
         }
         Ok(files)
     }

@@ -1,13 +1,16 @@
 //! Reads a file page by page. Each page comes from the cache or from the worker.
 
 use crate::{
+    Runner,
     cache::Cache,
     limits::{CACHE_BYTES_MAX, CALL_PAGES_MAX, OUTPUT_BYTES_MAX},
+    model::OCR,
     output::OcrOutput,
     queue::Queue,
-    worker::{File, Keeper, Request},
+    worker::{File, Keeper},
 };
-use althing_capsules::Capsules;
+use althing_models_wire::Request;
+use althing_operations::task::spawn;
 use althing_protocol::{Error, Hash, Result};
 use bytes::Bytes;
 use schemars::JsonSchema;
@@ -45,7 +48,6 @@ impl OcrPages {
 
 /// The OCR of one node.
 pub(crate) struct Reader {
-    pub(crate) capsules: Arc<Capsules>,
     pub(crate) queue: Queue,
     /// An executable pins one model. So the request, which says whether the model is used, names it.
     cache: Mutex<Cache<(Hash, Request)>>,
@@ -53,9 +55,9 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
-    pub(crate) fn new(capsules: Arc<Capsules>) -> Self {
+    pub(crate) fn new(runner: &Arc<Runner>) -> Self {
         let cache = Mutex::new(Cache::new(CACHE_BYTES_MAX));
-        Self { capsules, queue: Queue::new(), cache, keeper: Keeper::default() }
+        Self { queue: Queue::new(), cache, keeper: Keeper::new(runner, &OCR) }
     }
 
     /// Reads all of `pages`, or fails. Errors begin with `name`.
@@ -100,8 +102,8 @@ impl Reader {
         }
         // The task outlives a caller that gives up. So each new try gets further than the last.
         let (this, file) = (self.clone(), file.clone());
-        let task = tokio::spawn(async move {
-            let result = turn.ask(&this.capsules, &file, request).await?;
+        let task = spawn(async move {
+            let result = turn.read(&file, request).await?;
             this.cache.lock().await.insert(key, result.clone());
             Ok(result)
         });
@@ -109,7 +111,7 @@ impl Reader {
     }
 }
 
-fn about(name: &str) -> impl FnOnce(Error) -> Error {
+pub(crate) fn about(name: &str) -> impl FnOnce(Error) -> Error {
     move |error| Error { message: format!("{name}: {}", error.message), ..error }
 }
 

@@ -1,27 +1,26 @@
-//! The OCR of one node. If the node runs no models, another member reads its files.
+//! The OCR of one node. If the node cannot run models, another member reads its files.
 //!
 //! A question between members is a [`Question`] as JSON, a zero, and the file.
 
 use crate::{
-    OcrOutput, OcrPages,
+    OcrOutput, OcrPages, Runner,
     elsewhere::{Others, decode, encode},
     limits::{FILE_BYTES_MAX, PAGE_WAIT_MAX, SENT_BYTES_MAX},
     model::OCR,
     queue::Place,
-    reader::{Reader, interrupted},
+    reader::{Reader, about, interrupted},
     worker::File,
 };
-use althing_capsules::{Capsules, WHOLE, collect};
-use althing_operations::{Context, Need};
+use althing_capsules::{WHOLE, collect};
+use althing_operations::{Context, Need, task::spawn_blocking};
 use althing_protocol::{Error, Hash, Result};
 use althing_realm::{Desk, Freshness};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
-use tokio::task::spawn_blocking;
 
-const READERS: Others = Others {
+pub(crate) const READERS: Others = Others {
     topic: "ocr",
     lack: "no node runs the OCR model; set ai.run_models = true in the host.toml of one node",
 };
@@ -29,7 +28,7 @@ const READERS: Others = Others {
 /// Reads pictures and PDFs.
 pub struct Ocr {
     pub(crate) reader: Arc<Reader>,
-    runs_models: bool,
+    pub(crate) runner: Arc<Runner>,
 }
 
 /// The part of a call that is not the file.
@@ -47,9 +46,9 @@ pub(crate) fn need() -> Need {
 
 impl Ocr {
     /// A node calls this once, so that it has one queue and one worker.
-    pub fn start(capsules: &Arc<Capsules>, runs_models: bool) -> Arc<Self> {
-        let ocr = Arc::new(Self { reader: Arc::new(Reader::new(capsules.clone())), runs_models });
-        capsules.realm().open_desk(READERS.topic, Arc::<Self>::downgrade(&ocr));
+    pub fn start(runner: &Arc<Runner>) -> Arc<Self> {
+        let ocr = Arc::new(Self { reader: Arc::new(Reader::new(runner)), runner: runner.clone() });
+        runner.capsules.realm().open_desk(READERS.topic, Arc::<Self>::downgrade(&ocr));
         ocr
     }
 
@@ -66,7 +65,7 @@ impl Ocr {
     }
 
     pub(crate) async fn load(&self, context: &Context, path: &str) -> Result<(Place, Vec<u8>)> {
-        let Reader { capsules, queue, .. } = &*self.reader;
+        let (capsules, queue) = (&self.runner.capsules, &self.reader.queue);
         let found = capsules.open(context, path, false).await?;
         let place = queue.enter(path, found.size().unwrap_or(FILE_BYTES_MAX as u64))?;
         let body = capsules.read(context, &found, WHOLE).await?;
@@ -79,7 +78,9 @@ impl Ocr {
         place: Place,
         bytes: Bytes,
     ) -> Result<OcrOutput> {
-        if self.runs_models {
+        let realm = self.runner.capsules.realm();
+        let member = self.runner.choose(&READERS).await.map_err(about(&question.name))?;
+        if member == realm.me() {
             return self.read_here(question, place, bytes).await;
         }
         if bytes.len() > SENT_BYTES_MAX {
@@ -89,8 +90,6 @@ impl Ocr {
                 SENT_BYTES_MAX >> 20
             )));
         }
-        let realm = self.reader.capsules.realm();
-        let (member, _) = READERS.find::<String>(realm, |_| true).await?;
         let message = [&encode(question)?[..], &[0], &bytes].concat();
         READERS.ask(realm, member, message.into(), PAGE_WAIT_MAX).await
     }
@@ -101,7 +100,7 @@ impl Ocr {
         place: Place,
         bytes: Bytes,
     ) -> Result<OcrOutput> {
-        let with_model = OCR.is_installed(&self.reader.capsules, question.read).await?;
+        let with_model = OCR.is_installed(&self.runner.capsules, question.read).await?;
         let file = spawn_blocking(|| File { hash: Hash::of(&bytes), bytes, _place: place });
         let file = file.await.map_err(interrupted)?;
         self.reader.read(&question.name, file, question.pages, with_model).await
@@ -112,10 +111,8 @@ impl Desk for Ocr {
     fn answer(self: Arc<Self>, message: Bytes) -> BoxFuture<'static, Result<Bytes>> {
         Box::pin(async move {
             let end = message.iter().position(|byte| *byte == 0);
-            let Some(end) = end else { return encode(&self.runs_models.then_some(OCR.title)) };
-            if !self.runs_models {
-                return Err(Error::unavailable("the member runs no models any more; try again"));
-            }
+            let Some(end) = end else { return self.runner.offer(&OCR).await };
+            self.runner.check_offered()?;
             let (question, bytes): (Question, _) =
                 (decode(&message[..end])?, message.slice(end + 1..));
             let place = self.reader.queue.enter(&question.name, bytes.len() as u64)?;

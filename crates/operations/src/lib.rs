@@ -21,6 +21,7 @@ mod rate;
 mod registry;
 pub mod session;
 pub mod sys;
+pub mod task;
 pub mod text;
 
 pub use context::{Authority, Caller, Context, Freshness, Need};

@@ -89,10 +89,11 @@ fn flags(project: &Project) -> String {
     let cargo_home = env::var_os("CARGO_HOME")
         .map(PathBuf::from)
         .or_else(|| home.map(|home| home.join(".cargo")));
-    let mut flags = vec![
-        format!("-Clink-arg=-zstack-size={STACK_BYTES}"),
-        format!("--remap-path-prefix={}=althing", project.root().display()),
-    ];
+    let mut flags = vec![format!("-Clink-arg=-zstack-size={STACK_BYTES}")];
+    // Cargo names the files inside the project by relative paths. Without the flag, all projects can share a build.
+    if project.root() != project.dir() {
+        flags.push(format!("--remap-path-prefix={}=althing", project.root().display()));
+    }
     if let Some(cargo_home) = cargo_home {
         flags.push(format!("--remap-path-prefix={}=cargo", cargo_home.display()));
     }

@@ -6,7 +6,7 @@ use crate::series::{READINGS, Series};
 use crate::store;
 use crate::submit::submit;
 use crate::waiting::Load;
-use althing_operations::Freshness;
+use althing_operations::{Freshness, task::spawn};
 use althing_protocol::{Result, SecretKey};
 use althing_realm::{Realm, View};
 use std::ops::ControlFlow;
@@ -39,7 +39,7 @@ impl Flight {
     ) -> Self {
         let (realm, secret, wish) = (Arc::clone(realm), secret.clone(), wish.to_owned());
         let mut taken = load.clone();
-        let task = tokio::spawn(async move {
+        let task = spawn(async move {
             let (node, known) = match node {
                 Some(node) => (node, Vec::new()),
                 None => {

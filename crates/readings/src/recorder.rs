@@ -9,7 +9,7 @@ use crate::sensors::Sensors;
 use crate::series::{HOUR_US, Series};
 use crate::store;
 use crate::waiting::Waiting;
-use althing_operations::Freshness;
+use althing_operations::{Freshness, task::spawn};
 use althing_protocol::{Error, Kind, Result, SecretKey};
 use althing_realm::{CLOCK_US_MIN, Lead, Realm};
 use std::sync::Arc;
@@ -144,7 +144,7 @@ impl Recorder {
         let Some(node) = state.node.clone() else { return };
         if until > state.closed && state.closing.is_none() {
             let (realm, secret) = (Arc::clone(&self.realm), self.secret.clone());
-            state.closing = Some(tokio::spawn(async move {
+            state.closing = Some(spawn(async move {
                 // If only this machine's clock is ahead, the history is not old.
                 let log_us = realm.view(Freshness::Local).await?.applied().timestamp_us;
                 close::run(realm, secret, node, until, now_us.min(log_us)).await

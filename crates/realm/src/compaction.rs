@@ -5,6 +5,7 @@
 //! chains of some states that it flushed as well.
 
 use crate::{halt::internal, realm::Core, replica::RealmLog};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::Result;
 use std::sync::{Arc, atomic::Ordering};
 
@@ -56,7 +57,7 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     }
     let (noting, newest_part) = (Arc::clone(core), log.first_within(bytes_keep / NOTES)?);
     let look = move || noting.note_state(newest_part);
-    let known = tokio::task::spawn_blocking(look).await.map_err(internal)??;
+    let known = spawn_blocking(look).await.map_err(internal)??;
     let first = log.first_kept()?;
     let Some(cut) = keep.cut(&known).filter(|cut| *cut > first) else { return Ok(()) };
     let first_kept = log.compact(cut).await?;
@@ -66,7 +67,7 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
     core.store.prune_results(first_kept);
     let pruned = Arc::clone(core);
     let prune = move || pruned.store.checkpoints_prune(first_kept.saturating_sub(1));
-    tokio::task::spawn_blocking(prune).await.map_err(internal)?.map_err(internal)?;
+    spawn_blocking(prune).await.map_err(internal)?.map_err(internal)?;
     tracing::info!(first_kept, "the log was compacted");
     Ok(())
 }
@@ -83,7 +84,7 @@ pub(crate) async fn note_new_beginning(core: &Arc<Core>, log: &RealmLog) -> Resu
         Some(_) => Ok(()),
         None => store.checkpoint_put(&durable.checkpoint(state_hash)),
     };
-    tokio::task::spawn_blocking(note).await.map_err(internal)?.map_err(internal)
+    spawn_blocking(note).await.map_err(internal)?.map_err(internal)
 }
 
 impl Core {

@@ -1,6 +1,7 @@
 //! What a node keeps when it finds that it differs from the others.
 
 use crate::{Realm, fingerprint::Difference};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{CheckpointValues, Error, PublicKey, Result};
 use althing_state::Fingerprint;
 use schemars::JsonSchema;
@@ -239,9 +240,7 @@ impl Realm {
         };
         let found = found.beginning(difference, peer, explanation);
         let kept = found.clone();
-        tokio::task::spawn_blocking(move || kept.keep(&dir))
-            .await
-            .map_err(crate::halt::internal)??;
+        spawn_blocking(move || kept.keep(&dir)).await.map_err(crate::halt::internal)??;
         Ok(found)
     }
 }

@@ -5,6 +5,7 @@
 
 use crate::{halt::internal, proposer::Proposal, realm::Core};
 use althing_machine::Admission;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Batch, Error, Result, v1, verify, verify_all};
 use futures::{FutureExt, Stream, stream};
 use prost::Message;
@@ -69,7 +70,7 @@ pub(crate) fn passed(
             catch_unwind(AssertUnwindSafe(|| check(&core, group))).ok()
         } else {
             let core = Arc::clone(&core);
-            tokio::task::spawn_blocking(move || check(&core, group)).await.ok()
+            spawn_blocking(move || check(&core, group)).await.ok()
         };
         if checked.is_none() {
             core.stop.set("the door panicked: a defect; see the node's log".to_owned());

@@ -5,6 +5,7 @@ use crate::{
 };
 use althing_blobs::Blobs;
 use althing_machine::Machine;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, Result};
 use althing_state::View;
 use std::{
@@ -112,7 +113,7 @@ async fn remove_files(core: Arc<Core>, first_kept: u64) -> Result<()> {
         }
         discarded
     };
-    tokio::task::spawn_blocking(remove).await.map_err(internal)?
+    spawn_blocking(remove).await.map_err(internal)?
 }
 
 /// The images that programs of `view` run, have staged, or keep to be rolled back to.

@@ -13,6 +13,7 @@ use crate::{
 };
 use althing_blobs::Chunk;
 use althing_log::{Body, Id, Record, SnapshotFile};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{
     CheckpointValues, Error, Hash, Head, PublicKey, RealmId, Result, realm_id, v1,
 };
@@ -101,7 +102,7 @@ impl Realm {
             }
             Ok(decided)
         };
-        tokio::task::spawn_blocking(attach).await.map_err(internal)?
+        spawn_blocking(attach).await.map_err(internal)?
     }
 
     /// The entry that an observer wants next.

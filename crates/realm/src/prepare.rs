@@ -4,6 +4,7 @@
 
 use crate::{halt::internal, realm::Core};
 use althing_machine::Prerequisite;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Batch, Error, Hash, Kind, Result, v1};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -64,7 +65,7 @@ impl Core {
             core.blobs.touch(&hash).map_err(Error::from)?;
             core.images.here(&hash)
         };
-        let image = tokio::task::spawn_blocking(check).await.map_err(internal)??;
+        let image = spawn_blocking(check).await.map_err(internal)??;
         let view = self.store.view();
         if image.semantics_min() <= view.semantics().map_err(internal)? {
             return Ok(());

@@ -2,6 +2,7 @@
 
 use crate::{Realm, halt::internal, realm::Core};
 use althing_machine::GrantTable;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Need, PublicKey, Result, v1};
 use althing_state::View;
 use bytes::Bytes;
@@ -118,7 +119,7 @@ impl Realm {
             }
             Ok(entries)
         };
-        tokio::task::spawn_blocking(attach).await.map_err(internal)?
+        spawn_blocking(attach).await.map_err(internal)?
     }
 
     /// The last entries of `range`: at most `window` of them, and only as many as fit into `bytes_max`. If they do
@@ -162,5 +163,34 @@ impl Core {
                 *self.applied.borrow()
             ))),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #![allow(clippy::unwrap_used)]
+    use crate::testing::{put, realm};
+    use std::sync::Arc;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn an_applied_entry_is_read_before_the_metrics_call_it_committed() {
+        let dir = tempfile::tempdir().unwrap();
+        let realm = realm(dir.path()).await;
+        let writer = Arc::clone(&realm);
+        let writing = tokio::spawn(async move {
+            for name in ["a", "b", "c", "d"] {
+                put(&writer, name, 250).await;
+            }
+        });
+        // The metrics lag only for a moment, so the reader must not sleep.
+        let (applied, mut seen) = (realm.applied(), 0);
+        while !writing.is_finished() {
+            let index = *applied.borrow();
+            if std::mem::replace(&mut seen, index) < index {
+                assert_eq!(realm.entries(index, 1, 0).await.unwrap().len(), 1, "entry {index}");
+            }
+        }
+        writing.await.unwrap();
+        realm.shutdown().await.unwrap();
     }
 }

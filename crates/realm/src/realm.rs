@@ -26,6 +26,7 @@ use crate::{
 };
 use althing_blobs::Blobs;
 use althing_machine::{Machine, genesis_writes};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{
     CheckpointValues, Error, FORMAT, RealmId, Result, SEMANTICS, SecretKey, realm_id, v1,
 };
@@ -133,7 +134,7 @@ impl Opening {
     /// # Errors
     /// Whatever keeps them from being opened: missing, locked, damaged, of a newer version.
     pub async fn begin(options: Options) -> Result<Self> {
-        let opened = tokio::task::spawn_blocking(move || Parts::open(options)).await;
+        let opened = spawn_blocking(move || Parts::open(options)).await;
         Ok(Self(opened.map_err(internal)??))
     }
 
@@ -330,6 +331,6 @@ pub(crate) fn state_path(dir: &Path) -> PathBuf {
 }
 
 async fn join(thread: JoinHandle<()>) -> Result<()> {
-    let joined = tokio::task::spawn_blocking(move || thread.join()).await.map_err(internal)?;
+    let joined = spawn_blocking(move || thread.join()).await.map_err(internal)?;
     joined.map_err(|_| internal("a thread of the realm panicked"))
 }

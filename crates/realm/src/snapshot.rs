@@ -8,6 +8,7 @@ use crate::{
 };
 use althing_blobs::Blobs;
 use althing_machine::{Heir, adoption_writes, capsules::held_in_row, sys::decode_pair};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result, SYS, realm_id};
 use althing_state::{View, snapshot};
 use schemars::JsonSchema;
@@ -58,7 +59,7 @@ impl Realm {
             let held = core.flusher.hold(&core.store);
             save(held.view(), &path, |temp| temp.persist_noclobber(&path))
         };
-        tokio::task::spawn_blocking(save).await.map_err(internal)?
+        spawn_blocking(save).await.map_err(internal)?
     }
 
     /// Makes a realm of one node from a snapshot, in an empty directory: the state as it was, and
@@ -78,7 +79,7 @@ impl Realm {
     ) -> Result<Restoration> {
         let (file, replaced) = (file.to_owned(), replaced.map(Path::to_owned));
         let restore = move || restore_state(&options, &file, replaced.as_deref(), owner);
-        tokio::task::spawn_blocking(restore).await.map_err(internal)?
+        spawn_blocking(restore).await.map_err(internal)?
     }
 
     /// Blocks until the snapshots that are being saved have their files.
@@ -130,7 +131,7 @@ impl Core {
             made.map_err(|error| unsaved(&path, &error))?;
             save(held.view(), &path, |temp| temp.persist(&path)).map(drop)
         };
-        tokio::task::spawn_blocking(save).await.map_err(internal)?
+        spawn_blocking(save).await.map_err(internal)?
     }
 }
 

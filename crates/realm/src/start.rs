@@ -28,6 +28,7 @@ use crate::{
 use althing_blobs::Blobs;
 use althing_log::LogConfig;
 use althing_machine::{Machine, Recovery, check_genesis};
+use althing_operations::task;
 use althing_protocol::{Error, Hash, Result, realm_id};
 use althing_sandbox::{
     Engine, EngineOptions,
@@ -184,8 +185,8 @@ impl Parts {
         core.checked_to.fetch_min(log.last()?.unwrap_or(0), Ordering::AcqRel);
         core.cluster.log_is(log.clone());
         let passed = door::passed(Arc::clone(&core), self.arrivals);
-        let proposer = tokio::spawn(proposer::run(log.clone(), passed, self.proposals));
-        let housekeeping = tokio::spawn(housekeeping::run(Arc::clone(&core), log.clone()));
+        let proposer = task::spawn(proposer::run(log.clone(), passed, self.proposals));
+        let housekeeping = task::spawn(housekeeping::run(Arc::clone(&core), log.clone()));
         let queries = core.queries.start()?;
         let realm = Arc::new(Realm { core, log, replica, running: Mutex::default() });
         let core = &realm.core;
@@ -193,16 +194,16 @@ impl Parts {
             // There is nobody to speak to.
             true => Vec::new(),
             false => vec![
-                tokio::spawn(cluster::compare(Arc::downgrade(&realm))),
-                tokio::spawn(cluster::hold_ballots(Arc::clone(core))),
-                tokio::spawn(cluster::keep_book(Arc::clone(core))),
-                tokio::spawn(cluster::learn_members(Arc::clone(core))),
-                tokio::spawn(cluster::report(Arc::clone(core))),
-                tokio::spawn(cluster::reconcile(Arc::clone(core))),
-                tokio::spawn(cluster::watch_health(Arc::clone(core))),
-                tokio::spawn(cluster::prefetch(Arc::clone(core), staged)),
-                tokio::spawn(cluster::watch_lines(Arc::clone(core))),
-                tokio::spawn(cluster::tick(Arc::clone(core))),
+                task::spawn(cluster::compare(Arc::downgrade(&realm))),
+                task::spawn(cluster::hold_ballots(Arc::clone(core))),
+                task::spawn(cluster::keep_book(Arc::clone(core))),
+                task::spawn(cluster::learn_members(Arc::clone(core))),
+                task::spawn(cluster::report(Arc::clone(core))),
+                task::spawn(cluster::reconcile(Arc::clone(core))),
+                task::spawn(cluster::watch_health(Arc::clone(core))),
+                task::spawn(cluster::prefetch(Arc::clone(core), staged)),
+                task::spawn(cluster::watch_lines(Arc::clone(core))),
+                task::spawn(cluster::tick(Arc::clone(core))),
             ],
         };
         let running =

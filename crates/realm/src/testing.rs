@@ -54,9 +54,7 @@ pub(crate) async fn run(realm: &Realm, instruction: v1::Instruction) {
 
 /// A program; with another number it is another image, that does the same.
 pub(crate) fn component(n: u8) -> Vec<u8> {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests/counter.wasm");
-    let component = fs::read(path);
-    let mut component = component.expect("counter.wasm is missing: run `cargo xtask guests`");
+    let mut component = althing_testing::component("guests/counter");
     component.extend([0, 3, 1, b'v', n]);
     component
 }

@@ -5,7 +5,7 @@
 
 use crate::{halt::internal, images::NodeImages, operations::receive_blob};
 use althing_blobs::Blobs;
-use althing_operations::blob;
+use althing_operations::{blob, task::spawn_blocking};
 use althing_protocol::{Hash, Result};
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
@@ -42,7 +42,7 @@ impl Uploads {
     pub async fn put(&self, input: blob::PutInput) -> Result<blob::Progress> {
         let blobs = Arc::clone(&self.blobs);
         let receive = move || receive_blob(&blobs, &input);
-        tokio::task::spawn_blocking(receive).await.map_err(internal)?
+        spawn_blocking(receive).await.map_err(internal)?
     }
 }
 

@@ -1,6 +1,7 @@
 //! Recomputing what the log says about itself: chains and signatures (`althing log verify`).
 
 use crate::{Realm, halt::internal};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{
     Batch, Error, Hash, RealmId, Result, decode, next_entry_chain, next_result_chain, v1,
     verify_all,
@@ -74,7 +75,7 @@ impl Realm {
                 return Err(missing(next));
             };
             let step = move || walk.page(next, page).map(|()| walk);
-            walk = tokio::task::spawn_blocking(step).await.map_err(internal)??;
+            walk = spawn_blocking(step).await.map_err(internal)??;
             next = last + 1;
             progress(last, target.index);
         }
@@ -88,7 +89,7 @@ impl Realm {
             )));
         }
         let store = self.core.store.clone();
-        let report = tokio::task::spawn_blocking(move || store.check()).await.map_err(internal)?;
+        let report = spawn_blocking(move || store.check()).await.map_err(internal)?;
         let report = report.map_err(|e| Error::internal(format!("state on disk: {e}")))?;
         walk.done.state_index = report.applied.index;
         walk.done.state_hash = report.state_hash.to_string();
@@ -105,7 +106,7 @@ impl Realm {
         }
         let store = self.core.store.clone();
         let read = move || store.checkpoint_get(first - 1);
-        let values = tokio::task::spawn_blocking(read).await.map_err(internal)?;
+        let values = spawn_blocking(read).await.map_err(internal)?;
         match values.map_err(internal)? {
             Some(values) => Ok((
                 VerifyRange::Checkpoint(values.index),

@@ -17,7 +17,7 @@ use std::{
 static ENGINE: LazyLock<Engine> =
     LazyLock::new(|| Engine::new(&Path::new(env!("CARGO_TARGET_TMPDIR")).join("tasks")).unwrap());
 static PROBE: LazyLock<Task> = LazyLock::new(|| {
-    let bytes = fs::read("../../target/tasks/task-probe.wasm").expect("run `cargo xtask guests`");
+    let bytes = althing_testing::component("tasks/task-probe");
     ENGINE.load(&bytes).unwrap()
 });
 

@@ -5,6 +5,7 @@
 
 use crate::owner;
 use althing_capsules::Capsules;
+use althing_operations::task::spawn;
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, LogEntry, View, changed_keys, kv};
 use std::{collections::BTreeSet, mem, ops::ControlFlow, sync::Arc};
@@ -42,7 +43,7 @@ impl<T: Facts> Mirror<T> {
         let goal = capsules.realm().view(read).await?.applied().index;
         let (mut state, capsules) = (Arc::clone(&self.0).lock_owned().await, Arc::clone(capsules));
         // A task, because a client that hangs up must not throw a scan away.
-        let advanced = tokio::spawn(async move {
+        let advanced = spawn(async move {
             while state.position < goal {
                 *state = mem::take(&mut *state).advance(&capsules, goal).await?;
             }

@@ -24,6 +24,8 @@ use serde_json::{Map, Value, json};
 /// The namespaces of the metadata.
 const SUMMARY: &str = "receipts";
 const CORRECTION: &str = "receipts_correction";
+/// The words of a node that lacks the program for OCR.
+const NO_PROGRAM: &str = ": the program althing-models ";
 const READING: &str = "reading.json";
 
 /// The values before any correction. With this sidecar, a correction and its undoing need no OCR.
@@ -102,6 +104,10 @@ impl File<'_> {
             Ok(read) => (read, edition),
             Err(error) if error.kind() == Kind::Invalid => (unread(error), edition),
             Err(error) if error.kind() == Kind::Denied => return Err(error),
+            // No event tells when that program is back, so this event must come again.
+            Err(error) if error.message().contains(NO_PROGRAM) => {
+                return Err(Error::new(error.message()));
+            }
             // A conflict means that the model is missing. Later files may need no model.
             Err(error) if error.kind() == Kind::Conflict || is_last_try => match older {
                 Some(older) => return Ok(older),

@@ -166,6 +166,20 @@ fn a_file_waits_for_the_model_and_keeps_its_values_when_the_model_goes() {
 }
 
 #[test]
+fn a_file_stays_queued_while_the_node_lacks_the_program_for_ocr() {
+    let mut folder = Folder::new();
+    let lack = "/receipts/a: the program althing-models is missing";
+    folder.host.answer(OCR, move |_| Err(error(Kind::Conflict, lack)));
+    folder.owner.put_capsule(&path("a"), BREAD.as_bytes()).unwrap();
+    for _ in 0..10 {
+        assert!(folder.host.settle(&mut folder.extension).is_err());
+    }
+    folder.provide_ocr();
+    folder.host.settle(&mut folder.extension).unwrap();
+    assert_eq!(folder.total(), "4.50");
+}
+
+#[test]
 fn a_file_at_which_ocr_fails_holds_up_no_other_file() {
     let mut folder = Folder::new();
     folder.host.answer(OCR, |_| Err(error(Kind::Internal, "crashed")));

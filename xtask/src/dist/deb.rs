@@ -15,6 +15,7 @@ const SCRIPTS: [&str; 3] = ["postinst", "prerm", "postrm"];
 /// The made files that go into the package.
 pub(super) struct Contents<'a> {
     pub(super) binary: &'a Path,
+    pub(super) models: &'a Path,
     /// Man pages and completions.
     pub(super) share: &'a Path,
     pub(super) sbom: &'a Path,
@@ -48,13 +49,14 @@ pub(super) fn build(
         copy(&root().join("dist/debian").join(script), &tree.join("DEBIAN").join(script))?;
     }
     // The builder's umask must not decide who can run the binary.
-    in_tree("chmod -R u=rwX,go=rX . && chmod 755 usr/bin/althing DEBIAN/p*")?;
+    in_tree("chmod -R u=rwX,go=rX . && chmod 755 usr/bin/* DEBIAN/p*")?;
     let mut dpkg = Command::new("dpkg-deb");
     run(dpkg.args(["--root-owner-group", "--build"]).arg(tree).arg(out).stdout(io::stderr()))
 }
 
 fn lay_out(contents: &Contents<'_>, tree: &Path) -> Result<()> {
     copy(contents.binary, &tree.join("usr/bin/althing"))?;
+    copy(contents.models, &tree.join("usr/bin/althing-models"))?;
     run(Command::new("cp").arg("-R").arg(contents.share).arg(tree.join("usr/share")))?;
     let unit = root().join("dist/debian/althing.service");
     copy(&unit, &tree.join("lib/systemd/system/althing.service"))?;

@@ -45,7 +45,11 @@ struct Parts {
 /// Writes the list for `processor` to `file`.
 pub(super) fn write_list(processor: Processor, version: &str, file: &Path) -> Result<()> {
     let mut parts = Parts::default();
-    parts.add_crates(&root(), &processor.target(), &["--package", "althing-cli"])?;
+    parts.add_crates(
+        &root(),
+        &processor.target(),
+        &["--package", "althing-cli", "--package", "althing-models", "--no-default-features"],
+    )?;
     let workspaces = ["guests", "transforms", "extensions", "tasks"].map(|dir| root().join(dir));
     for dir in workspaces.into_iter().chain(guests::projects_in("plugins")?) {
         if dir.join("Cargo.lock").is_file() {

@@ -19,11 +19,12 @@ use std::{
 const START_MAX: Duration = Duration::from_secs(300);
 const KEY: &str = "/notes/first";
 
-/// Founds a realm, runs its node, writes and reads a key, and installs a program of the bundle.
-pub(super) fn try_out(processor: Processor, binary: &Path) -> Result<()> {
+/// Founds a realm, runs its node, writes and reads a key, and installs a program of the bundle. The program
+/// `models` draws a receipt, and the node has it read.
+pub(super) fn try_out(processor: Processor, binary: &Path, models: &Path) -> Result<()> {
     let home = env::temp_dir().join(format!("althing-dist-{}", process::id()));
     fs::create_dir(&home).map_err(at(&home))?;
-    let mut trial = Trial { processor, binary, home, node: None };
+    let mut trial = Trial { processor, binary, models, home, node: None };
     trial.start()?;
     output(&mut trial.althing(&["kv", "put", KEY, processor.name]))?;
     let read = output(&mut trial.althing(&["kv", "get", KEY]))?;
@@ -36,13 +37,20 @@ pub(super) fn try_out(processor: Processor, binary: &Path) -> Result<()> {
         install.env("PATH", "");
     }
     output(&mut install)?;
-    output(&mut trial.althing(&["call", "counter", "increment"])).map(drop)
+    output(&mut trial.althing(&["call", "counter", "increment"]))?;
+    output(processor.command(models).args(["receipts", "1", "1"]).current_dir(&trial.home))?;
+    // An emulated node cannot start a program for its own processor.
+    if processor.is_here() {
+        output(trial.althing(&["ocr", "001-de.pdf"]).current_dir(&trial.home))?;
+    }
+    Ok(())
 }
 
 /// A realm in a temporary folder. The folder and the node end with this value.
 struct Trial<'a> {
     processor: Processor,
     binary: &'a Path,
+    models: &'a Path,
     home: PathBuf,
     node: Option<Child>,
 }
@@ -64,6 +72,7 @@ impl Trial<'_> {
     fn start(&mut self) -> Result<()> {
         let printed = self.home.join("printed");
         let mut up = self.althing(&["up", "--listen", "127.0.0.1:0"]);
+        up.env("ALTHING_AI_PROGRAM", self.models);
         up.stdout(File::create(&printed).map_err(at(&printed))?);
         let node = self.node.insert(up.spawn().map_err(|error| unstarted(&up, &error))?);
         let begun = Instant::now();

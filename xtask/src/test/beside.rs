@@ -2,16 +2,28 @@
 
 use crate::{
     Result,
-    checkout::{cargo, target_dir},
+    checkout::{ALTHING_IS_BUILT, target_dir},
     command,
     counts::{Runner, Tested},
 };
 use std::{
+    env,
     fs::{self, File},
     io,
     path::{Path, PathBuf},
     process::{Child, Command},
 };
+
+/// With this flag, `xtask test` runs exactly the named steps, and adds to the report of the first process.
+pub(super) const FLAG: &str = "--beside";
+
+/// The share of the processor that the second process gets.
+#[derive(Clone, Copy)]
+pub(super) enum Priority {
+    Equal,
+    /// Only for steps without a deadline.
+    Lowest,
+}
 
 /// The process writes into a file, so that the lines of two steps do not mix.
 pub(super) struct Beside {
@@ -20,10 +32,17 @@ pub(super) struct Beside {
 }
 
 impl Beside {
-    pub(super) fn start(steps: &[&str]) -> Result<Self> {
+    pub(super) fn start(steps: &[&str], priority: Priority) -> Result<Self> {
         let log = target_dir().join("beside.log");
         eprintln!("\n== in a second process, into {}: {}", log.display(), steps.join("; "));
-        Self::spawn(cargo().args(["xtask", "test"]).args(steps), log)
+        let own = env::current_exe().map_err(|error| format!("xtask: {error}"))?;
+        let niceness = match priority {
+            Priority::Equal => "0",
+            Priority::Lowest => "19",
+        };
+        let mut xtask = Command::new("nice");
+        xtask.args(["-n", niceness]).arg(own).args(["test", FLAG]).args(steps);
+        Self::spawn(xtask.env(ALTHING_IS_BUILT, "1"), log)
     }
 
     fn spawn(command: &mut Command, log: PathBuf) -> Result<Self> {
@@ -53,7 +72,6 @@ fn failed(path: &Path) -> impl Fn(io::Error) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::env;
 
     #[test]
     fn a_process_that_dies_without_counts_is_a_failure() -> Result<()> {

@@ -20,7 +20,6 @@ use std::{
 use tempfile::TempDir;
 
 const SERIES: &str = "kitchen/dht22/temperature";
-const GUESTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests");
 const FOUNDER: u8 = 1;
 const NODE: u8 = 200;
 
@@ -133,8 +132,9 @@ impl World {
     async fn bare(grants: Vec<v1::Grant>) -> Self {
         let dir = tempfile::tempdir().unwrap();
         // Compiling the actor takes seconds, so all tests share the result.
-        std::fs::create_dir_all(format!("{GUESTS}/compiled")).unwrap();
-        std::os::unix::fs::symlink(format!("{GUESTS}/compiled"), dir.path().join("cache")).unwrap();
+        let compiled = althing_testing::built("guests/alarm").with_file_name("compiled");
+        std::fs::create_dir_all(&compiled).unwrap();
+        std::os::unix::fs::symlink(compiled, dir.path().join("cache")).unwrap();
         let options = Options {
             disk_low_water_bytes: 0,
             guest_instances_max: 16,
@@ -162,8 +162,7 @@ impl World {
     }
 
     async fn deploy(&self, description: &str) {
-        let path = format!("{GUESTS}/alarm.wasm");
-        let image = std::fs::read(path).expect("alarm.wasm is missing: run `cargo xtask guests`");
+        let image = althing_testing::component("guests/alarm");
         let hash = Hash::of(&image).to_string();
         let blob = json!({"hash": hash, "size": image.len(), "offset": 0, "chunk_base64": encode_base64(&image), "chunk_hash": hash});
         self.call("action:blob.put.v1", blob).await.unwrap();

@@ -1,55 +1,10 @@
-//! The real board, against what a machine without hardware has: a pty, trees of files in the form of
-//! sysfs, and the kernel's own mock devices.
+//! The real board, against the devices of a machine without hardware: a pty, and trees of files in the form of sysfs.
 #![allow(clippy::unwrap_used)]
 
+mod common;
 mod dht22;
 mod faults;
-mod gpio;
-mod i2c;
-mod module;
 mod pwm;
 mod uart;
 
-use std::path::Path;
-use std::time::{Duration, Instant};
-use std::{fs, thread};
-
-use althing_board::linux::{Buses, Strip, Wiring};
-use rustix::fs::{CWD, Mode, mkfifoat};
-
-const LONG: Duration = Duration::from_secs(30);
-
-/// A wiring whose files all lie in `dir`, so that no test touches real hardware.
-fn wiring(dir: &Path) -> Wiring {
-    let (i2c, spi, uart) = (dir.join("i2c"), dir.join("spi"), dir.join("uart"));
-    Wiring {
-        buses: Buses { i2c, spi, uart, ..Buses::default() },
-        gpio: dir.join("gpiochip"),
-        iio: dir.join("iio"),
-        ..Wiring::default()
-    }
-}
-
-fn strip(dir: &Path, name: &str) -> Option<Strip> {
-    Some(Strip { chip: althing_board::linux::LedChip::Ws2812, spi: dir.join(name), count: 3 })
-}
-
-fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !holds() {
-        assert!(begun.elapsed() < LONG, "waited in vain for {what}");
-        thread::sleep(Duration::from_millis(5));
-    }
-}
-
-/// Puts a pipe at `path`. A reader of this file blocks in the kernel until the test writes.
-fn pipe(path: &Path) {
-    fs::remove_file(path).ok();
-    mkfifoat(CWD, path, Mode::RWXU).unwrap();
-}
-
-#[track_caller]
-fn assert_says<T: std::fmt::Debug>(result: Result<T, althing_board::Fault>, words: &[&str]) {
-    let text = result.unwrap_err().to_string();
-    assert!(words.iter().all(|word| text.contains(word)), "{words:?} in: {text}");
-}
+use common::{LONG, assert_says, pipe, strip, until, wiring};

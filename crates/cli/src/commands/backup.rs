@@ -12,6 +12,7 @@ use althing_backup::{
     archive::{Archive, Backup, Place, S3},
 };
 use althing_node::{Config, Overrides, Settings};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 use std::path::Path;
@@ -198,5 +199,5 @@ fn settings(context: &Context) -> Result<Settings> {
 pub(super) async fn off_the_reactor<T: Send + 'static>(
     work: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| Error::internal(error.to_string()))?
+    spawn_blocking(work).await.map_err(|error| Error::internal(error.to_string()))?
 }

@@ -13,6 +13,7 @@ use crate::{
     output::{self, fields},
     shipped::Shelf,
 };
+use althing_operations::task::spawn_blocking;
 use althing_packaging::{Built, Project, Tools, read_manifest};
 use althing_protocol::{Error, Result};
 use serde_json::json;
@@ -144,7 +145,7 @@ fn check_extension(project: &Project) -> Result<()> {
 pub(super) async fn blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
-    let done = tokio::task::spawn_blocking(work).await;
+    let done = spawn_blocking(work).await;
     done.unwrap_or_else(|e| Err(Error::internal(format!("a thread of this command: {e}"))))
 }
 

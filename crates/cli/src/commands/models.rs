@@ -3,9 +3,10 @@
 use crate::{
     context::{Context, Remote},
     exit::Outcome,
-    output::{size, table},
+    models_program,
+    output::{printable, size, table},
 };
-use althing_client::{Bytes, Upload};
+use althing_client::{Bytes, Endpoint, Upload};
 use althing_ocr::{
     Models, Origin,
     model::{self, ALL, LICENCE, LICENCE_URL, Model},
@@ -19,6 +20,8 @@ const PIECE_BYTES: usize = 1 << 20;
 /// Install, list and remove the models that read pictures (OCR) and texts (embeddings)
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
+The program althing-models runs the models. If no member has it, `install` builds it here.
+
 Examples:
   althing models install ocr
   althing models install ocr --from ~/Downloads
@@ -51,6 +54,9 @@ pub(crate) enum Command {
 pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
     let remote = context.remote().await?;
     let all: Models = remote.ask("query:models.list.v1", json!({})).await?;
+    if all.lack.is_some() && matches!(command, Command::Install { .. }) {
+        provide_program(context, &remote).await?;
+    }
     let has = |name: &str| all.models.iter().any(|model| model.name == name && model.installed);
     let (name, index, state) = match command {
         Command::List => return context.out.show(&all, || list(&all)),
@@ -80,7 +86,24 @@ fn list(all: &Models) -> String {
         let state = if each.installed { "installed" } else { "not installed" };
         [&each.name, &each.model, &size(each.size), &each.licence, state].map(str::to_owned).into()
     });
-    table(&["NAME", "MODEL", "SIZE", "LICENCE", "STATE"], rows, "no models")
+    let models = table(&["NAME", "MODEL", "SIZE", "LICENCE", "STATE"], rows, "no models");
+    match &all.lack {
+        Some(lack) => format!("{models}\n\nNo model can run: {}", printable(lack)),
+        None => models,
+    }
+}
+
+/// The realm keeps a model even if no member can run it yet. So a lack that remains is only a note.
+async fn provide_program(context: &Context, remote: &Remote) -> Result<()> {
+    let is_here =
+        context.globals.url.is_none() && Endpoint::discover(&context.find_data()?).is_ok();
+    let built = if is_here { models_program::find_or_build().await.err() } else { None };
+    let all: Models = remote.ask("query:models.list.v1", json!({})).await?;
+    if let Some(lack) = all.lack {
+        let lack = built.map_or(lack, |error| error.message);
+        context.out.note(&format!("no model can run yet: {lack}"));
+    }
+    Ok(())
 }
 
 async fn install(

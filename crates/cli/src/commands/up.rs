@@ -6,6 +6,7 @@ use super::{
 use crate::{
     context::{ANSWER_WAIT, Context, Remote},
     exit::{Outcome, Stop},
+    models_program,
     output::fields,
     package::Package,
     service::{self, machine::is_vacant, share::Share, supervision},
@@ -39,8 +40,8 @@ pub(crate) struct Args {
     /// Deploy the packages of this directory: each NAME.wasm with its manifest
     #[arg(long, value_name = "DIR")]
     packages: Option<PathBuf>,
-    /// Build and deploy the sample programs that this binary brings along, while the node serves. A
-    /// program of the realm that has the name of a sample stays as it is
+    /// Build althing-models and deploy the sample programs that this binary brings along, while the node
+    /// serves. A program of the realm that has the name of a sample stays as it is
     #[arg(long)]
     samples: bool,
     /// Where another member is by now: its key or number, and an address. For a realm whose machines have
@@ -71,6 +72,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     }
     let config = config(context, &data, &args)?;
     let is_simulated = config.settings.board.kind == BoardKind::Simulated;
+    let needs_program = config.settings.ai.run_models && config.settings.ai.program.is_empty();
     let node = start(context, &mut signals, config).await?;
     let _share = match &args.share {
         Some(dir) => Some(Share::open(&data, dir).await?),
@@ -89,6 +91,9 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
             plugins::install_missing(context, &data).await?;
         }
         if args.samples {
+            if needs_program && let Err(error) = models_program::provide().await {
+                context.out.note(&error.message);
+            }
             samples(context, &data).await?;
         }
         Ok(Then::Run)

@@ -10,6 +10,7 @@ use crate::{
 use althing_client::Endpoint;
 use althing_jobs::{Settings, Standing, Worker};
 use althing_node::{Config, Overrides, machine_labels, machine_name};
+use althing_operations::task::spawn;
 use althing_protocol::{AccessToken, Error, Hash, PublicKey, Result, SecretKey};
 use etcetera::BaseStrategy as _;
 use serde_json::json;
@@ -57,7 +58,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     worker.describe().iter().for_each(|line| context.out.note(line));
     let (standing, stop) = (worker.standing(), CancellationToken::new());
     let worker = worker.labelled(watch::channel(machine_labels()).1);
-    let work = tokio::spawn(worker.run(stop.clone()));
+    let work = spawn(worker.run(stop.clone()));
     let told = tokio::select! {
         told = tell(context, &name, &key, standing) => told,
         () = signals.any() => context.out.say("stopping"),

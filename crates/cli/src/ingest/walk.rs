@@ -2,6 +2,7 @@
 
 use super::name::{self, Prefix};
 use althing_capsules::{attached::PART, path::is_reserved};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::limits;
 use futures::{Stream, StreamExt as _, stream};
 use serde::Serialize;
@@ -99,7 +100,7 @@ impl Walk {
     pub(crate) fn stream(self) -> impl Stream<Item = Walked> {
         const CHUNK: usize = 256;
         let (sender, receiver) = mpsc::channel(4);
-        tokio::task::spawn_blocking(move || {
+        spawn_blocking(move || {
             let mut walk = self;
             loop {
                 let chunk: Vec<Walked> = walk.by_ref().take(CHUNK).collect();

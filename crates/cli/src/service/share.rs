@@ -4,6 +4,7 @@
 //! the same names, and nothing else.
 
 use crate::values::file_error;
+use althing_operations::task::{spawn, spawn_blocking};
 use althing_protocol::{Error, Result};
 use std::{
     fs::{self, File, Permissions, TryLockError},
@@ -46,12 +47,11 @@ impl Share {
         let lock = lock(dir).await?;
         copy(data, dir).map_err(failed)?;
         let (data, dir) = (data.to_owned(), dir.to_owned());
-        let refresher = tokio::spawn(async move {
+        let refresher = spawn(async move {
             loop {
                 tokio::time::sleep(REFRESH).await;
                 let (data, dir) = (data.clone(), dir.clone());
-                if let Ok(Err(error)) = tokio::task::spawn_blocking(move || copy(&data, &dir)).await
-                {
+                if let Ok(Err(error)) = spawn_blocking(move || copy(&data, &dir)).await {
                     tracing::debug!(%error, "cannot refresh the shared token");
                 }
             }

@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{commands::page, context::Context, exit::Outcome, output::fields};
 use althing_client::Endpoint;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result};
 use serde_json::json;
 use std::{env, os::unix::process::CommandExt as _, path::Path, process::Command};
@@ -47,7 +48,7 @@ pub(super) fn has_systemd() -> bool {
 pub(super) async fn start_unit(context: &Context) -> Result<()> {
     context.out.note("starting the machine's node; `journalctl -u althing` shows its log");
     let start = || run(Command::new("systemctl").args(["start", NAME]));
-    let started = tokio::task::spawn_blocking(start).await;
+    let started = spawn_blocking(start).await;
     let started = started.map_err(|error| Error::internal(format!("systemctl: {error}")))?;
     started.map(drop).map_err(|error| {
         let mut journal = Command::new("journalctl");

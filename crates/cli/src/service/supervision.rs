@@ -2,6 +2,7 @@
 //! here does any work.
 
 use althing_node::Node;
+use althing_operations::task::spawn_blocking;
 use sd_notify::NotifyState;
 use std::{convert::Infallible, env, future, io, net::SocketAddr, sync::Arc, time::Duration};
 use tokio::{
@@ -60,7 +61,7 @@ async fn check(node: &Node, backlog: &mut Option<u64>, wait: Duration) -> Result
         Err(_) => return Err("the port for clients does not answer".into()),
     }
     let realm = Arc::clone(node.realm());
-    let read = tokio::task::spawn_blocking(move || -> althing_protocol::Result<_> {
+    let read = spawn_blocking(move || -> althing_protocol::Result<_> {
         // `althing up` ends a stopped realm. Only a realm that differs from the others stays, for its repair.
         if let Some(reason) = realm.stopped() {
             return Ok((format!("stopped: {reason}"), None));

@@ -155,7 +155,7 @@ impl User {
         let shipped = fs::read_dir(root.join("plugins")).unwrap().map(|file| file.unwrap().path());
         let names = shipped.map(|file| format!("{}\n", file.file_stem().unwrap().display()));
         self.write("data/plugins/installed-once", &names.collect::<String>());
-        fs::copy(root.join("target/plugins/bme280.wasm"), self.path("data/plugins/bme280.wasm"))
+        fs::copy(althing_testing::built("plugins/bme280"), self.path("data/plugins/bme280.wasm"))
             .unwrap();
     }
 
@@ -184,8 +184,7 @@ fn toolchains() -> Vec<(&'static str, PathBuf)> {
 /// Component and manifest of a guest.
 pub(crate) fn package(guest: &str) -> (PathBuf, PathBuf) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let component = root.join("target/guests").join(format!("{guest}.wasm"));
-    assert!(component.exists(), "{} is missing: cargo xtask guests", component.display());
+    let component = althing_testing::built(&format!("guests/{guest}"));
     (component, root.join("guests").join(guest).join("althing.toml"))
 }
 

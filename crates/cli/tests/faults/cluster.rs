@@ -105,10 +105,19 @@ impl Cluster {
         let client = self.machines[leader].client(&self.key, Options::default()).await;
         for machine in self.machines.iter_mut().filter(|machine| machine.runs()) {
             until("the log is cut", async || {
-                client.submit(vec![sys::put("/ballast", vec![b'x'; 64 << 10])]).await.unwrap();
+                write_ballast(&client).await;
                 machine.number("first_kept").await > last + 1
             })
             .await;
+        }
+    }
+
+    /// Writes twice as much as [`SHORT_LOG`] keeps, and waits for no cut.
+    pub(crate) async fn overfill_logs(&mut self) {
+        let leader = self.leader().await;
+        let client = self.machines[leader].client(&self.key, Options::default()).await;
+        for _ in 0..32 {
+            write_ballast(&client).await;
         }
     }
 
@@ -163,4 +172,8 @@ impl Cluster {
         let running = self.machines.iter().filter(|machine| machine.runs());
         join_all(running.map(|machine| machine.client(&self.key, options.clone()))).await
     }
+}
+
+async fn write_ballast(client: &Client) {
+    client.submit(vec![sys::put("/ballast", vec![b'x'; 64 << 10])]).await.unwrap();
 }

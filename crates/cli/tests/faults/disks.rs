@@ -22,13 +22,14 @@ pub(crate) const MIB: u64 = 1 << 20;
 pub(crate) struct SmallDisk(PathBuf);
 
 impl SmallDisk {
-    /// None where this user may not make one.
-    pub(crate) fn of(machine: &Machine, bytes: u64) -> Option<Self> {
+    pub(crate) fn of(machine: &Machine, bytes: u64) -> Self {
         let at = machine.user.path("");
         let size = format!("size={bytes}");
         let mount =
             Command::new("mount").args(["-t", "tmpfs", "-o", &size, "none"]).arg(&at).output();
-        mount.is_ok_and(|mount| mount.status.success()).then(|| Self(at))
+        let mount = mount.unwrap();
+        assert!(mount.status.success(), "a small disk needs root: {mount:?}");
+        Self(at)
     }
 
     fn free_bytes(&self) -> u64 {
@@ -66,10 +67,7 @@ impl Drop for SmallDisk {
 async fn a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room() {
     let machines: Vec<_> =
         (0..3).map(|_| Machine::new(&["data.disk_low_water_bytes=16777216"])).collect();
-    let Some(disk) = SmallDisk::of(&machines[0], 96 * MIB) else {
-        println!("skipped: a full disk takes a file system that only root can mount");
-        return;
-    };
+    let disk = SmallDisk::of(&machines[0], 96 * MIB);
     let mut cluster = Cluster::on(machines).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
     load.more(WRITES).await;
@@ -154,10 +152,7 @@ int fsync(int fd) { return slowly(SYS_fsync, fd); }
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_slow_disk_of_three_slows_nobody_down() {
     let dir = tempfile::tempdir().unwrap();
-    let Some(library) = preload::library(dir.path(), SLOW, &format!("FLUSH_MS={FLUSH_MS}")) else {
-        println!("skipped: a slow disk takes glibc and a C compiler");
-        return;
-    };
+    let library = preload::library(dir.path(), SLOW, &format!("FLUSH_MS={FLUSH_MS}"));
     let mut cluster = Cluster::of(3).await;
     let slow = cluster.follower().await;
     cluster.machines[slow].terminate();
@@ -193,10 +188,7 @@ async fn one_slow_disk_of_three_slows_nobody_down() {
 async fn capsules_stop_before_the_log_does_and_gc_frees_the_disk() {
     let mut node =
         Machine::new(&["data.disk_low_water_bytes=8388608", "capsules.reserve_bytes=25165824"]);
-    let Some(disk) = SmallDisk::of(&node, 96 * MIB) else {
-        println!("skipped: a full disk takes a file system that only root can mount");
-        return;
-    };
+    let disk = SmallDisk::of(&node, 96 * MIB);
     node.start().await;
     let (http, bytes) = (node.http(), noise(1, 16 << 20));
     http.put("/fits", &bytes).ok();

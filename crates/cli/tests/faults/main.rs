@@ -6,7 +6,7 @@
 //!   and when the system schedules otherwise the same lots still lead elsewhere.
 //! - `ALTHING_FAULT_ROUNDS=N` makes each of the loops N rounds long: some hundreds for a night.
 //!
-//! What needs root, another tool or a kernel that has it is skipped elsewhere, with a line that says so.
+//! A test fails if it lacks root or a tool. `cargo xtask test --slow` leaves such tests out, and lists them.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs)]
 
 #[path = "../common/mod.rs"]

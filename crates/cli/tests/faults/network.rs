@@ -26,19 +26,13 @@ pub(crate) struct Network {
 }
 
 impl Network {
-    /// None, with a line that says why, where it cannot be had.
-    pub(crate) fn of(count: usize) -> Option<Self> {
+    pub(crate) fn of(count: usize) -> Self {
         static MADE: AtomicUsize = AtomicUsize::new(0);
         let made = MADE.fetch_add(1, Ordering::Relaxed);
         // A name of an interface has 15 characters at most.
         let network = Self { bridge: format!("al{}{}", id(), (b'a' + made as u8) as char), count };
-        match network.build() {
-            Ok(()) => Some(network),
-            Err(why) => {
-                println!("skipped: a network to cut takes root and `ip netns`: {why}");
-                None
-            }
-        }
+        network.build().expect("a network to cut needs root and `ip netns`");
+        network
     }
 
     fn build(&self) -> Result<(), String> {

@@ -6,13 +6,12 @@ use std::{
     process::Command,
 };
 
-/// Compiles C for `LD_PRELOAD`, with one macro like `NAME=1`. None without glibc or a compiler.
-pub(crate) fn library(dir: &Path, code: &str, definition: &str) -> Option<PathBuf> {
+/// Compiles C for `LD_PRELOAD`, with one macro like `NAME=1`.
+pub(crate) fn library(dir: &Path, code: &str, definition: &str) -> PathBuf {
     let (source, library) = (dir.join("preload.c"), dir.join("preload.so"));
     fs::write(&source, code).unwrap();
     let mut compile = Command::new("cc");
     compile.args(["-shared", "-fPIC", "-D", definition, "-o"]).arg(&library).arg(&source);
-    let is_made = cfg!(all(target_os = "linux", target_env = "gnu"))
-        && compile.status().is_ok_and(|status| status.success());
-    is_made.then_some(library)
+    assert!(compile.status().expect("the test needs a C compiler").success());
+    library
 }

@@ -26,7 +26,7 @@ async fn term(cluster: &mut Cluster, place: usize) -> u64 {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_is_cut_off_decides_and_shows_nothing() {
-    let Some(network) = Network::of(3) else { return };
+    let network = Network::of(3);
     let mut cluster = Cluster::on(network.machines()).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
     load.more(WRITES).await;
@@ -53,7 +53,7 @@ async fn a_leader_that_is_cut_off_decides_and_shows_nothing() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn links_that_carry_one_way_only_stop_nobody_else() {
-    let Some(network) = Network::of(3) else { return };
+    let network = Network::of(3);
     let mut lots = Lots::draw();
     let mut cluster = Cluster::on(network.machines()).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
@@ -84,7 +84,7 @@ async fn links_that_carry_one_way_only_stop_nobody_else() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_a_majority_nothing_is_decided_until_there_is_one() {
-    let Some(network) = Network::of(3) else { return };
+    let network = Network::of(3);
     let mut cluster = Cluster::on(network.machines()).await;
     let mut load = Load::start(cluster.clients(brisk()).await);
     load.more(WRITES).await;

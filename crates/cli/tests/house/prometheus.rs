@@ -36,7 +36,7 @@ impl Prometheus {
             .current_dir(user.path(""))
             .stderr(Stdio::null())
             .spawn();
-        Self { process: process.expect("`cargo xtask test` installs prometheus"), address }
+        Self { process: process.expect("`cargo xtask test servers` installs prometheus"), address }
     }
 
     /// The value of each series that Prometheus knows now, by `NODE/PLUGIN/NAME UNIT`.

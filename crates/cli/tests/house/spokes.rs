@@ -157,7 +157,7 @@ fn ask(at: &str, head: &str, body: &[u8]) -> String {
 
 #[test]
 fn two_hosts_need_one_grant() {
-    let Some(network) = Network::of(2) else { return };
+    let network = Network::of(2);
     let hub_at = format!("{}:3000", address(0));
     let mut hub = Host::new(Some((&network, 0)), HUB);
     let mut spoke = Host::new(Some((&network, 1)), &SPOKE.replace("192.168.40.9:3000", &hub_at));

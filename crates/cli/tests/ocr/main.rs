@@ -6,6 +6,7 @@ mod common;
 mod models;
 mod pdfs;
 mod pictures;
+mod program;
 mod samples;
 #[cfg(target_os = "linux")]
 mod worker;
@@ -16,7 +17,7 @@ use std::{fs, path::Path};
 
 fn model_dir() -> &'static str {
     let dir = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/models/ocr");
-    assert!(Path::new(dir).exists(), "{dir} is missing: cargo xtask test");
+    assert!(Path::new(dir).exists(), "{dir} is missing: cargo xtask test servers");
     dir
 }
 

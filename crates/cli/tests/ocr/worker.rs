@@ -10,7 +10,7 @@ use std::{fs, process::Child};
 /// The fields of `stat` after the name: state, parent, and so on. None if the process has ended.
 fn stat(pid: Pid) -> Option<Vec<String>> {
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    let fields = text.split_once("(althing-ocr) ")?.1;
+    let fields = text.split_once("(althing-models) ")?.1;
     (!fields.starts_with('Z')).then(|| fields.split(' ').map(str::to_owned).collect())
 }
 
@@ -55,6 +55,28 @@ fn the_cache_needs_no_worker_and_a_bomb_ends_only_the_worker() {
     };
     user.ocr_refuses(&bomb.pdf(), "memory");
     assert_eq!(user.ocr(&Sample::turned(90.0).pdf())["text"], TEXT);
+}
+
+#[test]
+fn an_idle_worker_ends_and_the_next_file_starts_another() {
+    let user = User::new();
+    let (node, _) = user.up_with(&["--set", "ai.idle_seconds=3"]);
+    assert_eq!(worker_of(&node), None);
+    user.ocr(&Sample::of(RECEIPT).pdf());
+    let worker = worker_of(&node).unwrap();
+    until("the worker's end", || stat(worker).is_none().then_some(()));
+    assert_eq!(user.ocr(&Sample::turned(90.0).pdf())["text"], TEXT);
+}
+
+#[test]
+fn a_killed_worker_is_named_and_the_next_file_starts_another() {
+    let user = User::new();
+    let node = user.up();
+    let (client, worker) = occupy(&user, &node);
+    kill_process(worker, Signal::KILL).unwrap();
+    let ran = Ran::from(client.wait_with_output().unwrap());
+    assert!(ran.err.contains("unavailable") && ran.err.contains("althing-models"), "{ran:?}");
+    assert_eq!(user.ocr(&Sample::of(RECEIPT).pdf())["text"], TEXT);
 }
 
 #[test]

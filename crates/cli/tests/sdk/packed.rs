@@ -42,7 +42,7 @@ fn project(user: &User) -> PathBuf {
     fs::write(dir.join("src/tour.rs"), include_str!("tourist/tour.rs")).unwrap();
     fs::write(dir.join("src/filing.rs"), filing()).unwrap();
     fs::copy(root().join("extensions/Cargo.lock"), dir.join("Cargo.lock")).unwrap();
-    // Not in the folder of the guests: this project has other compiler flags, so they would all be built anew.
+    // Not in the folder of the guests: they have other compiler flags, and would all be built anew.
     share("guests/authors", &dir.join("build/cargo"));
     dir
 }

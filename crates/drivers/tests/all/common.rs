@@ -82,8 +82,7 @@ impl Machine {
     /// `plugins.`. That file and `permission.toml` lie elsewhere.
     pub fn with(files: &[(&str, &str)], interval: Duration) -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let interpreter = checkout().join("target/plugins/python.wasm");
-        assert!(interpreter.is_file(), "run `cargo xtask guests`, which builds {interpreter:?}");
+        let interpreter = althing_testing::built("plugins/python");
         let interpreters = dir.path().join("plugins/interpreters");
         fs::create_dir_all(&interpreters).unwrap();
         std::os::unix::fs::symlink(interpreter, interpreters.join("python.wasm")).unwrap();

@@ -1,7 +1,6 @@
 //! Plugins on a simulated board: those that we ship, and those that nobody wants.
 //!
-//! `cargo xtask guests` builds the interpreter for Python that they need. What is compiled of it is kept beside
-//! it, for all tests.
+//! All tests share the compiled interpreter for Python, in `target/plugins/compiled`.
 #![allow(missing_docs)]
 
 mod common;

@@ -1,6 +1,6 @@
 #![allow(clippy::unwrap_used)]
 
-use crate::common::{INTERVAL, Machine, checkout, counter, says, value};
+use crate::common::{INTERVAL, Machine, counter, says, value};
 use althing_board::Board;
 use std::{fs, time::Duration};
 
@@ -113,7 +113,7 @@ fn a_save_that_traps_leaves_the_old_version_until_the_owner_insists() {
 
 #[test]
 fn half_a_component_waits_for_the_other_half() {
-    let whole = fs::read(checkout().join("target/plugins/bme280.wasm")).unwrap();
+    let whole = althing_testing::component("plugins/bme280");
     let half = &whole[..whole.len() / 2];
     let machine = Machine::with(&[], INTERVAL);
     machine.write("bme280.wasm", half);

@@ -10,8 +10,7 @@ use althing_state::Key;
 
 /// The sample contract, as `cargo xtask guests` builds it.
 fn counter() -> Vec<u8> {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests/counter.wasm");
-    std::fs::read(path).expect("target/guests/counter.wasm is missing: run `cargo xtask guests`")
+    althing_testing::component("guests/counter")
 }
 
 fn stage(program: &str, image: Hash) -> v1::Instruction {

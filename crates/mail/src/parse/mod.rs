@@ -18,7 +18,7 @@ mod tests;
 mod tnef;
 
 use althing_capsules::{Capsules, Upload, WHOLE, collect, path::SCRATCH};
-use althing_operations::{Context, GrantNeeded, Need, Operation, text, with};
+use althing_operations::{Context, GrantNeeded, Need, Operation, task::spawn_blocking, text, with};
 use althing_protocol::{Error, Hash, Result};
 use head::Head;
 use message::{File, Message};
@@ -26,7 +26,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
-use tokio::{sync::Semaphore, task::spawn_blocking};
+use tokio::sync::Semaphore;
 
 /// A mail, with its encoded attachments.
 const MAIL_BYTES_MAX: usize = 64 << 20;

@@ -6,6 +6,7 @@
 use super::{DAY_US, date, span};
 use crate::data_dir;
 use althing_client::shell_word;
+use althing_operations::task::{spawn, spawn_blocking};
 use althing_protocol::{Error, Result};
 use althing_realm::{CLOCK_US_MIN, now_us};
 use std::{
@@ -41,11 +42,11 @@ impl LastRun {
             note(dir);
         }
         let dir = dir.to_owned();
-        let daily = tokio::spawn(async move {
+        let daily = spawn(async move {
             loop {
                 tokio::time::sleep(NOTE_EVERY).await;
                 let dir = dir.clone();
-                drop(tokio::task::spawn_blocking(move || note(&dir)).await);
+                drop(spawn_blocking(move || note(&dir)).await);
             }
         });
         Ok(Self(daily.abort_handle()))

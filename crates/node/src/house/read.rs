@@ -4,7 +4,7 @@ use super::{Facts, House, MemberFacts};
 use crate::features::Features;
 use crate::names;
 use crate::observer::Observer;
-use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation};
+use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation, task::spawn_blocking};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Silence;
 use althing_realm::{MemberList, Realm, Status, now_us};
@@ -116,7 +116,7 @@ impl Reader {
         let members = self.realm.members_now().await?;
         let realm = Arc::clone(&self.realm);
         // A status may have to be read from the disk.
-        let read = tokio::task::spawn_blocking(move || (realm.status(), realm.newest_letter_us()));
+        let read = spawn_blocking(move || (realm.status(), realm.newest_letter_us()));
         let (status, newest_letter_us) =
             read.await.map_err(|error| Error::internal(format!("status: {error}")))?;
         let status = status?;

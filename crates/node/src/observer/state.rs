@@ -1,6 +1,7 @@
 //! The whole state, where the log does not reach back.
 
 use super::{Observer, head, json};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Head, Result, limits, v1};
 use althing_realm::Realm;
 use althing_realm::transfer::Offer;
@@ -39,7 +40,7 @@ pub(super) async fn fetch(observer: &Observer, realm: &Realm, at: usize) -> Resu
     while let Some(piece) = body.next().await? {
         receiver = put(receiver, piece).await?;
     }
-    let file = tokio::task::spawn_blocking(move || receiver.finish()).await;
+    let file = spawn_blocking(move || receiver.finish()).await;
     realm.take_state(file.map_err(|error| Error::internal(error.to_string()))??).await
 }
 
@@ -53,7 +54,7 @@ async fn put(
         }
         Ok(receiver)
     };
-    tokio::task::spawn_blocking(put).await.map_err(|error| Error::internal(error.to_string()))?
+    spawn_blocking(put).await.map_err(|error| Error::internal(error.to_string()))?
 }
 
 /// Asks the other voters whether they had the same chains there. Those that do not answer do not count: the

@@ -12,6 +12,7 @@ pub(crate) use validity::Validity;
 
 use crate::config::{Name, Settings};
 use crate::{data_dir, labels};
+use althing_operations::task::spawn;
 use althing_protocol::{Result, SecretKey};
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -69,7 +70,7 @@ impl Reach {
             Tls::open(http, file, certified.into_iter().collect(), node).map(Arc::new)
         });
         let tls = tls.transpose()?;
-        let renewal = tls.clone().map(|tls| tokio::spawn(tls.renew()).abort_handle());
+        let renewal = tls.clone().map(|tls| spawn(tls.renew()).abort_handle());
         Ok(Self { port: listening.port(), names, address, tls, renewal })
     }
 

@@ -7,7 +7,7 @@
 use super::refusal::Refusal;
 use crate::host::Host;
 use althing_drivers::Drivers;
-use althing_operations::{Authority, Caller, GrantNeeded, Need, Operation};
+use althing_operations::{Authority, Caller, GrantNeeded, Need, Operation, task::spawn_blocking};
 use althing_protocol::{Error, Result, SYS};
 use axum::Extension;
 use axum::extract::{Path, State};
@@ -92,7 +92,7 @@ pub(crate) fn operations(tickets: &Arc<Tickets>, drivers: Option<&Arc<Drivers>>)
                     Error::not_found(format!("plugin {}: this machine runs none", input.plugin))
                 })?;
                 let render = move || drivers.render(&input.plugin);
-                let html = tokio::task::spawn_blocking(render).await;
+                let html = spawn_blocking(render).await;
                 let html =
                     html.map_err(|e| Error::internal(format!("page of a plugin: {e}")))??;
                 Ok(PageOutput { path: format!("{PAGES}{}", tickets.give(html)) })

@@ -3,7 +3,7 @@
 use crate::feed::{LogFeed, LogQuery, stream_of};
 use crate::host::{Host, head};
 use crate::watch::{News, Start, Watched, Watcher, What};
-use althing_operations::{Caller, Freshness};
+use althing_operations::{Caller, Freshness, task::spawn};
 use althing_protocol::{Error, Result, json, v1};
 use althing_rpc::v1::{
     CallReply, CallRequest, EventAt, EventsRequest, KeyChange, LogEntry, LogRequest, SubmitReply,
@@ -68,7 +68,7 @@ impl Node for Grpc {
         let window = self.host.settings.limits.stream_window;
         let (replies, outgoing) = mpsc::channel(window);
         let host = Arc::clone(&self.host);
-        tokio::spawn(async move {
+        spawn(async move {
             submit_all(host, caller, request.into_inner(), replies).await;
             drop(permit);
         });

@@ -8,7 +8,9 @@ use super::watch::watch;
 use super::{board, own_pages, page};
 use crate::host::{Host, head};
 use crate::metrics;
-use althing_operations::{Authority, Caller, Descriptors, Freshness, text::decode_base64};
+use althing_operations::{
+    Authority, Caller, Descriptors, Freshness, task::spawn_blocking, text::decode_base64,
+};
 use althing_protocol::{Batch, Error, Result, decode, json, v1};
 use althing_realm::show_outcome;
 use axum::body::{Body, Bytes, to_bytes};
@@ -195,7 +197,7 @@ pub(super) async fn off_reactor<T: Send + 'static>(
     read: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T> {
     let failed = |error| Error::internal(format!("reading: {error}"));
-    tokio::task::spawn_blocking(read).await.map_err(failed)
+    spawn_blocking(read).await.map_err(failed)
 }
 
 pub(super) async fn wrong_method(uri: Uri) -> Refusal {

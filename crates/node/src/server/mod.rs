@@ -25,6 +25,7 @@ mod watch;
 
 use crate::host::Host;
 use crate::reach::{Tls, Way};
+use althing_operations::task::spawn;
 use axum::Router;
 use axum::http::Request;
 use futures::future::OptionFuture;
@@ -140,7 +141,7 @@ fn builder(head_timeout: Duration) -> Builder<TokioExecutor> {
 /// Says so and hangs up, without waiting for anything.
 fn refuse(stream: TcpStream) {
     let _ = stream.try_write(FULL);
-    tokio::spawn(async move {
+    spawn(async move {
         let mut stream = stream;
         let _ = tokio::time::timeout(Duration::from_secs(1), stream.shutdown()).await;
     });

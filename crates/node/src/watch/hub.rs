@@ -2,6 +2,7 @@
 
 use super::news::{News, Told, of_entries};
 use super::watched::Watched;
+use althing_operations::task::spawn;
 use althing_protocol::{Kind, Result};
 use althing_realm::Realm;
 use std::collections::{HashMap, VecDeque};
@@ -71,7 +72,7 @@ impl Hub {
         let mut recent = self.recent();
         if !std::mem::replace(&mut recent.is_read, true) {
             recent.begin_anew(&self.realm);
-            tokio::spawn(read(Arc::clone(self)));
+            spawn(read(Arc::clone(self)));
         }
         Watching { next: recent.group().subscribe(), hub: Arc::clone(self) }
     }

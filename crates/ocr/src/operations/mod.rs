@@ -11,5 +11,5 @@ use std::sync::Arc;
 
 /// All operations of this crate.
 pub fn operations(ocr: &Arc<Ocr>) -> Vec<Operation> {
-    [ocr::operation(ocr)].into_iter().chain(models::operations(&ocr.reader.capsules)).collect()
+    [ocr::operation(ocr)].into_iter().chain(models::operations(&ocr.runner)).collect()
 }

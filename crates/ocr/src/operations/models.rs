@@ -1,19 +1,21 @@
 //! Operations that install, list and remove models.
 
 use crate::{
+    Runner,
     model::{self, ALL, LICENCE, OCR},
     reader::interrupted,
+    service::READERS,
 };
 use althing_capsules::{Capsules, Change, Concluded, Upload, collect, path::RESERVED, write_need};
-use althing_operations::{Context, GrantNeeded, Need, Operation, with};
+use althing_operations::{Context, GrantNeeded, Need, Operation, task::spawn_blocking, with};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use std::sync::Arc;
-use tokio::task::spawn_blocking;
 
-pub(super) fn operations(capsules: &Arc<Capsules>) -> [Operation; 3] {
+pub(super) fn operations(runner: &Arc<Runner>) -> [Operation; 3] {
+    let capsules = &runner.capsules;
     let of_owner = || GrantNeeded::new(SYS, format!("put at {RESERVED}"));
     let uploads = OCR.files.each_ref().map(|file| json!({"name": "first", "size": file.size}));
     [
@@ -38,7 +40,7 @@ pub(super) fn operations(capsules: &Arc<Capsules>) -> [Operation; 3] {
             "Lists the models that this node can run, and says whether the realm has them.",
             GrantNeeded::none(),
             |_: &ListModelsInput| Ok(None::<Need>),
-            with(capsules, list),
+            with(runner, list),
         )
         .example(json!({})),
     ]
@@ -109,6 +111,8 @@ struct ListModelsInput {}
 pub struct Models {
     /// The models, installed or not.
     pub models: Vec<ListedModel>,
+    /// If no member can run the models: the reason, and the remedy.
+    pub lack: Option<String>,
 }
 
 /// A model that this node can run.
@@ -128,7 +132,7 @@ pub struct ListedModel {
     pub installed: bool,
 }
 
-async fn list(capsules: Arc<Capsules>, context: Context, _: ListModelsInput) -> Result<Models> {
+async fn list(runner: Arc<Runner>, context: Context, _: ListModelsInput) -> Result<Models> {
     let mut models = Vec::new();
     for model in ALL {
         models.push(ListedModel {
@@ -137,8 +141,9 @@ async fn list(capsules: Arc<Capsules>, context: Context, _: ListModelsInput) -> 
             licence: LICENCE.into(),
             size: model.files.iter().map(|file| file.size).sum(),
             paths: model.files.iter().map(|file| model.path(file)).collect(),
-            installed: model.is_installed(&capsules, context.read).await?,
+            installed: model.is_installed(&runner.capsules, context.read).await?,
         });
     }
-    Ok(Models { models })
+    let lack = runner.choose(&READERS).await.err().map(|error| error.message);
+    Ok(Models { models, lack })
 }

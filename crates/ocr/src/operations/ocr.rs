@@ -4,7 +4,6 @@ use crate::{
     Ocr, OcrOutput, OcrPages,
     limits::FILE_BYTES_MAX,
     queue::Place,
-    reader::Reader,
     service::{Question, need},
 };
 use althing_capsules::{Upload, collect, path::SCRATCH};
@@ -53,7 +52,7 @@ async fn load(
     name: &str,
     input: OcrInput,
 ) -> Result<(Place, Vec<u8>)> {
-    let Reader { capsules, queue, .. } = &*ocr.reader;
+    let (capsules, queue) = (&ocr.runner.capsules, &ocr.reader.queue);
     match (input.path, input.data_base64, input.upload) {
         (Some(path), None, None) => ocr.load(context, &path).await,
         (None, Some(data), None) => {

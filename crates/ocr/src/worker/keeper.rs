@@ -1,13 +1,10 @@
 //! Keeps a worker for as long as there is work, and gives the worker the file and the model.
 
-use super::{Request, process::Worker};
-use crate::{
-    limits::{PAGE_WAIT_MAX, WORKER_IDLE_MAX},
-    model::OCR,
-    queue::Place,
-};
+use super::process::Worker;
+use crate::{Runner, limits::PAGE_WAIT_MAX, model::Model, queue::Place};
 use althing_capsules::Capsules;
-use althing_protocol::{Error, Hash, Result};
+use althing_models_wire::{PROGRAM, Request};
+use althing_protocol::{Error, Hash, Kind, Result};
 use bytes::Bytes;
 use std::{slice, sync::Arc};
 use tokio::{
@@ -23,11 +20,19 @@ pub(crate) struct File {
     pub(crate) _place: Place,
 }
 
-#[derive(Default)]
-pub(crate) struct Keeper(Arc<Mutex<Option<Kept>>>);
+/// Keeps the worker of one model.
+#[derive(Clone)]
+pub struct Keeper {
+    runner: Arc<Runner>,
+    model: &'static Model,
+    slot: Arc<Mutex<Option<Kept>>>,
+}
 
 /// The right to send one request.
-pub(crate) struct Turn(OwnedMutexGuard<Option<Kept>>);
+pub struct Turn {
+    keeper: Keeper,
+    slot: OwnedMutexGuard<Option<Kept>>,
+}
 
 struct Kept {
     worker: Worker,
@@ -38,66 +43,83 @@ struct Kept {
 }
 
 impl Keeper {
+    /// The worker starts at the first request.
+    pub fn new(runner: &Arc<Runner>, model: &'static Model) -> Self {
+        Self { runner: Arc::clone(runner), model, slot: Arc::default() }
+    }
+
     /// Turns come in the order of asking. So a receipt gets in between two pages of a long PDF.
-    pub(crate) async fn turn(&self) -> Turn {
-        Turn(self.0.clone().lock_owned().await)
+    pub async fn turn(&self) -> Turn {
+        Turn { keeper: self.clone(), slot: self.slot.clone().lock_owned().await }
     }
 }
 
 impl Turn {
-    pub(crate) async fn ask(
+    /// The meaning of `text`, as JSON.
+    ///
+    /// # Errors
+    /// `conflict` without the program or the model; `unavailable` when the worker ends.
+    pub async fn embed(&mut self, text: Bytes) -> Result<Bytes> {
+        self.with_worker(async |kept, Keeper { runner, model, .. }| {
+            kept.load(&runner.capsules, model).await?;
+            kept.worker.ask(Request::Embed, &[text]).await
+        })
+        .await
+    }
+
+    pub(crate) async fn read(&mut self, file: &File, request: Request) -> Result<Bytes> {
+        self.with_worker(async |kept, Keeper { runner, model, .. }| {
+            let Request::Page { with_model, .. } = request else { return kept.open(file).await };
+            if kept.open != Some(file.hash) {
+                kept.open(file).await?;
+            }
+            if with_model {
+                kept.load(&runner.capsules, model).await?;
+            }
+            let sheet = kept.worker.ask(request, &[]).await;
+            sheet
+                .map_err(|error| if error.kind == Kind::Conflict { model.missing() } else { error })
+        })
+        .await
+    }
+
+    async fn with_worker(
         &mut self,
-        capsules: &Arc<Capsules>,
-        file: &File,
-        request: Request,
+        work: impl AsyncFnOnce(&mut Kept, Keeper) -> Result<Bytes>,
     ) -> Result<Bytes> {
         // The future owns the worker, so the deadline kills the worker.
         let work = async {
-            let mut kept = match self.0.take_if(|kept| kept.worker.is_alive()) {
+            let mut kept = match self.slot.take_if(|kept| kept.worker.is_alive()) {
                 Some(kept) => Kept { timer: JoinSet::new(), ..kept },
-                None => Kept::start().await?,
+                None => Kept::start(&self.keeper).await?,
             };
-            let result = kept.ask(capsules, file, request).await;
+            let result = work(&mut kept, self.keeper.clone()).await;
             self.keep(kept);
             result
         };
         timeout(PAGE_WAIT_MAX, work).await.map_err(|_| {
-            Error::unavailable("the machine is too busy for OCR; try again when it has less to do")
+            Error::unavailable(format!(
+                "the machine is too busy for {PROGRAM}; try again when it has less to do"
+            ))
         })?
     }
 
     fn keep(&mut self, mut kept: Kept) {
-        let slot = Arc::downgrade(OwnedMutexGuard::mutex(&self.0));
+        let (slot, idle) = (Arc::downgrade(&self.keeper.slot), self.keeper.runner.idle);
         kept.timer.spawn(async move {
-            sleep(WORKER_IDLE_MAX).await;
+            sleep(idle).await;
             if let Some(slot) = slot.upgrade() {
                 *slot.lock().await = None;
             }
         });
-        *self.0 = Some(kept);
+        *self.slot = Some(kept);
     }
 }
 
 impl Kept {
-    async fn start() -> Result<Self> {
-        let worker = Worker::start().await?;
+    async fn start(keeper: &Keeper) -> Result<Self> {
+        let worker = Worker::start(&keeper.runner.program, keeper.model.name).await?;
         Ok(Self { worker, open: None, has_model: false, timer: JoinSet::new() })
-    }
-
-    async fn ask(
-        &mut self,
-        capsules: &Arc<Capsules>,
-        file: &File,
-        request: Request,
-    ) -> Result<Bytes> {
-        let Request::Page { with_model, .. } = request else { return self.open(file).await };
-        if self.open != Some(file.hash) {
-            self.open(file).await?;
-        }
-        if with_model && !self.has_model {
-            self.load(capsules).await.map_err(|error| OCR.broken(error))?;
-        }
-        self.worker.ask(request, &[]).await
     }
 
     async fn open(&mut self, file: &File) -> Result<Bytes> {
@@ -106,8 +128,12 @@ impl Kept {
         outline
     }
 
-    async fn load(&mut self, capsules: &Arc<Capsules>) -> Result<()> {
-        self.worker.ask(Request::Load, &OCR.load(capsules).await?).await?;
+    async fn load(&mut self, capsules: &Arc<Capsules>, model: &'static Model) -> Result<()> {
+        if self.has_model {
+            return Ok(());
+        }
+        let load = async { self.worker.ask(Request::Load, &model.load(capsules).await?).await };
+        load.await.map_err(|error| model.broken(error))?;
         self.has_model = true;
         Ok(())
     }

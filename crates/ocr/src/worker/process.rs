@@ -1,23 +1,19 @@
-//! The node's side: starts a worker, sends requests, and says why a worker ended.
+//! One worker: sends requests, and says why the worker ended.
 
-use super::{
-    ARGUMENT,
-    wire::{Failure, GREETING, Request},
-};
+use super::Program;
 use crate::limits::{OUTPUT_BYTES_MAX, WORKER_BYTES_MAX};
+use althing_models_wire::{Failure, PROGRAM, Request};
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use rustix::process::Signal;
 use std::{
-    env,
     io::{self, ErrorKind},
     os::unix::process::ExitStatusExt,
-    path::PathBuf,
-    process::{ExitStatus, Stdio},
+    process::ExitStatus,
 };
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
-    process::{Child, ChildStdin, ChildStdout, Command},
+    process::{Child, ChildStdin, ChildStdout},
 };
 
 /// The exit code of a Rust program after a panic.
@@ -31,34 +27,11 @@ pub(super) struct Worker {
 }
 
 impl Worker {
-    pub(super) async fn start() -> Result<Self> {
-        Self::spawn().await.map_err(|error| {
-            Error::unavailable(format!(
-                "the worker of OCR does not start ({error}); check that the node may start processes"
-            ))
-        })
-    }
-
-    async fn spawn() -> io::Result<Self> {
-        let mut child = Command::new(executable()?)
-            .arg0("althing")
-            .arg(ARGUMENT)
-            // The node's environment may hold secrets.
-            .env_clear()
-            .envs([("RTEN_NUM_THREADS", "1"), ("RAYON_NUM_THREADS", "1")])
-            // The allocator would reserve 1 GiB at a time, and reserved memory counts as used.
-            .env("MIMALLOC_ARENA_RESERVE", "256MiB")
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            // The message of a panic may quote the file.
-            .stderr(Stdio::null())
-            .kill_on_drop(true)
-            .spawn()?;
+    /// `model` is the name of the model that the worker will load.
+    pub(super) async fn start(program: &Program, model: &str) -> Result<Self> {
+        let mut child = program.start(model).await?;
         let pipes = child.stdin.take().zip(child.stdout.take());
-        let (input, mut output) = pipes.ok_or(ErrorKind::BrokenPipe)?;
-        if output.read_u32().await?.to_be_bytes() != GREETING {
-            return Err(io::Error::other("the executable is not althing"));
-        }
+        let (input, output) = pipes.ok_or_else(|| Error::internal("worker: has no pipes"))?;
         Ok(Self { child, input, output })
     }
 
@@ -76,7 +49,7 @@ impl Worker {
         // A process that has ended already keeps its status.
         let _ = self.child.start_kill();
         let status = self.child.wait().await.unwrap_or_default();
-        tracing::warn!(%status, ?request, "the worker of OCR ended");
+        tracing::warn!(%status, ?request, "{PROGRAM} ended");
         Err(match broken {
             ErrorKind::FileTooLarge => Error::invalid("has too much text; split the file"),
             _ => cause(status),
@@ -108,11 +81,6 @@ impl Worker {
     }
 }
 
-fn executable() -> io::Result<PathBuf> {
-    // This link leads to the running version, even after an upgrade has replaced the file.
-    if cfg!(target_os = "linux") { Ok("/proc/self/exe".into()) } else { env::current_exe() }
-}
-
 /// Callers give up on a file after `invalid`. So a kill from outside must have another kind.
 fn cause(status: ExitStatus) -> Error {
     let reason = match (status.signal().and_then(Signal::from_named_raw), status.code()) {
@@ -123,7 +91,7 @@ fn cause(status: ExitStatus) -> Error {
         (_, Some(PANICKED)) => "makes the decoder fail".to_owned(),
         _ => {
             return Error::unavailable(format!(
-                "the worker of OCR ended ({status}); check the machine's free memory, and try again"
+                "{PROGRAM} ended ({status}); check the machine's free memory, and try again"
             ));
         }
     };

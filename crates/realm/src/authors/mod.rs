@@ -7,6 +7,7 @@ mod parcel;
 mod session;
 
 use crate::{door::reply, halt::internal, realm::Core};
+use althing_operations::task::spawn;
 use althing_protocol::{Error, Kind, PublicKey, Result, SecretKey, limits, v1};
 use futures::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use parcel::{Call, Parcel};
@@ -70,7 +71,7 @@ impl Authors {
         };
         if !author.push(call) {
             // A task of its own settles the numbers of the session even if the caller goes away.
-            tokio::spawn(author.serve(Arc::clone(core), key.clone()));
+            spawn(author.serve(Arc::clone(core), key.clone()));
         }
         outcomes.await.map_err(internal)?
     }
@@ -152,7 +153,7 @@ impl Author {
         let mut sending = async move { author.send(&core, &key, parcel, None).await }.boxed();
         // The first poll takes the parcel to the door, ahead of the later calls.
         if unconstrained(&mut sending).now_or_never().is_none() {
-            tokio::spawn(sending);
+            spawn(sending);
         }
     }
 

@@ -9,6 +9,7 @@ use crate::{
     halt::internal,
     realm::Core,
 };
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, PublicKey, Result, decode};
 use althing_state::{Applied, Fingerprint};
 use bytes::Bytes;
@@ -200,7 +201,7 @@ async fn find(realm: &Arc<Realm>) -> Result<bool> {
             Ok(None) => {
                 let (kept, dir) = (found.agreeing(peer), core.options.dir.clone());
                 let keep = kept.clone();
-                let keep = tokio::task::spawn_blocking(move || keep.keep(&dir));
+                let keep = spawn_blocking(move || keep.keep(&dir));
                 keep.await.map_err(internal)??;
                 kept
             }

@@ -10,6 +10,7 @@ use crate::{
     realm::Core,
 };
 use althing_blobs::Chunk;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, Result, decode, limits};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -50,7 +51,7 @@ pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let hash = Hash::try_from(wanted.hash.as_slice())?;
     let core = Arc::clone(core);
     let read = move || core.blobs.part(&hash, wanted.offset, limits::CHUNK_BYTES_MAX);
-    let part = tokio::task::spawn_blocking(read).await.map_err(internal)??;
+    let part = spawn_blocking(read).await.map_err(internal)??;
     let (size, bytes) = part.unwrap_or_default();
     Ok(Part { size, bytes }.encode_to_vec().into())
 }
@@ -60,7 +61,7 @@ pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let hash = Hash::try_from(body)?;
     let core = Arc::clone(core);
     let look = move || core.images.prepare_from_anywhere(&hash);
-    let status = tokio::task::spawn_blocking(look).await.map_err(internal)??;
+    let status = spawn_blocking(look).await.map_err(internal)??;
     // Apply waits for neither.
     let is_ready = matches!(status.state, ImageState::Ready | ImageState::Refused);
     Ok(Bytes::copy_from_slice(&[u8::from(is_ready)]))
@@ -140,7 +141,7 @@ impl Core {
                 let chunk = Chunk { offset, bytes: &part.bytes, hash: Hash::of(&part.bytes) };
                 core.blobs.receive_fetched(&hash, part.size, chunk)
             };
-            let received = tokio::task::spawn_blocking(keep).await.map_err(internal)??;
+            let received = spawn_blocking(keep).await.map_err(internal)??;
             if received.complete {
                 return Ok(true);
             }

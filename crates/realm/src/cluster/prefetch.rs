@@ -3,6 +3,7 @@
 //! snapshot came without them.
 
 use crate::{halt::internal, housekeeping::images_in_use, realm::Core};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Batch, Hash, Result, SYS, decode, v1};
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
@@ -57,7 +58,7 @@ async fn prepare(core: &Arc<Core>, entry: &[u8]) {
             core.images.prepare_from_anywhere(&hash)
         };
         // It is tried again when it is activated, or called.
-        if let Ok(Err(error)) = tokio::task::spawn_blocking(prepare).await {
+        if let Ok(Err(error)) = spawn_blocking(prepare).await {
             tracing::warn!(%hash, %error, "preparing an image failed");
         }
     }
@@ -112,7 +113,7 @@ async fn bring_missing(core: &Arc<Core>) -> Result<bool> {
         Ok(missing)
     };
     let mut is_all_here = true;
-    for hash in tokio::task::spawn_blocking(look).await.map_err(internal)?? {
+    for hash in spawn_blocking(look).await.map_err(internal)?? {
         if let Err(error) = core.fetch_blob(&hash).await {
             tracing::debug!(%hash, %error, "an image that a program has is not here");
             is_all_here = false;

@@ -2,6 +2,7 @@
 //! it, and fetches it in parts.
 
 use crate::{halt::internal, realm::Core, transfer::CHUNK_BYTES_MAX};
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Hash, Result, decode, v1};
 use bytes::Bytes;
 use prost::Message;
@@ -48,5 +49,5 @@ pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
         Error::not_found(format!("snapshot {hash}: is offered no more; ask for the state anew"))
     })?;
     let read = move || file.chunk(offset, CHUNK_BYTES_MAX);
-    tokio::task::spawn_blocking(read).await.map_err(internal)?
+    spawn_blocking(read).await.map_err(internal)?
 }

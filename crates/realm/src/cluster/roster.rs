@@ -8,6 +8,7 @@ use super::{book, kind, members, message::Members, number};
 use crate::{halt::internal, realm::Core};
 use althing_log::Standing;
 use althing_machine::Recovery;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result, decode, limits::MEMBERS_MAX};
 use bytes::Bytes;
 use futures::{StreamExt, stream::FuturesUnordered};
@@ -134,7 +135,7 @@ impl Core {
         }
         let core = Arc::clone(self);
         let keep = move || core.store.meta_put(super::TOLD, &told.encode_to_vec());
-        tokio::task::spawn_blocking(keep).await.map_err(internal)?.map_err(internal)?;
+        spawn_blocking(keep).await.map_err(internal)?.map_err(internal)?;
         self.cluster.members_changed.send_replace(());
         Ok(())
     }

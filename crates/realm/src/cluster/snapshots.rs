@@ -15,6 +15,7 @@ use crate::{
     transfer::{CHUNK_BYTES_MAX, Offer, Outgoing, Receiver, discard},
 };
 use althing_log::SnapshotFile;
+use althing_operations::task::spawn_blocking;
 use althing_peers::Pipe;
 use althing_protocol::{Error, Result};
 use bytes::Bytes;
@@ -37,7 +38,7 @@ pub(crate) async fn send(mut pipe: Pipe, offer: Bytes, outgoing: &Arc<Outgoing>)
     while at < end {
         let file = Arc::clone(outgoing);
         let read = move || file.chunk(at, CHUNK_BYTES_MAX);
-        let chunk = tokio::task::spawn_blocking(read).await.map_err(internal)??;
+        let chunk = spawn_blocking(read).await.map_err(internal)??;
         if chunk.is_empty() {
             return Err(malformed("a place behind the end of the file"));
         }
@@ -86,7 +87,7 @@ async fn receive_file(
         let core = Arc::clone(core);
         let free = core.disk_free_bytes().unwrap_or(u64::MAX);
         let open = move || Receiver::open(&core.options.dir, &core.store.genesis(), offer, free);
-        tokio::task::spawn_blocking(open).await.map_err(internal)??
+        spawn_blocking(open).await.map_err(internal)??
     };
     tracing::info!(from, bytes, index, have = receiver.have(), "receiving a snapshot");
     pipe.send(Bytes::copy_from_slice(&receiver.have().to_le_bytes())).await?;
@@ -131,10 +132,10 @@ async fn the_rest(
             let at = receiver.have();
             receiver.put(at, &chunk).map(|_| receiver)
         };
-        receiver = tokio::task::spawn_blocking(put).await.map_err(internal)??;
+        receiver = spawn_blocking(put).await.map_err(internal)??;
         progress.0.send_replace(Some((receiver.have(), bytes)));
     }
-    tokio::task::spawn_blocking(move || receiver.finish()).await.map_err(internal)?
+    spawn_blocking(move || receiver.finish()).await.map_err(internal)?
 }
 
 async fn next(pipe: &mut Pipe, wait: Duration) -> Result<Bytes> {

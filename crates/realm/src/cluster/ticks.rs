@@ -9,6 +9,7 @@ use crate::{
     realm::Core,
 };
 use althing_machine::Due;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Error, Result, v1};
 use std::{sync::Arc, time::Duration};
 use tokio::{
@@ -80,7 +81,7 @@ impl Core {
     async fn due(self: &Arc<Self>) -> Result<Due> {
         let core = Arc::clone(self);
         let read = move || core.machine.due(&core.store.view(), core.clock.now_us());
-        tokio::task::spawn_blocking(read).await.map_err(internal)?.map_err(internal)
+        spawn_blocking(read).await.map_err(internal)?.map_err(internal)
     }
 
     /// Returns when a tick is applied here.

@@ -22,7 +22,7 @@ pub use jobs::JobTroubles;
 pub use members::{InviteShown, MemberList, MemberNow, MemberShown};
 
 use crate::Realm;
-use althing_operations::{GrantNeeded, Need, Operation};
+use althing_operations::{GrantNeeded, Need, Operation, task::spawn_blocking};
 use althing_protocol::{Error, Result, SYS};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -84,5 +84,5 @@ pub async fn blocking_with<S: Send + Sync + 'static, T: Send + 'static>(
 pub async fn blocking<T: Send + 'static>(
     run: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
-    tokio::task::spawn_blocking(run).await.map_err(crate::halt::internal)?
+    spawn_blocking(run).await.map_err(crate::halt::internal)?
 }

@@ -39,6 +39,7 @@ use crate::{
     realm::state_path, transfer::Offer,
 };
 use althing_log::SnapshotFile;
+use althing_operations::task::spawn_blocking;
 use althing_protocol::{Contact, Error, RealmId, Result};
 use althing_state::{Store, snapshot};
 use fetch::Source;
@@ -89,7 +90,7 @@ impl Realm {
         let identity = options.identity.as_ref();
         let identity = identity.ok_or_else(|| internal("repairing without a key of the node"))?;
         let (dir, key) = (options.dir.clone(), identity.key.public());
-        let own = tokio::task::spawn_blocking(move || Own::look(&dir, &key));
+        let own = spawn_blocking(move || Own::look(&dir, &key));
         let own = Arc::new(own.await.map_err(internal)??);
         let peers = althing_peers::Peers::caller(&identity.key).await?;
         let repaired = async {
@@ -101,7 +102,7 @@ impl Realm {
                 let (genesis, offer) = (source.genesis.clone(), source.offer.clone());
                 let own = Arc::clone(&own);
                 let replace = move || own.replace(&file, &genesis, &offer);
-                let replaced = tokio::task::spawn_blocking(replace).await;
+                let replaced = spawn_blocking(replace).await;
                 repaired.previous = Some(replaced.map_err(internal)??);
             }
             Ok(repaired)

@@ -44,8 +44,7 @@ async fn one_dead_node_stops_nobody_and_comes_back() {
 async fn an_image_is_on_every_node_before_it_is_called() {
     let dir = tempfile::tempdir().unwrap();
     let [first, second, third] = three(dir.path()).await;
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests/counter.wasm");
-    let component = std::fs::read(path).expect("counter.wasm is missing: run `cargo xtask guests`");
+    let component = althing_testing::component("guests/counter");
     // Uploaded to one that does not lead: the others get it from there.
     let hash = third.blobs().put(&component).unwrap();
     let stage = v1::Stage {

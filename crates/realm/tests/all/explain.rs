@@ -11,8 +11,7 @@ async fn explain(world: &World, index: u64) -> ShownExplanation {
 }
 
 fn counter() -> Vec<u8> {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests/counter.wasm");
-    std::fs::read(path).expect("target/guests/counter.wasm is missing: run `cargo xtask guests`")
+    althing_testing::component("guests/counter")
 }
 
 async fn deploy(world: &World) -> Hash {

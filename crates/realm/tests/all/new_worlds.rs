@@ -7,7 +7,6 @@ use crate::{
 };
 use althing_protocol::{Kind, sys, v1};
 use serde_json::json;
-use std::fs;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_door_names_the_switch_and_writes_no_entry() {
@@ -17,8 +16,7 @@ async fn the_door_names_the_switch_and_writes_no_entry() {
     run(&realm, sys::put("/before", "1")).await;
     let (head, mut stages) = (realm.head(), Vec::new());
     for (program, words) in [("wc", "imports `capsules`"), ("placement", "a placement program")] {
-        let path = format!("{}/../../target/guests/{program}.wasm", env!("CARGO_MANIFEST_DIR"));
-        let component = fs::read(path).expect("`cargo xtask guests` builds the guests");
+        let component = althing_testing::component(&format!("guests/{program}"));
         let stage = sys::stage(&v1::Stage {
             program: program.into(),
             image: realm.blobs().put(&component).unwrap().0.to_vec(),

@@ -12,9 +12,7 @@ use tempfile::TempDir;
 
 /// The same code with a custom section is another image.
 fn upload(world: &World, n: u8) -> Hash {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests/counter.wasm");
-    let component = std::fs::read(path);
-    let mut component = component.expect("counter.wasm is missing: run `cargo xtask guests`");
+    let mut component = althing_testing::component("guests/counter");
     component.extend([0, 3, 1, b'v', n]);
     world.realm.blobs().put(&component).unwrap()
 }

@@ -7,7 +7,6 @@ use crate::common::{Memory, apply, module, on_stack, query, wrapped};
 use althing_protocol::Hash;
 use althing_sandbox::{Backend, Call, Engine, EngineOptions, LoadError, inspect};
 use arbitrary::Unstructured;
-use std::path::Path;
 
 /// Random components that are inspected.
 const COMPONENTS: u64 = 300;
@@ -106,11 +105,7 @@ fn random_contracts_run() {
 fn changed_components_are_refused_or_run() {
     let engine = engine(Backend::Native);
     for name in ["counter", "tagger"] {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let path = path.join("../../target/guests").join(format!("{name}.wasm"));
-        let whole = std::fs::read(&path).unwrap_or_else(|error| {
-            panic!("{}: {error}; build the guests first: cargo xtask guests", path.display())
-        });
+        let whole = althing_testing::component(&format!("guests/{name}"));
         let mut compiled = 0;
         for seed in 0..MUTANTS {
             let mutant = mutated(&whole, &bytes(name, seed, 64));

@@ -5,16 +5,10 @@
 use crate::common::{Memory, apply, load, query};
 use althing_sandbox::{Call, Engine, EngineOptions, Finished, Image, Kind, inspect};
 use serde_json::{Value, json};
-use std::path::Path;
 
 /// The component of a guest.
 fn guest(name: &str) -> Vec<u8> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../../target/guests")
-        .join(format!("{name}.wasm"));
-    std::fs::read(&path).unwrap_or_else(|error| {
-        panic!("{}: {error}; build the guests first: cargo xtask guests", path.display())
-    })
+    althing_testing::component(&format!("guests/{name}"))
 }
 
 fn call(image: &Image, host: Memory, call: Call<'_>) -> (Memory, Finished) {

@@ -47,12 +47,7 @@ struct Played {
 
 /// The component of a guest that this repository builds.
 fn guest(name: &str) -> Vec<u8> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../../target/guests")
-        .join(format!("{name}.wasm"));
-    std::fs::read(&path).unwrap_or_else(|error| {
-        panic!("{}: {error}; build the guests first: cargo xtask guests", path.display())
-    })
+    althing_testing::component(&format!("guests/{name}"))
 }
 
 /// Compiling Python takes a while, so the tests of `cli` and `corpus` and later runs share the result.

@@ -128,8 +128,7 @@ fn semantics_1_does_not_know_the_world() {
 /// The compiler for Rust must make a component of exactly this world, within its limits.
 #[test]
 fn the_shipped_program_decides() {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../target/guests/placement.wasm");
-    let component = std::fs::read(path).expect("placement.wasm: `cargo xtask guests` builds it");
+    let component = althing_testing::component("guests/placement");
     let facts = Facts { args: Vec::new(), ..facts("/a", 10) };
     assert_eq!(decide(&load(engine(), &component), &facts).unwrap().scheme, Scheme::Replicate(3));
 }

@@ -157,7 +157,7 @@ pub(super) async fn decide(
     let activated = remote.ask("action:extension.activate.v1", input).await?;
     let mut wanted = staged.requests.iter().flat_map(|request| &request.grants);
     if wanted.any(|permit| permit.program == "node" && permit.method == "ocr")
-        && let Ok(Models { models }) = remote.ask("query:models.list.v1", json!({})).await
+        && let Ok(Models { models, .. }) = remote.ask("query:models.list.v1", json!({})).await
         && !models.iter().any(|model| model.name == althing_ocr::model::OCR.name && model.installed)
     {
         context

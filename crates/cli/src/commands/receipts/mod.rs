@@ -58,7 +58,7 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Csv(filter) => list::csv(context, &filter).await,
         Command::Show(args) => show::run(context, &args).await,
         Command::Correct(args) => correct::run(context, &args).await,
-        Command::Samples(args) => samples::run(context, &args),
+        Command::Samples(args) => samples::run(context, &args).await,
     }
 }
 

@@ -1,15 +1,14 @@
-//! Makes the sample folder.
+//! Makes the sample folder. The program `althing-models` draws the receipts.
 
-use crate::{context::Context, exit::Outcome, output::counted};
+use crate::{context::Context, exit::Outcome, models_program, output::counted};
 use althing_protocol::Error;
-use althing_receipt_samples::{TRUTH_FILE, mail, sample};
 use serde_json::json;
 use std::{
-    collections::BTreeMap,
     fs,
     hash::{BuildHasher as _, RandomState},
     io,
-    path::PathBuf,
+    path::{Path, PathBuf},
+    process::Command,
 };
 
 #[derive(Debug, clap::Args)]
@@ -28,28 +27,30 @@ pub(crate) struct Args {
     mails: bool,
 }
 
-pub(super) fn run(context: &Context, args: &Args) -> Outcome {
+pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     // Six digits are easy to type again.
     let seed = args.seed.unwrap_or_else(|| RandomState::new().hash_one(0) % 1_000_000);
     let dir = args.dir.display().to_string();
-    write(args, seed)
+    write(&models_program::find_or_build().await?, args, seed)
         .map_err(|error| Error::invalid(format!("folder {dir}: {error}; name another folder")))?;
     context.out.show(&json!({"dir": dir, "seed": seed, "count": args.count}), || {
         format!("made {} in {dir}, with seed {seed}", counted(args.count.into(), "receipt"))
     })
 }
 
-fn write(args: &Args, seed: u64) -> io::Result<()> {
+fn write(program: &Path, args: &Args, seed: u64) -> io::Result<()> {
     fs::create_dir_all(&args.dir)?;
     // Invented receipts among real ones would spoil the totals.
     if fs::read_dir(&args.dir)?.next().is_some() {
         return Err(io::Error::other("is not empty"));
     }
-    let mut truths = BTreeMap::new();
-    for number in 1..=args.count {
-        let sample = if args.mails { mail(seed, number) } else { sample(seed, number)? };
-        fs::write(args.dir.join(&sample.name), sample.bytes)?;
-        truths.insert(sample.name, sample.truth);
+    let kind = if args.mails { "mails" } else { "receipts" };
+    let mut draw = Command::new(program);
+    draw.args([kind, &seed.to_string(), &args.count.to_string()]).current_dir(&args.dir);
+    let drawn = draw.output()?;
+    match String::from_utf8_lossy(&drawn.stderr).trim() {
+        _ if drawn.status.success() => Ok(()),
+        "" => Err(io::Error::other(format!("althing-models ended ({})", drawn.status))),
+        reason => Err(io::Error::other(reason)),
     }
-    fs::write(args.dir.join(TRUTH_FILE), serde_json::to_vec_pretty(&truths)?)
 }

@@ -173,15 +173,11 @@ async fn a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore
     old.http().put("/photo", &noise(4, 4 * MIB)).ok();
 
     let stick = Machine::new(&[]);
-    if let Some(_disk) = SmallDisk::of(&stick, MIB as u64) {
-        let usb = text(&stick.user.path("")).to_owned();
-        assert_eq!(old.user.fails(&["backup", &usb]).1, "exhausted");
-        old.user.says(&["backup", &usb, "--no-capsules"]);
-        assert_eq!(
-            old.user.json(&["backup", &usb, "--list"])["backups"].as_array().unwrap().len(),
-            1
-        );
-    }
+    let _disk = SmallDisk::of(&stick, MIB as u64);
+    let usb = text(&stick.user.path("")).to_owned();
+    assert_eq!(old.user.fails(&["backup", &usb]).1, "exhausted");
+    old.user.says(&["backup", &usb, "--no-capsules"]);
+    assert_eq!(old.user.json(&["backup", &usb, "--list"])["backups"].as_array().unwrap().len(), 1);
     let file = old.user.path("one.backup");
     warns(&old.user.json(&["backup", text(&file), "--secrets"]), "/lost");
 

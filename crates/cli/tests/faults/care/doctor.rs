@@ -125,7 +125,7 @@ async fn a_slow_disk_and_a_certificate_that_has_ended_are_named() {
     node.interrupt();
 
     let definition = format!("FLUSH_MS={FLUSH_MS}");
-    let Some(library) = preload::library(&user.path(""), SLOW, &definition) else { return };
+    let library = preload::library(&user.path(""), SLOW, &definition);
     // Opening a state takes many flushes, so the test is shorter without a state.
     fs::remove_file(machine.data().join("realm/state.redb")).unwrap();
     let mut slowed = user.command(&["doctor", "--json"]);
@@ -134,17 +134,17 @@ async fn a_slow_disk_and_a_certificate_that_has_ended_are_named() {
 }
 
 /// A node with a clock that the test sets.
-async fn with_clock(shift_s: i64) -> Option<(Machine, Clock)> {
+async fn with_clock(shift_s: i64) -> (Machine, Clock) {
     let mut machine = Machine::new(&[]);
-    let clock = Clock::of(&mut machine)?;
+    let clock = Clock::of(&mut machine);
     clock.shift(shift_s);
     machine.start().await;
-    Some((machine, clock))
+    (machine, clock)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_does_not_start_with_a_clock_that_is_a_year_ahead() {
-    let Some((mut machine, clock)) = with_clock(0).await else { return };
+    let (mut machine, clock) = with_clock(0).await;
     let guest = machine.user.path("guest.token");
     let new = ["token", "new", "guest", "--grant", "sys/status", "--ttl", "30d", "--out"];
     machine.user.says(&[&new[..], &[guest.to_str().unwrap()]].concat());
@@ -173,7 +173,7 @@ async fn a_node_does_not_start_with_a_clock_that_is_a_year_ahead() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_realm_that_began_a_year_ahead_goes_on() {
-    let Some((mut machine, clock)) = with_clock(YEAR).await else { return };
+    let (mut machine, clock) = with_clock(YEAR).await;
     machine.user.says(&["kv", "put", "/a", "1"]);
     machine.terminate();
     clock.shift(0);
@@ -191,7 +191,7 @@ async fn a_realm_that_began_a_year_ahead_goes_on() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_faults_of_other_members_are_named() {
     let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
-    let Some(clock) = Clock::of(&mut machines[2]) else { return };
+    let clock = Clock::of(&mut machines[2]);
     let mut cluster = Cluster::on(machines).await;
     let until_found = async |machine: &Machine, expected: &[&str]| {
         until(&format!("the findings {expected:?}"), async || found(machine) == expected).await;

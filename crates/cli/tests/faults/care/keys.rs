@@ -35,21 +35,22 @@ fn grants_of(user: &User, key: &str) -> Vec<Value> {
 }
 
 /// Runs `althing ARGS` on a terminal, and gives all that the terminal shows.
-fn on_terminal(user: &User, args: &str, typed: &str) -> Option<String> {
+fn on_terminal(user: &User, args: &str, typed: &str) -> String {
     let plain = user.command(&[]);
     let mut script = Command::new("script");
     script.args(["-qec", &format!("'{}' {args}", user.binary.display()), "/dev/null"]);
     script.envs(plain.get_envs().filter_map(|(name, value)| Some((name, value?))));
-    let Ok(mut child) = script.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn() else {
-        eprintln!("skipped: `script` is not installed");
-        return None;
-    };
+    let mut child = script
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()
+        .expect("the test needs `script`");
     let mut keyboard = child.stdin.take().unwrap();
     keyboard.write_all(typed.as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
     let shown = String::from_utf8(output.stdout).unwrap();
     assert!(output.status.success(), "{args}: {shown}");
-    Some(shown)
+    shown
 }
 
 #[test]
@@ -60,10 +61,10 @@ fn only_a_terminal_or_a_flag_gets_words_from_init() {
     let unheard = user.run_unheard(&["init", "--recovery", "--data", &data("unheard")]);
     assert!(unheard.code != 0 && unheard.err.contains("key recovery --replace"), "{unheard:?}");
 
-    let Some(shown) = on_terminal(&user, "init", "") else { return };
+    let shown = on_terminal(&user, "init", "");
     let sheet = shown[shown.find('#').unwrap()..].replace('\r', "");
     // A pasted sheet has comments, an empty line, and six lines of words.
-    let typed = on_terminal(&user, "key import paper", &sheet).unwrap();
+    let typed = on_terminal(&user, "key import paper", &sheet);
     let key = user.says(&["key", "show", "paper"]);
     assert!(typed.contains("words 21 to 24") && typed.contains(&key), "{typed}");
     let _node = user.up();

@@ -32,6 +32,7 @@ int fdatasync(int fd) {
 }
 ";
 const FED: &str = "WATCHDOG=1\n";
+const CHECKS_PER_PERIOD: usize = 10;
 
 /// Stands in for systemd, and hears a node's messages.
 struct Supervisor(mpsc::Receiver<String>);
@@ -73,16 +74,16 @@ impl Supervisor {
     }
 }
 
+/// The index in "the entries after INDEX wait".
+fn waits_behind(message: &str) -> u64 {
+    message.split(' ').find_map(|word| word.parse().ok()).unwrap()
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_watchdog_starves_while_the_log_hangs_but_not_while_the_leader_is_missing() {
     let mut machine = Machine::new(&[]);
     let hang = machine.user.path("hang");
-    let Some(library) =
-        preload::library(&machine.user.path(""), HANGING, &format!("HANG={hang:?}"))
-    else {
-        println!("skipped: a disk that hangs takes glibc and a C compiler");
-        return;
-    };
+    let library = preload::library(&machine.user.path(""), HANGING, &format!("HANG={hang:?}"));
     machine.set_variable("LD_PRELOAD", &library);
     let systemd = Supervisor::of(&mut machine);
     let mut cluster = Cluster::on(vec![machine]).await;
@@ -90,13 +91,19 @@ async fn the_watchdog_starves_while_the_log_hangs_but_not_while_the_leader_is_mi
     assert!(systemd.next().starts_with("READY=1"));
     systemd.hears(FED);
 
+    // Once this write has its answer, the node has applied all earlier entries.
+    cluster.machines[0].user.says(&["kv", "put", "/a", "0"]);
+    let applied = cluster.machines[0].number("index").await;
     fs::write(&hang, "").unwrap();
     let mut put = cluster.machines[0].user.command(&["kv", "put", "/a", "1"]).spawn().unwrap();
-    // On a busy machine, an entry from before the hang may be late, and the next check passes again.
-    let stuck = |message: String| message.contains("none is applied") && !message.contains(FED);
-    let begun = Instant::now();
-    while !(0..3).all(|_| stuck(systemd.next())) {
-        assert!(begun.elapsed() < PATIENCE, "the node feeds the watchdog while its log hangs");
+    // A message about an earlier entry is older than the hang.
+    while waits_behind(&systemd.hears("none is applied")) < applied {}
+    for _ in 0..CHECKS_PER_PERIOD {
+        let message = systemd.next();
+        assert!(
+            !message.contains(FED),
+            "the node feeds the watchdog while its log hangs: {message}"
+        );
     }
     fs::remove_file(&hang).unwrap();
     systemd.hears(FED);

@@ -126,15 +126,13 @@ async fn without_leases_the_leader_backs_up_and_a_full_disk_costs_no_backup() {
     node.user.says(&["init", "--semantics", "1"]);
     node.start().await;
     until("a backup", async || number(&node) >= 1).await;
-    if let Some(disk) = &disk {
-        disk.fill(MIB);
-        node.http().put("/film", &noise(3, 2 << 20)).ok();
-        until("the need names the disk", async || need(&node).contains("disk is full")).await;
-        node.user.says(&["backup", to.to_str().unwrap(), "--check"]);
-        let before = number(&node);
-        disk.empty();
-        until("the schedule goes on", async || number(&node) > before).await;
-    }
+    disk.fill(MIB);
+    node.http().put("/film", &noise(3, 2 << 20)).ok();
+    until("the need names the disk", async || need(&node).contains("disk is full")).await;
+    node.user.says(&["backup", to.to_str().unwrap(), "--check"]);
+    let before = number(&node);
+    disk.empty();
+    until("the schedule goes on", async || number(&node) > before).await;
     node.terminate();
     node.set("backup.to=");
     node.start().await;

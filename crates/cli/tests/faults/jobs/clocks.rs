@@ -31,15 +31,12 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
 pub(crate) struct Clock(TempDir);
 
 impl Clock {
-    pub(crate) fn of(machine: &mut Machine) -> Option<Self> {
+    pub(crate) fn of(machine: &mut Machine) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let definition = format!("SHIFT={:?}", dir.path().join("shift"));
-        let Some(library) = preload::library(dir.path(), SHIFTED, &definition) else {
-            println!("skipped: a wrong clock takes glibc and a C compiler");
-            return None;
-        };
+        let library = preload::library(dir.path(), SHIFTED, &definition);
         machine.set_variable("LD_PRELOAD", &library);
-        Some(Self(dir))
+        Self(dir)
     }
 
     /// The library for `LD_PRELOAD`, which gives a command this clock too.
@@ -57,7 +54,7 @@ impl Clock {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_with_a_wrong_clock_ends_no_lease() {
     let mut machines = Vec::from_iter((0..3).map(|_| Machine::new(&[])));
-    let Some(clock) = Clock::of(&mut machines[0]) else { return };
+    let clock = Clock::of(&mut machines[0]);
     let mut cluster = Cluster::on(machines).await;
     let queue = Queue::at(&cluster, 0).await;
     let worker = Worker::at(&cluster.machines[0], "steady", &["--lease", "50s"]);
@@ -84,7 +81,7 @@ async fn a_leader_with_a_wrong_clock_ends_no_lease() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leases_still_end_after_the_only_clock_was_a_year_ahead() {
     let mut node = Machine::new(&[]);
-    let Some(clock) = Clock::of(&mut node) else { return };
+    let clock = Clock::of(&mut node);
     let mut cluster = Cluster::on(vec![node]).await;
     let (queue, user) = (Queue::at(&cluster, 0).await, &cluster.running().user);
     user.says(&["job", "submit", "gate", "--to", PLACE, "--in", "1d"]);

@@ -9,13 +9,11 @@ use crate::{
 };
 use serde_json::json;
 
-const SKIPPED: &str = "skipped: a full disk takes a file system that only root can mount";
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_node_refuses_new_jobs_and_loses_none() {
     let node =
         Machine::new(&["data.disk_low_water_bytes=16777216", "capsules.reserve_bytes=25165824"]);
-    let Some(disk) = SmallDisk::of(&node, 96 * MIB) else { return println!("{SKIPPED}") };
+    let disk = SmallDisk::of(&node, 96 * MIB);
     let mut cluster = Cluster::on(vec![node]).await;
     let queue = Queue(cluster.running().client(&cluster.key, brisk()).await);
     let worker = Worker::at(cluster.running(), "patient", &["--slots", "2", "--lease", "3s"]);
@@ -39,7 +37,7 @@ async fn a_full_node_refuses_new_jobs_and_loses_none() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_worker_fails_the_attempt_and_stores_no_part_of_a_result() {
     let desk = Machine::new(&[]);
-    let Some(disk) = SmallDisk::of(&desk, 8 * MIB) else { return println!("{SKIPPED}") };
+    let disk = SmallDisk::of(&desk, 8 * MIB);
     let mut cluster = Cluster::of(1).await;
     let queue = Queue::at(&cluster, 0).await;
     let worker = Worker::at(cluster.running(), "full", &["--dir", desk.data().to_str().unwrap()]);

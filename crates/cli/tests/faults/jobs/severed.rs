@@ -18,7 +18,7 @@ async fn write(side: &Queue, fence: &Value) -> Result<Value> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_the_holder_on_the_side_of_the_majority_takes_effect() {
-    let Some(network) = Network::of(3) else { return };
+    let network = Network::of(3);
     let mut cluster = Cluster::on(network.machines()).await;
     cluster.hand_over(0).await;
     // Both sides sign with one key, so only the fence tells the holders of the name apart.

@@ -30,7 +30,8 @@ impl Fault {
         &[Self::Kill, Self::KillAll, Self::Freeze, Self::FullDisk];
 
     /// CI has time for these.
-    pub(super) const OF_THE_SHORT_RUN: &[Self] = &[Self::KillAll, Self::FullDisk, Self::WrongClock];
+    pub(super) const OF_THE_SHORT_RUN: &[Self] =
+        &[Self::KillAll, Self::Absence, Self::FullDisk, Self::WrongClock];
 
     pub(super) const ALL: &[Self] = &[
         Self::Kill,
@@ -50,7 +51,7 @@ impl Fault {
             Self::Kill => "kill -9 of one node",
             Self::KillAll => "kill -9 of all nodes",
             Self::Freeze => "a frozen node",
-            Self::Absence => "a node that needs a snapshot",
+            Self::Absence => "a node that is away twice",
             Self::FullDisk => "a full disk",
             Self::WrongClock => "a clock that jumps",
             Self::StartWithWrongClock => "a start with a wrong clock",
@@ -64,14 +65,6 @@ impl Fault {
 impl Soak {
     /// Inflicts the fault, ends it, and waits until all nodes and all clients work again.
     pub(super) async fn suffer(&mut self, fault: Fault, lots: &mut Lots) {
-        let is_possible = match fault {
-            Fault::FullDisk => !self.house.disks.is_empty(),
-            Fault::WrongClock | Fault::StartWithWrongClock | Fault::Leap => self.house.has_clocks(),
-            _ => true,
-        };
-        if !is_possible {
-            return;
-        }
         // Every other fault hits the leader.
         let (anyone, hits_leader) = (lots.below(NODES), lots.once_in(2));
         let leader = self.house.cluster.leader().await;
@@ -112,13 +105,10 @@ impl Soak {
                 self.linger(lots).await;
                 self.house.cluster.machines[place].resume();
             }
+            // The second absence meets the snapshot that was made for the first.
             Fault::Absence => {
-                self.house.end_offers_of_snapshots().await;
-                self.house.cluster.machines[place].kill();
-                // The first cut behind the dead node makes a snapshot, which stops later cuts. So the cut comes first.
-                self.house.cluster.cut_logs().await;
-                self.linger(lots).await;
-                self.house.start(place).await;
+                self.stay_away(place, lots).await;
+                self.stay_away(place, lots).await;
             }
             Fault::FullDisk => self.fill_disk(place, lots).await,
             Fault::WrongClock => self.falsify_clock(place, false, lots).await,
@@ -127,6 +117,18 @@ impl Soak {
             Fault::Restarts => self.house.restart_in_turn().await,
             Fault::NewExtension => self.house.install_extension().await,
         }
+    }
+
+    /// The others write more than their logs keep. An offered snapshot stops the cuts, and then the log must serve.
+    async fn stay_away(&mut self, place: usize, lots: &mut Lots) {
+        self.house.cluster.machines[place].kill();
+        match self.house.offers_snapshot() {
+            true => self.house.cluster.overfill_logs().await,
+            // The first cut behind the dead node makes a snapshot, which stops later cuts. So the cut comes first.
+            false => self.house.cluster.cut_logs().await,
+        }
+        self.linger(lots).await;
+        self.house.bring_back(place).await;
     }
 
     /// First the disk is too full for capsules, then below its low water mark, then it has no byte left.

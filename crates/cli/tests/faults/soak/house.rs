@@ -34,10 +34,9 @@ const NEW_SETTINGS: &[&str] = &[
 ];
 
 pub(super) struct House {
-    /// Empty if this user may not mount. The disks go before the homes in which they are mounted.
+    /// The disks go before the homes in which they are mounted.
     pub(super) disks: Vec<SmallDisk>,
     pub(super) cluster: Cluster,
-    /// Empty without a C compiler.
     clocks: Vec<Clock>,
     /// How far all clocks have leapt, in seconds.
     leapt: i64,
@@ -64,19 +63,16 @@ impl House {
 
         let mut machines = Vec::from_iter((0..NODES).map(|_| Machine::new(SETTINGS)));
         let bytes = DISK_BYTES + DISK_BYTES_A_MINUTE * (plan.length.as_secs() / 60);
-        let disks: Option<_> = machines.iter().map(|it| SmallDisk::of(it, bytes)).collect();
-        if disks.is_none() {
-            println!("skipped: a full disk takes a file system that only root can mount");
-        }
-        let clocks: Option<_> = machines.iter_mut().map(Clock::of).collect();
+        let disks = machines.iter().map(|it| SmallDisk::of(it, bytes)).collect();
+        let clocks = machines.iter_mut().map(Clock::of).collect();
         machines.iter_mut().for_each(|machine| machine.user.binary = first.clone());
         if plan.released.is_none() {
             machines[0].user.says(&["init", "--semantics", "1"]);
         }
         Self {
-            disks: disks.unwrap_or_default(),
+            disks,
             cluster: Cluster::on(machines).await,
-            clocks: clocks.unwrap_or_default(),
+            clocks,
             leapt: 0,
             extension_version: 0,
             copies,
@@ -150,12 +146,13 @@ impl House {
     /// As the manual's upgrade says: the next node stops only after the last one has caught up.
     pub(super) async fn restart_in_turn(&mut self) {
         for place in 0..NODES {
-            self.restart(place).await;
+            self.cluster.machines[place].terminate();
+            self.bring_back(place).await;
         }
     }
 
-    async fn restart(&mut self, place: usize) {
-        self.cluster.machines[place].terminate();
+    /// Starts a node, and waits until it has the entries of the others.
+    pub(super) async fn bring_back(&mut self, place: usize) {
         self.start(place).await;
         let leader = self.cluster.leader().await;
         let index = self.cluster.machines[leader].number("index").await;
@@ -164,17 +161,10 @@ impl House {
     }
 
     /// A node that has sent a snapshot keeps its log from there on for ten minutes, or until it restarts.
-    pub(super) async fn end_offers_of_snapshots(&mut self) {
-        for place in 0..NODES {
-            let offers = self.cluster.machines[place].data().join("realm/transfer/out");
-            if fs::read_dir(offers).unwrap().next().is_some() {
-                self.restart(place).await;
-            }
-        }
-    }
-
-    pub(super) fn has_clocks(&self) -> bool {
-        !self.clocks.is_empty()
+    pub(super) fn offers_snapshot(&self) -> bool {
+        self.cluster.machines.iter().filter(|machine| machine.runs()).any(|machine| {
+            fs::read_dir(machine.data().join("realm/transfer/out")).unwrap().next().is_some()
+        })
     }
 
     /// Sets one clock so many seconds ahead of the others.

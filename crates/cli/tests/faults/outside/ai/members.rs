@@ -47,3 +47,17 @@ async fn a_node_without_models_asks_a_member_that_has_them() {
     let http = cluster.machines[0].http();
     http.try_call("query:ai.generate_embedding.v1", json!({"text": "tea"})).refused(503, &silent);
 }
+
+#[tokio::test]
+async fn only_one_member_needs_the_program() {
+    let mut cluster = Cluster::with(1, &["ai.program=/nowhere/althing-models"]).await;
+    let pdf = althing_receipt_samples::sample(1, 1).unwrap();
+    let read = ["ocr", "--capsule", "/scan"];
+    let board = &cluster.machines[0].user;
+    assert_eq!(board.run_with(&["capsule", "put", "-", "/scan"], &pdf.bytes).code, 0);
+    refuses(board, &read, "conflict", "althing-models is missing");
+
+    cluster.add_as("learner", Machine::new(&[])).await;
+    let board = &cluster.machines[0].user;
+    until("the desktop reads", async || board.run(&read).out.contains(&pdf.truth.merchant)).await;
+}

@@ -15,7 +15,7 @@ const CLASSIFY: &str = "query:ai.classify_text.v1";
 
 fn install(user: &User, model: &str) {
     let dir = format!("{}/../../target/models/{model}", env!("CARGO_MANIFEST_DIR"));
-    assert!(Path::new(&dir).exists(), "{dir} is missing: cargo xtask test");
+    assert!(Path::new(&dir).exists(), "{dir} is missing: cargo xtask test servers");
     user.says(&["models", "install", model, "--from", &dir]);
 }
 

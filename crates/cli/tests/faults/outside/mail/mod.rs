@@ -39,7 +39,7 @@ impl Dovecot {
         command.arg(SCRIPT).arg(dir.path().join("mail")).arg(at.to_string()).args(settings);
         let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
         let said = BufReader::new(child.stdout.take().unwrap()).lines().next();
-        assert!(said.is_some(), "dovecot does not start; `cargo xtask test` installs it");
+        assert!(said.is_some(), "dovecot does not start; `cargo xtask test servers` installs it");
         Self { dir, child, address: format!("imap://{at}") }
     }
 

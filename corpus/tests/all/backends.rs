@@ -1,0 +1,90 @@
+//! One log, one result: on this processor's code and on the portable interpreter, however a node
+//! gets its memory, whenever it writes its state to disk.
+
+use crate::common::{cached, corpus};
+use althing_corpus::{Log, NUMBERS, Runner, first_difference, generate};
+use althing_protocol::SEMANTICS;
+use althing_sandbox::{Backend, EngineOptions, Reservation};
+
+/// After how many entries the state is written to its store, where it is at all.
+const NEVER: u64 = u64::MAX;
+
+/// What nodes may choose differently, each against what a node does by default.
+fn others() -> Vec<(&'static str, EngineOptions, u64)> {
+    let native = EngineOptions::default();
+    let portable = EngineOptions { backend: Backend::Portable, ..native.clone() };
+    let on_demand = |options: &EngineOptions| EngineOptions { pooling: false, ..options.clone() };
+    vec![
+        ("portable, on demand", on_demand(&portable), 3),
+        ("portable, from a pool", portable, NEVER),
+        ("native, on demand", on_demand(&native), NEVER),
+        ("native, written after each entry", native.clone(), 1),
+        ("native, copied", EngineOptions { copy_on_write: false, ..native.clone() }, 7),
+        ("native, small", EngineOptions { reservation: Reservation::Small, ..native }, NEVER),
+    ]
+}
+
+/// Of those, the one that differs most: for guests that take long to compile.
+fn interpreter() -> Vec<(&'static str, EngineOptions, u64)> {
+    let others = others().into_iter().take(1);
+    others.map(|(how, options, flush_entries)| (how, cached(options), flush_entries)).collect()
+}
+
+fn check(logs: &[(String, Log)], ours: &EngineOptions, others: Vec<(&str, EngineOptions, u64)>) {
+    let lines = |options: &EngineOptions, flush_entries: u64| -> Vec<Vec<String>> {
+        let runner = Runner::new(options).unwrap();
+        logs.iter()
+            .map(|(_, log)| runner.run_flushing(log, flush_entries).unwrap().texts())
+            .collect()
+    };
+    let ours = lines(ours, NEVER);
+    for (how, options, flush_entries) in others {
+        let both = ours.iter().zip(lines(&options, flush_entries));
+        for ((name, _), (ours, theirs)) in logs.iter().zip(both) {
+            if let Some(difference) = first_difference(ours, theirs) {
+                panic!("{name}, native from a pool and {how}, differ in {difference}");
+            }
+        }
+    }
+}
+
+/// The scenarios whose lines are on record, or the others, as logs of every number.
+fn logs(are_golden: bool) -> Vec<(String, Log)> {
+    let (corpus, mut logs) = (corpus(), Vec::new());
+    for number in NUMBERS {
+        for (name, scenario) in corpus.scenarios(number).unwrap() {
+            if scenario.is_golden() == are_golden {
+                let log = scenario.log(&corpus, number, &name).unwrap();
+                logs.push((format!("{number}/{name}"), log));
+            }
+        }
+    }
+    logs
+}
+
+#[test]
+fn every_scenario_of_texts() {
+    check(&logs(true), &EngineOptions::default(), others());
+}
+
+#[test]
+fn every_scenario_of_built_guests() {
+    check(&logs(false), &cached(EngineOptions::default()), interpreter());
+}
+
+#[test]
+fn a_generated_log() {
+    let log = |number| generate(&corpus(), number, 7, 2_500).unwrap();
+    let logs: Vec<_> = NUMBERS.map(|number| (format!("{number}/generated"), log(number))).collect();
+    check(&logs, &EngineOptions::default(), others());
+}
+
+/// Another seed is another log, so that the test above compares something.
+#[test]
+fn logs_are_generated_from_their_seeds() {
+    let runner = Runner::new(&EngineOptions::default()).unwrap();
+    let lines =
+        |seed| runner.run(&generate(&corpus(), SEMANTICS, seed, 50).unwrap()).unwrap().texts();
+    assert_eq!(first_difference(lines(1), lines(1)), None);
+    assert_ne!(first_difference(lines(1), lines(2)), None);
+}

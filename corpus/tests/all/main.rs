@@ -1,0 +1,7 @@
+//! The logs of the corpus, on each backend and in each language.
+#![allow(clippy::expect_used, clippy::unwrap_used)]
+
+mod backends;
+mod common;
+mod golden;
+mod languages;

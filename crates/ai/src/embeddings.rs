@@ -1,0 +1,148 @@
+//! Embeddings: from the cache, from a worker of this node, or from a member that runs models.
+
+use crate::{Queue, limits::CACHE_BYTES_MAX, outliving};
+use althing_models_wire::Meaning;
+use althing_ocr::{
+    Cache, Keeper, Runner,
+    elsewhere::{Others, decode, encode},
+    model::EMBEDDINGS,
+};
+use althing_protocol::{Error, Hash, Result};
+use althing_realm::{Desk, Freshness};
+use bytes::Bytes;
+use futures::future::BoxFuture;
+use serde::{Deserialize, Serialize};
+use std::{sync::Arc, time::Duration};
+use tokio::sync::Mutex;
+
+const RUNNERS: Others = Others {
+    topic: "embeddings",
+    lack: "no node runs the embedding model; set ai.run_models = true in the host.toml of one node",
+};
+/// A member may have to fetch and load the model first.
+const ANSWER_WAIT: Duration = Duration::from_secs(300);
+/// The tokenizer sees this much of a text. That is 16 bytes for each token that the model reads.
+const BEGINNING_BYTES_MAX: usize = 4 << 10;
+
+pub(crate) struct Embeddings {
+    runner: Arc<Runner>,
+    queue: Queue,
+    /// An executable pins one model, so the text alone names a result.
+    cache: Mutex<Cache<Hash>>,
+    /// Calls take turns text by text.
+    keeper: Keeper,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Question {
+    texts: Vec<String>,
+    read: Freshness,
+}
+
+impl Embeddings {
+    pub(crate) fn start(runner: &Arc<Runner>) -> Arc<Self> {
+        let this = Arc::new(Self {
+            runner: Arc::clone(runner),
+            queue: Queue::new(),
+            cache: Mutex::new(Cache::new(CACHE_BYTES_MAX)),
+            keeper: Keeper::new(runner, &EMBEDDINGS),
+        });
+        runner.capsules.realm().open_desk(RUNNERS.topic, Arc::<Self>::downgrade(&this));
+        this
+    }
+
+    /// The member that ran the model, and the meaning of each text.
+    pub(crate) async fn of(
+        self: &Arc<Self>,
+        texts: &[&str],
+        read: Freshness,
+    ) -> Result<(u64, Vec<Meaning>)> {
+        let _place = self.queue.enter(EMBEDDINGS.title)?;
+        let (texts, cuts): (_, Vec<_>) = texts.iter().map(|text| beginning(text)).unzip();
+        let (question, member) = (Question { texts, read }, self.runner.choose(&RUNNERS).await?);
+        let realm = self.runner.capsules.realm();
+        let mut meanings = match member == realm.me() {
+            true => self.here(question).await?,
+            false => RUNNERS.ask(realm, member, encode(&question)?, ANSWER_WAIT).await?,
+        };
+        meanings.iter_mut().zip(cuts).for_each(|(meaning, is_cut)| meaning.is_cut |= is_cut);
+        Ok((member, meanings))
+    }
+
+    /// Like [`of`](Self::of), for one text.
+    pub(crate) async fn of_one(
+        self: &Arc<Self>,
+        text: &str,
+        read: Freshness,
+    ) -> Result<(u64, Meaning)> {
+        let (member, mut meanings) = self.of(&[text], read).await?;
+        Ok((member, meanings.pop().ok_or_else(|| Error::internal("embedding: is missing"))?))
+    }
+
+    async fn here(self: &Arc<Self>, question: Question) -> Result<Vec<Meaning>> {
+        if !EMBEDDINGS.is_installed(&self.runner.capsules, question.read).await? {
+            let missing = EMBEDDINGS.missing();
+            return Err(Error { message: format!("text: {}", missing.message), ..missing });
+        }
+        let mut meanings = Vec::new();
+        for text in question.texts {
+            let key = Hash::of(text.as_bytes());
+            let cached = self.cache.lock().await.get(&key);
+            meanings.push(decode(&match cached {
+                Some(bytes) => bytes,
+                None => self.compute(key, text).await?,
+            })?);
+        }
+        Ok(meanings)
+    }
+
+    async fn compute(self: &Arc<Self>, key: Hash, text: String) -> Result<Bytes> {
+        let (this, mut turn) = (Arc::clone(self), self.keeper.turn().await);
+        outliving(async move {
+            let meaning = turn.embed(text.into()).await?;
+            this.cache.lock().await.insert(key, meaning.clone());
+            Ok(meaning)
+        })
+        .await
+    }
+}
+
+impl Desk for Embeddings {
+    fn answer(self: Arc<Self>, question: Bytes) -> BoxFuture<'static, Result<Bytes>> {
+        Box::pin(async move {
+            if question.is_empty() {
+                return self.runner.offer(&EMBEDDINGS).await;
+            }
+            self.runner.check_offered()?;
+            let _place = self.queue.enter(EMBEDDINGS.title)?;
+            encode(&self.here(decode(&question)?).await?)
+        })
+    }
+}
+
+/// The first words of `text` with one space between them, and whether more follows. The model ignores layout.
+fn beginning(text: &str) -> (String, bool) {
+    let mut words = String::new();
+    for word in text.split_whitespace() {
+        let room = BEGINNING_BYTES_MAX.saturating_sub(words.len());
+        words.push_str(&word[..word.floor_char_boundary(room)]);
+        if word.len() > room {
+            return (words, true);
+        }
+        words.push(' ');
+    }
+    (words, false)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn layout_takes_no_room_and_a_long_text_is_cut_between_characters() {
+        let padded = format!("{}rye\r\n\tbread", " ".repeat(100_000));
+        assert_eq!(beginning(&padded), ("rye bread ".into(), false));
+        let (words, is_cut) = beginning(&"€".repeat(100_000));
+        assert!(is_cut && (BEGINNING_BYTES_MAX - 2..=BEGINNING_BYTES_MAX).contains(&words.len()));
+    }
+}

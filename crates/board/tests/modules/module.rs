@@ -1,0 +1,33 @@
+//! Modules of the kernel that a test loads.
+
+use std::path::Path;
+use std::process::Command;
+
+/// A module that the test has loaded. It is removed with this value.
+pub(crate) struct Module(&'static str);
+
+impl Module {
+    /// Fails if the module is loaded already, because it then has another user.
+    pub(crate) fn load(name: &'static str, options: &[&str]) -> Module {
+        modprobe(&[&["--first-time", name], options].concat()).unwrap();
+        Module(name)
+    }
+}
+
+impl Drop for Module {
+    fn drop(&mut self) {
+        modprobe(&["-r", self.0]).ok();
+    }
+}
+
+pub(crate) fn modprobe(args: &[&str]) -> Result<(), String> {
+    if !Path::new("/proc/modules").exists() {
+        return Err("this kernel loads no modules".into());
+    }
+    let output = Command::new("modprobe").args(args).output();
+    let output = output.map_err(|error| format!("modprobe: {error}"))?;
+    if output.status.success() {
+        return Ok(());
+    }
+    Err(String::from_utf8_lossy(&output.stderr).trim().to_owned())
+}

@@ -1,0 +1,106 @@
+//! Builds the program `althing-models`, from the checkout that this binary was built from.
+
+use althing_ocr::Program;
+use althing_protocol::{Error, Result};
+use std::{
+    env, io,
+    os::unix::fs::MetadataExt as _,
+    path::{Path, PathBuf},
+    process::Stdio,
+};
+use tokio::process::Command;
+
+const BY_HAND: &str =
+    "in a checkout of this version, run `cargo install --locked --path crates/models`";
+
+/// The path of the program. If the program is missing or outdated, builds it first.
+///
+/// # Errors
+/// `conflict`, with the command that builds the program by hand.
+pub(crate) async fn provide() -> Result<PathBuf> {
+    let (program, folder) = (Program::default(), own_folder());
+    let found = program.find().await;
+    // In the folder of cargo, the sources may have changed since the last build.
+    if found.is_ok() && !is_of_cargo(&folder) {
+        return found;
+    }
+    let Some(mut cargo) = checkout().and_then(|checkout| cargo(checkout, &folder)) else {
+        return found.map_err(|_| refusal(&folder, "this binary cannot build it"));
+    };
+    if found.is_err() {
+        eprintln!("building althing-models, which reads pictures and PDFs; that takes minutes");
+    }
+    cargo.args(found.is_ok().then_some("--quiet"));
+    let built = cargo.stdin(Stdio::null()).stdout(io::stderr()).kill_on_drop(true).status().await;
+    match built {
+        Ok(status) if status.success() => program.find().await.map_err(|_| {
+            refusal(&folder, "the checkout has another version; install althing again, too")
+        }),
+        Ok(status) => Err(refusal(&folder, &format!("its build failed ({status})"))),
+        Err(error) => {
+            found.map_err(|_| refusal(&folder, &format!("cargo does not start ({error})")))
+        }
+    }
+}
+
+/// The path of the program. Unlike [`provide`], this starts no cargo if the program fits.
+///
+/// # Errors
+/// Those of [`provide`].
+pub(crate) async fn find_or_build() -> Result<PathBuf> {
+    match Program::default().find().await {
+        Ok(path) => Ok(path),
+        Err(_) => provide().await,
+    }
+}
+
+fn own_folder() -> PathBuf {
+    let mut folder = env::current_exe().unwrap_or_default();
+    folder.pop();
+    folder
+}
+
+fn is_of_cargo(folder: &Path) -> bool {
+    folder.join(".cargo-lock").exists()
+}
+
+/// On another machine, a stranger may have put files at the same path. So only the user's own checkout counts.
+fn checkout() -> Option<&'static Path> {
+    let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent()?.parent()?;
+    let manifest = checkout.join("crates/models/Cargo.toml").metadata().ok()?;
+    (manifest.uid() == rustix::process::geteuid().as_raw()).then_some(checkout)
+}
+
+/// The command that puts the program into `folder`. None if cargo writes to no such folder.
+fn cargo(checkout: &Path, folder: &Path) -> Option<Command> {
+    let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.current_dir(checkout);
+    let name = folder.file_name()?;
+    if is_of_cargo(folder) {
+        // With both packages, the two programs share their compiled dependencies.
+        cargo.args([
+            "build",
+            "--locked",
+            "--package",
+            "althing-cli",
+            "--package",
+            "althing-models",
+        ]);
+        cargo.args(["--bin", "althing-models", "--profile"]);
+        cargo.arg(if name == "debug" { "dev".as_ref() } else { name }).arg("--target-dir");
+    } else if name == "bin" {
+        cargo.args(["install", "--locked", "--force", "--path", "crates/models", "--root"]);
+    } else {
+        return None;
+    }
+    cargo.arg(folder.parent()?);
+    Some(cargo)
+}
+
+fn refusal(folder: &Path, reason: &str) -> Error {
+    Error::conflict(format!(
+        "the program althing-models: {} lacks one that fits, and {reason}; {BY_HAND}, or take the file \
+         of the same release; it belongs into that folder",
+        folder.display()
+    ))
+}

@@ -1,0 +1,28 @@
+//! The command line against real nodes, a file for each area.
+#![allow(clippy::expect_used, clippy::unwrap_used, dead_code, missing_docs)]
+
+#[path = "../../../machine/tests/common/account.rs"]
+mod account;
+mod actors;
+mod actors_seed;
+mod authors;
+mod cli;
+#[path = "../faults/cluster.rs"]
+mod cluster;
+#[path = "../common/mod.rs"]
+mod common;
+mod describe;
+#[path = "../../../sandbox/tests/common/mod.rs"]
+mod guests;
+mod kill;
+#[path = "../faults/machine.rs"]
+mod machine;
+mod members;
+mod observer;
+mod programs;
+mod readings;
+mod receipts;
+mod releases;
+mod scenarios;
+mod snapshot;
+mod watch;

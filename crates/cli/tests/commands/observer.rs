@@ -1,0 +1,196 @@
+//! A hub that is no member: it reads a realm over HTTPS, whichever of the realm's machines is there.
+
+use crate::common::{Running, User, until};
+use serde_json::Value;
+use std::fs;
+
+/// A node that other machines could reach, if there were any.
+const REACHED: [&str; 6] =
+    ["--listen", "0.0.0.0:0", "--peers", "127.0.0.1:0", "--set", "http.names=127.0.0.1"];
+
+/// A process that should end by itself. If a test fails before, the process is killed.
+struct Ending(std::process::Child);
+
+impl Drop for Ending {
+    fn drop(&mut self) {
+        drop(self.0.kill().and_then(|()| self.0.wait()));
+    }
+}
+
+fn start(machine: &User, args: &[&str]) -> Running {
+    let mut node = machine.start(args);
+    node.line();
+    node
+}
+
+fn founder(settings: &[&str]) -> (User, Running) {
+    let machine = User::new();
+    let node = start(&machine, &[&["up"], &REACHED[..], settings].concat());
+    (machine, node)
+}
+
+/// What a person copies to the hub.
+fn invite(member: &User) -> String {
+    member.says(&["invite", "--role", "observer"])
+}
+
+/// A machine that reads along.
+fn hub(invitation: &str) -> (User, Running) {
+    hub_with(invitation, &[])
+}
+
+fn hub_with(invitation: &str, args: &[&str]) -> (User, Running) {
+    let hub = User::new();
+    hub.write("token", invitation);
+    let token = format!("@{}", hub.path("token").display());
+    let node = start(&hub, &[&["observe", &token, "--listen", "127.0.0.1:0"], args].concat());
+    (hub, node)
+}
+
+fn get(machine: &User, key: &str) -> String {
+    machine.says(&["kv", "get", key])
+}
+
+fn house(hub: &User) -> Value {
+    hub.json(&["status"])["house"].clone()
+}
+
+#[test]
+fn it_reads_on_when_the_leader_dies() {
+    let (one, _node_one) = founder(&[]);
+    let members = [2, 3].map(|_| {
+        let machine = User::new();
+        let token = one.json(&["invite"])["token"].as_str().unwrap().to_owned();
+        let node = start(&machine, &[&["join", &token], &REACHED[..]].concat());
+        (machine, node)
+    });
+    let [(_two, node_two), _three] = members;
+    one.says(&["promote", "2", "--priority", "200"]);
+    until("the voter of the highest priority leads", || {
+        (one.json(&["status"])["leader"] == 2).then_some(())
+    });
+    one.says(&["kv", "put", "/lamp", "on"]);
+    let (hub, _hub_node) = hub(&invite(&one));
+    assert_eq!(get(&hub, "/lamp"), "on");
+    let (code, _, message) = hub.fails(&["kv", "put", "/lamp", "off"]);
+    assert!(code == 5 && message.contains("only observes"), "{message}");
+
+    drop(node_two);
+    one.says(&["kv", "put", "/lamp", "off"]);
+    // Nothing that was acknowledged is missed, whoever the hub asks now.
+    assert_eq!(get(&hub, "/lamp"), "off");
+    let index = one.json(&["kv", "get", "/lamp"])["modify"].as_u64().unwrap();
+    until("two of three voters vouch", || {
+        let house = house(&hub);
+        let is_away = house["machines"][1]["state"] == "away";
+        (is_away && house["reads"]["vouched_to"].as_u64()? >= index).then_some(())
+    });
+
+    one.says(&["token", "revoke", "observer"]);
+    until("it says that nobody answers", || {
+        house(&hub)["needs"].to_string().contains("No machine of the realm answers").then_some(())
+    });
+    assert_eq!(hub.says(&["kv", "get", "/lamp", "--read", "local"]), "off");
+}
+
+#[test]
+fn it_begins_with_the_state_where_the_log_was_cut() {
+    let cut = ["log.keep_bytes=1", "data.flush_idle_ms=100"];
+    let cut: Vec<_> = cut.iter().flat_map(|setting| ["--set", setting]).collect();
+    let (one, _node) = founder(&cut);
+    one.deploy("counter");
+    one.says(&["call", "counter", "increment", "{\"by\": 3}"]);
+    let large = "x".repeat(60_000);
+    until("the log is cut", || {
+        one.says(&["kv", "put", "/large", &large]);
+        (one.json(&["status"])["first_kept"].as_u64()? > 5).then_some(())
+    });
+    let (hub, node) = hub(&invite(&one));
+    assert_eq!(get(&hub, "/large"), large);
+    // It has fetched the program, too.
+    let value = |machine: &User| machine.says(&["query", "counter", "value"]);
+    assert_eq!(value(&hub), value(&one));
+    one.says(&["call", "counter", "increment", "{\"by\": 1}"]);
+    assert_eq!(value(&hub), value(&one));
+
+    // It goes on where it stopped, without the token.
+    node.interrupt();
+    one.says(&["kv", "put", "/later", "1"]);
+    let _node = start(&hub, &["up", "--listen", "127.0.0.1:0"]);
+    assert_eq!(get(&hub, "/later"), "1");
+}
+
+#[test]
+fn a_light_one_keeps_what_it_was_asked_to() {
+    let cut = ["--set", "log.keep_bytes=1", "--set", "data.flush_idle_ms=100"];
+    let (one, _node) = founder(&cut);
+    one.deploy("counter");
+    for (key, value) in [("/kept/early", "1"), ("/kept/gone", "1"), ("/other", "1")] {
+        one.says(&["kv", "put", key, value]);
+    }
+    let large = "x".repeat(60_000);
+    until("the log is cut", || {
+        one.says(&["kv", "put", "/large", &large]);
+        (one.json(&["status"])["first_kept"].as_u64()? > 10).then_some(())
+    });
+    let (hub, node) = hub_with(&invite(&one), &["--light", "--prefix", "/kept"]);
+    one.says(&["kv", "put", "/kept/late", "2"]);
+    one.says(&["kv", "del", "/kept/gone"]);
+    one.says(&["call", "counter", "increment", "{\"by\": 3}"]);
+    for hub_has in [("/kept/late", "2"), ("/kept/early", "1")] {
+        assert_eq!(get(&hub, hub_has.0), hub_has.1);
+    }
+    assert_eq!(hub.fails(&["kv", "get", "/kept/gone"]).1, "not-found");
+    let (_, kind, message) = hub.fails(&["kv", "get", "/other"]);
+    assert!(kind == "conflict" && message.contains("/kept"), "{message}");
+    assert_eq!(hub.fails(&["query", "counter", "value"]).1, "conflict");
+    assert_eq!(one.run_with(&["capsule", "put", "-", "/kept/file"], b"abc").code, 0);
+    assert!(hub.fails(&["capsule", "list", "/kept/"]).2.contains("an observer has none"));
+    assert_eq!(hub.json(&["kv", "get", "/kept/file"])["capsule_bytes"], 3);
+    let index = one.json(&["status"])["index"].as_u64().unwrap();
+    until("the voter vouches", || {
+        (house(&hub)["reads"]["vouched_to"].as_u64()? >= index).then_some(())
+    });
+
+    node.interrupt();
+    one.says(&["kv", "put", "/kept/late", "3"]);
+    let _node = start(&hub, &["up", "--listen", "127.0.0.1:0"]);
+    assert_eq!(get(&hub, "/kept/late"), "3");
+}
+
+/// The only voter goes back to an older copy of its disk, and writes something else than before.
+#[test]
+fn it_stops_when_the_log_that_it_read_is_another_one() {
+    let (one, node) = founder(&[]);
+    one.says(&["kv", "put", "/a", "1"]);
+    let invitation = invite(&one);
+    let address = one.json(&["page"])["address"].as_str().unwrap().to_owned();
+    let port = address.split(['/', '#', ':']).find_map(|part| part.parse::<u16>().ok()).unwrap();
+    node.interrupt();
+    let (data, copy) = (one.path("data"), one.path("copy"));
+    let copied = std::process::Command::new("cp").arg("-a").args([&data, &copy]).status().unwrap();
+    assert!(copied.success());
+    let listen = format!("0.0.0.0:{port}");
+    let up = ["up", "--listen", &listen, "--peers", "127.0.0.1:0", "--set", "http.names=127.0.0.1"];
+
+    let node = start(&one, &up);
+    one.says(&["kv", "put", "/b", "2"]);
+    let hub = User::new();
+    let mut hub_node = {
+        let mut observe =
+            hub.command(&["observe", &invitation, "--listen", "127.0.0.1:0", "--json"]);
+        Ending(observe.stderr(fs::File::create(hub.path("said")).unwrap()).spawn().unwrap())
+    };
+    until("it reads along", || (hub.run(&["kv", "get", "/b"]).out.trim_end() == "2").then_some(()));
+    node.interrupt();
+    fs::remove_dir_all(&data).unwrap();
+    fs::rename(&copy, &data).unwrap();
+    let _node = start(&one, &up);
+    for n in 0..20 {
+        one.says(&["kv", "put", "/b", &n.to_string()]);
+    }
+    // The process ends within a second after it has found out, so it may be too late to ask for its status.
+    assert_eq!(until("it ends", || hub_node.0.try_wait().unwrap()).code(), Some(9));
+    let said = fs::read_to_string(hub.path("said")).unwrap();
+    assert!(said.contains("realm: stopped: what this node read"), "{said}");
+}

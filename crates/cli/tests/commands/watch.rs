@@ -1,0 +1,61 @@
+//! Whoever watches keys hears of each change once, whatever happens to the node that tells of them.
+
+use crate::cluster::Cluster;
+use crate::machine::until;
+use althing_client::{Client, KeyChange, Options, Watch};
+use althing_protocol::sys;
+use futures::StreamExt as _;
+use std::time::Duration;
+
+const WRITES: usize = 60;
+/// So many changes were told when the leader is killed.
+const TOLD_BEFORE: usize = 20;
+/// Nothing here takes this long unless it hangs.
+const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Follows the keys from where `watch` is, until `enough` changes are there or the node is gone. What was
+/// told is in `heard`, and `watch` goes on behind it.
+async fn follow(client: &Client, watch: &mut Watch, heard: &mut Vec<KeyChange>, enough: usize) {
+    let Ok(mut changes) = client.watch(watch).await else { return };
+    while heard.len() < enough
+        && let Some(Ok(change)) = changes.next().await
+    {
+        (watch.from, watch.after) = (change.index, Some(change.position));
+        heard.push(change);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_watcher_of_a_leader_that_dies_goes_on_at_another_node() {
+    let mut cluster = Cluster::of(3).await;
+    let leader = cluster.leader().await;
+    let follower = cluster.follower().await;
+    let options = Options::default;
+    let writer = cluster.machines[follower].client(&cluster.key, options()).await;
+    let first = writer.submit(vec![sys::put("/told/first", "")]).await.unwrap()[0].index;
+    let writes = tokio::spawn(async move {
+        for n in 0..WRITES {
+            writer.submit(vec![sys::put("/told/n", n.to_string())]).await.unwrap();
+        }
+    });
+
+    let mut heard = Vec::new();
+    let mut watch = Watch { key: b"/told/".to_vec(), is_prefix: true, from: first, after: Some(0) };
+    let client = cluster.machines[leader].client(&cluster.key, options()).await;
+    let before = follow(&client, &mut watch, &mut heard, TOLD_BEFORE);
+    tokio::time::timeout(PATIENCE, before).await.unwrap();
+    assert_eq!(heard.len(), TOLD_BEFORE, "the leader lives");
+    cluster.machines[leader].kill();
+
+    let client = cluster.machines[follower].client(&cluster.key, options()).await;
+    until("the other node tells the rest", async || {
+        let rest = follow(&client, &mut watch, &mut heard, WRITES);
+        tokio::time::timeout(PATIENCE, rest).await.unwrap();
+        heard.len() == WRITES
+    })
+    .await;
+    writes.await.unwrap();
+    let values: Vec<_> = heard.into_iter().filter_map(|change| change.value).collect();
+    let written: Vec<_> = (0..WRITES).map(|n| n.to_string().into_bytes()).collect();
+    assert_eq!(values, written, "each once, in order");
+}

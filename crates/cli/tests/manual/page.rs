@@ -1,0 +1,107 @@
+//! Runs the commands of one page of the manual in order, in a realm of its own.
+//!
+//! A page is a shell script, and its comments count. A command ends with the exit code that its comment
+//! names, and its output contains what stands behind `# prints`. With `# soon prints`, the command is repeated
+//! until then. A command gets the words behind `# answer` as lines on stdin. `# press Ctrl-C` ends the command
+//! that was started last. `page.sh` comes first.
+
+use crate::common::User;
+use std::{
+    collections::BTreeMap,
+    env, fs,
+    net::TcpListener,
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+pub(crate) fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
+}
+
+pub(crate) fn read(page: &str) -> String {
+    fs::read_to_string(root().join(page)).unwrap()
+}
+
+/// Runs the commands of a page in a directory that looks like a checkout, as far as pages look at it.
+pub(crate) fn follow(page: &str) {
+    let user = User::new();
+    fs::create_dir(user.path("target")).unwrap();
+    for built in ["extensions", "guests", "models", "plugins", "tasks", "transforms"] {
+        symlink(root().join("target").join(built), user.path("target").join(built)).unwrap();
+    }
+    symlink(root().join("plugins"), user.path("target/plugin-sources")).unwrap();
+    symlink(root().join("docs"), user.path("docs")).unwrap();
+    fs::copy(root().join("docs/house.png"), user.path("photo.jpg")).unwrap();
+    let commands = commands(&read(page)).join("\n");
+    let script = with_free_ports(&format!("{}\n{commands}\n", include_str!("page.sh")));
+    user.write("page.sh", &script);
+    let ran = shell(&user).arg("page.sh").output().unwrap();
+    let (out, err) = (String::from_utf8_lossy(&ran.stdout), String::from_utf8_lossy(&ran.stderr));
+    assert!(ran.status.success(), "{page}: {}\n{out}\n{err}", ran.status);
+}
+
+/// A shell with the environment of `user`, that finds the `althing` under test.
+fn shell(user: &User) -> Command {
+    let mut shell = Command::new("sh");
+    for (name, value) in user.command(&[]).get_envs() {
+        match value {
+            Some(value) => shell.env(name, value),
+            None => shell.env_remove(name),
+        };
+    }
+    let own = Path::new(env!("CARGO_BIN_EXE_althing")).parent().unwrap().to_owned();
+    let others = env::var_os("PATH").unwrap();
+    let path = env::join_paths([own].into_iter().chain(env::split_paths(&others))).unwrap();
+    // The SDK's dependencies are most of a first build in Rust, and are the same for all new projects.
+    shell.env("CARGO_BUILD_BUILD_DIR", root().join("target/guests/authors"));
+    shell.env("PATH", path).current_dir(user.path(""));
+    shell
+}
+
+/// The lines of all shell blocks of a page, without those that build or install.
+pub(crate) fn commands(page: &str) -> Vec<String> {
+    let blocks = page.split("\n```sh\n").skip(1).filter_map(|rest| rest.split("\n```").next());
+    let lines = blocks.flat_map(str::lines);
+    let ours = lines.filter(|line| !line.starts_with("cargo ") && !line.starts_with("apt-get "));
+    ours.map(command).collect()
+}
+
+/// A line as the script has it: with what its comment promises.
+fn command(line: &str) -> String {
+    if line.starts_with("# press Ctrl-C") {
+        return "press_ctrl_c".to_owned();
+    }
+    if let Some((_, text)) = line.split_once("# prints ") {
+        return format!("out=$({line}\n); has \"$out\" '{text}'");
+    }
+    if let Some((_, text)) = line.split_once("# soon prints ") {
+        return format!("attempt() {{ {line}\n}}; soon '{text}'");
+    }
+    if let Some((_, words)) = line.split_once("# answer ") {
+        return format!("answers='{}'; {line}\nanswers=", words.replace(", then", ""));
+    }
+    if let Some((_, rest)) = line.split_once("exit code ") {
+        let code: String = rest.chars().take_while(char::is_ascii_digit).collect();
+        return format!("code=0; {{ {line}\n}} || code=$?; [ $code = {code} ]");
+    }
+    line.to_owned()
+}
+
+/// Puts a free port in the place of each port that the script names: pages run side by side.
+fn with_free_ports(script: &str) -> String {
+    // All are held until the last one is found, so that no two are the same.
+    let mut held = BTreeMap::new();
+    ["127.0.0.1:", "0.0.0.0:"].into_iter().fold(script.to_owned(), |script, host| {
+        let mut parts = script.split(host);
+        let mut text = parts.next().unwrap().to_owned();
+        for part in parts {
+            let rest = part.trim_start_matches(|c: char| c.is_ascii_digit());
+            let port = part[..part.len() - rest.len()].to_owned();
+            let free =
+                held.entry(port).or_insert_with(|| TcpListener::bind("127.0.0.1:0").unwrap());
+            text += &format!("{host}{}{rest}", free.local_addr().unwrap().port());
+        }
+        text
+    })
+}

@@ -1,0 +1,45 @@
+//! A node whose program `althing-models` is missing or outdated.
+
+use crate::{
+    common::{Running, User, until},
+    samples::{RECEIPT, Sample, TEXT},
+};
+use std::{
+    fs,
+    os::unix::fs::{PermissionsExt as _, symlink},
+    path::PathBuf,
+};
+
+/// Starts a node that looks for the program at a path where nothing is yet.
+fn without_program(user: &User) -> (Running, PathBuf) {
+    let path = user.path("althing-models");
+    (user.up_with(&["--set", &format!("ai.program={}", path.display())]).0, path)
+}
+
+#[test]
+fn each_fault_of_the_program_is_named_and_a_receipt_waits_for_the_remedy() {
+    let user = User::new();
+    let (_node, program) = without_program(&user);
+    let file = user.file(&Sample::of(RECEIPT).pdf());
+    let refuses = |words| user.is_refused(&["ocr", &file], "conflict", words);
+    refuses("althing-models is missing");
+    refuses("correct ai.program");
+    user.is_refused(&["ai", "embed", "bread"], "conflict", "althing-models is missing");
+    assert!(user.says(&["models", "list"]).contains("althing-models is missing"));
+    fs::write(&program, "#!/bin/sh\necho 'althing-models, interface 0'\n").unwrap();
+    refuses("althing-models does not start");
+    fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
+    refuses("althing-models does not fit this version");
+
+    let extension = althing_testing::built("extensions/receipts");
+    user.says(&["extension", "install", extension.to_str().unwrap(), "--grant", "all"]);
+    user.says(&["capsule", "put", &file, "/receipts/a.pdf"]);
+    let status = || user.says(&["extension", "list"]);
+    until("the trouble", || status().contains("althing-models does not fit").then_some(()));
+
+    fs::remove_file(&program).unwrap();
+    symlink(user.binary.with_file_name("althing-models"), &program).unwrap();
+    let text = || user.run(&["receipts", "show", "a.pdf", "--text"]).out;
+    until("the receipt's text", || (text().trim_end() == TEXT).then_some(()));
+    assert!(user.json(&["models", "list"])["lack"].is_null());
+}

@@ -1,0 +1,96 @@
+//! The product from end to end, once for each of its main uses. These are the tests of processes in the quick tier.
+#![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
+
+#[path = "../faults/cluster.rs"]
+mod cluster;
+#[path = "../common/mod.rs"]
+mod common;
+#[path = "../faults/machine.rs"]
+mod machine;
+#[path = "../manual/page.rs"]
+mod page;
+
+use cluster::Cluster;
+use common::{User, until};
+use serde_json::json;
+use std::fs;
+
+#[test]
+fn readme() {
+    page::follow("README.md");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn three_nodes_outlive_their_leader() {
+    let mut cluster = Cluster::of(3).await;
+    let leader = cluster.leader().await;
+    cluster.machines[leader].user.says(&["kv", "put", "/before", "1"]);
+    cluster.machines[leader].kill();
+    assert_ne!(cluster.leader().await, leader);
+    cluster.running().user.says(&["kv", "put", "/after", "2"]);
+    cluster.machines[leader].start().await;
+    cluster.agree().await;
+    for machine in &cluster.machines {
+        let get = |key| machine.user.says(&["kv", "get", key]);
+        assert_eq!([get("/before"), get("/after")], ["1", "2"]);
+    }
+    cluster.verify();
+}
+
+#[test]
+fn a_file_comes_back_after_a_kill() {
+    let user = User::new();
+    let node = user.up();
+    let mut bytes = vec![0; 3 << 20];
+    blake3::Hasher::new().finalize_xof().fill(&mut bytes);
+    assert_eq!(user.run_with(&["capsule", "put", "-", "/photo"], &bytes).code, 0);
+    drop(node);
+    let _node = user.up();
+    let copy = user.path("copy");
+    user.says(&["capsule", "get", "/photo", copy.to_str().unwrap()]);
+    assert!(fs::read(copy).unwrap() == bytes);
+}
+
+#[test]
+fn a_sensor_gives_a_reading() {
+    let user = User::new();
+    user.json(&["init"]);
+    user.give_sensor();
+    let _node = user.up_with(&["--board", "simulated", "--set", "polling.interval_seconds=1"]);
+    let reading = until("a temperature", || {
+        let all = user.json(&["readings", "list"])["readings"].as_array()?.clone();
+        all.into_iter().find(|reading| reading["unit"] == "°C" && reading["value"].is_number())
+    });
+    assert!(reading["series"].as_str().unwrap().ends_with("/bme280/temperature"), "{reading}");
+}
+
+#[test]
+fn a_worker_does_a_job() {
+    let (user, task) = (User::new(), althing_testing::built("tasks/task-probe"));
+    user.json(&["init"]);
+    user.write("data/config/host.toml", "[node]\nlabels = { name = 'box' }\n[worker]\n");
+    let _node = user.up();
+    until("the worker's key", || {
+        (user.run(&["role", "add", "worker", "worker@box"]).code == 0).then_some(())
+    });
+    user.says(&["grant", "worker@box", "sys/get|put"]);
+    user.says(&["job", "install", task.to_str().unwrap(), "--name", "probe"]);
+    let result = user.says(&["job", "submit", "probe", r#"{"value": "forty-two"}"#, "--wait"]);
+    assert!(result.contains("forty-two"), "{result}");
+}
+
+#[test]
+fn an_extension_writes_with_its_grant() {
+    let user = User::new();
+    let package = user.path("probe.wasm");
+    fs::copy(althing_testing::built("extensions/probe"), &package).unwrap();
+    let init = json!([{"must": ["action:kv.put.v1", {"key": "/out/a", "value": "written"}]}]);
+    let grant = "{operations = ['action:kv.put.v1'], path = '/out/', reason = 'To test.'}";
+    user.write(
+        "probe.toml",
+        &format!("name = 'probe'\ngrants = [{grant}]\nsettings.init = '{init}'"),
+    );
+    let _node = user.up();
+    user.says(&["extension", "install", package.to_str().unwrap(), "--grant", "all"]);
+    assert_eq!(user.says(&["kv", "get", "/out/a"]), "written");
+}

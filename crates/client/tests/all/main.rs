@@ -1,0 +1,9 @@
+//! The client, against nodes that follow a script.
+#![allow(clippy::expect_used, clippy::unwrap_used, missing_docs)]
+
+mod common;
+mod keystore;
+mod node;
+mod outbox;
+mod stream;
+mod submit;

@@ -1,0 +1,120 @@
+//! The outbox under faults that only a scripted node has at the right moment. The tests of the
+//! command line cover the outbox with real nodes.
+
+use crate::common::{Fault, REALM, Running, key, options, start};
+use althing_client::{
+    Client, Keystore, Options,
+    outbox::{Destination, Flushed, Outbox, State},
+};
+use althing_protocol::{Error, Kind, Result, SecretKey};
+use serde_json::json;
+use std::time::Duration;
+
+struct Phone {
+    node: Running,
+    keys: Keystore,
+    outbox: Outbox,
+    _home: tempfile::TempDir,
+}
+
+impl Phone {
+    /// A phone with two equal commands: a sequence number that both used would lose one.
+    async fn new() -> Self {
+        let home = tempfile::tempdir().unwrap();
+        let keys = Keystore::open(home.path().join("keys")).unwrap();
+        let outbox = Outbox::of(&keys, "phone").unwrap();
+        let phone = Self { node: start().await, keys, outbox, _home: home };
+        phone.outbox.open_session(&phone.client().await).await.unwrap();
+        phone.push(&key());
+        phone.push(&key());
+        phone
+    }
+
+    /// A client that tries each request once.
+    async fn client(&self) -> Client {
+        let mut options =
+            Options { session_file: self.keys.session_file("phone").ok(), ..options() };
+        options.retry.total = Duration::ZERO;
+        Client::connect_with(&self.node.endpoint, Some(key()), options).await.unwrap()
+    }
+
+    fn push(&self, key: &SecretKey) {
+        let input = json!({"key": "/a", "value": "1"});
+        self.outbox
+            .push(key, &Destination::Realm(REALM), "put", "action:kv.put.v1", input)
+            .unwrap();
+    }
+
+    async fn flush(&self, faults: impl IntoIterator<Item = Fault>) -> Result<Flushed> {
+        self.node.fail(faults);
+        self.outbox.flush(&self.client().await, &mut |_| {}).await
+    }
+
+    fn states(&self) -> Vec<State> {
+        self.outbox.list().unwrap().map(|listed| listed.command.unwrap().state()).collect()
+    }
+
+    fn effects(&self) -> usize {
+        self.node.state().done.len()
+    }
+}
+
+fn lost() -> Error {
+    Error::unavailable("connection: broken")
+}
+
+#[tokio::test]
+async fn a_lost_request_and_a_lost_answer_both_take_effect_once() {
+    for fault in [Fault::Refuse(lost()), Fault::DoThenFail(lost())] {
+        let phone = Phone::new().await;
+        assert_eq!(phone.flush([fault]).await.unwrap_err().kind, Kind::Unavailable);
+        assert_eq!(phone.states(), [State::Sent, State::Waiting]);
+        assert_eq!(phone.flush([]).await.unwrap().done, 2);
+        assert_eq!(phone.effects(), 2);
+    }
+}
+
+#[tokio::test]
+async fn a_refusal_after_a_lost_answer_allows_no_new_signature() {
+    let phone = Phone::new().await;
+    phone.flush([Fault::DoThenFail(lost())]).await.unwrap_err();
+    phone.flush([Fault::Refuse(Error::exhausted("disk: full"))]).await.unwrap_err();
+    assert_eq!(phone.states(), [State::Sent, State::Waiting]);
+    phone.flush([]).await.unwrap();
+    assert_eq!(phone.effects(), 2);
+}
+
+#[tokio::test]
+async fn a_session_that_closes_during_a_flush_is_replaced() {
+    let phone = Phone::new().await;
+    assert_eq!(phone.flush([Fault::Nothing, Fault::SessionClosed]).await.unwrap().done, 2);
+    assert_eq!(phone.effects(), 2);
+}
+
+#[tokio::test]
+async fn a_command_in_flight_is_marked_and_blocks_only_drops() {
+    let phone = Phone::new().await;
+    let meanwhile = async {
+        while phone.effects() == 0 {
+            tokio::task::yield_now().await;
+        }
+        phone.push(&key());
+        assert_eq!(phone.states(), [State::Sent, State::Waiting, State::Waiting]);
+        assert_eq!(phone.outbox.remove(&[2].into()).unwrap_err().kind, Kind::Conflict);
+    };
+    tokio::select! {
+        ended = phone.flush([Fault::DoThenHang]) => panic!("{ended:?}"),
+        () = meanwhile => {}
+    }
+    phone.flush([]).await.unwrap();
+    assert_eq!(phone.effects(), 3);
+}
+
+#[tokio::test]
+async fn a_key_does_not_sign_the_command_of_another_key_anew() {
+    let phone = Phone::new().await;
+    phone.push(&SecretKey::from_seed(&[2; 32]));
+    phone.node.state().sessions.clear();
+    assert_eq!(phone.flush([]).await.unwrap_err().kind, Kind::Denied);
+    assert_eq!(phone.effects(), 2);
+}

@@ -1,0 +1,50 @@
+//! The messages between a node and its workers, which are processes of the program `althing-models`.
+//!
+//! A worker writes [`GREETING`] first. Then both sides write frames: a length of four bytes, big-endian, and that many
+//! bytes. A request is a frame of JSON, then a frame for each of its files. A reply is a frame with a [`Failure`] or
+//! `null`, then a frame with the result.
+
+pub mod limits;
+mod page;
+
+pub use page::{OcrAttachment, OcrBox, OcrLine, OcrPage, OcrSource, Outline, Sheet};
+
+use althing_protocol::Kind;
+use serde::{Deserialize, Serialize};
+
+/// The name of the program's file.
+pub const PROGRAM: &str = "althing-models";
+
+/// The first output of a worker, and the output of `--version`. Raise the number with each change of a message or of
+/// an argument: a node refuses a program with another number.
+pub const GREETING: &str = "althing-models, interface 1\n";
+
+/// The work of a worker.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Request {
+    /// Takes the two files of the worker's model. The result is empty.
+    Load,
+    /// Takes a file in place of the open one. The result is an [`Outline`].
+    Open,
+    /// Reads a page of the open file. The result is a [`Sheet`]. `conflict` means that the page needs the model.
+    Page {
+        /// The number of the page, from 1.
+        number: u32,
+        /// Whether the realm has the model.
+        with_model: bool,
+    },
+    /// Takes a text. The result is a [`Meaning`].
+    Embed,
+}
+
+/// The kind and the message of an error.
+pub type Failure = (Kind, String);
+
+/// The meaning of one text.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct Meaning {
+    /// A vector of length 1.
+    pub numbers: Vec<f32>,
+    /// Whether the text goes on behind the part that the model has read.
+    pub is_cut: bool,
+}

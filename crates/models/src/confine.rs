@@ -1,0 +1,39 @@
+//! The limits that the worker puts on itself. The kernel enforces them.
+
+use althing_models_wire::limits::WORKER_BYTES_MAX;
+use rustix::{
+    process::{Resource, Rlimit, getrlimit, setpriority_process, setrlimit},
+    time::{ClockId, clock_gettime},
+};
+use std::{fs, io, time::Duration};
+
+/// Must run before any thread starts: on Linux, each thread has its own priority, and inherits it.
+pub(super) fn yield_to_others() -> io::Result<()> {
+    Ok(setpriority_process(None, 19)?)
+}
+
+pub(super) fn confine() -> io::Result<()> {
+    // A core dump would put a private file on the disk.
+    limit(Resource::Core, 0)?;
+    if cfg!(target_os = "linux") {
+        limit(Resource::Data, WORKER_BYTES_MAX)?;
+        // If the machine runs out of memory, the kernel should end this process and not the node.
+        // Some containers forbid this write, and the worker does without it.
+        let _ = fs::write("/proc/self/oom_score_adj", "1000");
+    }
+    Ok(())
+}
+
+/// Has the kernel end this process after `more` processor time. Unlike a deadline by the clock,
+/// this never blames a file for a busy machine.
+pub(super) fn allow_cpu(more: Duration) {
+    let used = clock_gettime(ClockId::ProcessCPUTime).tv_sec.unsigned_abs() + 1;
+    // If the kernel refuses, the node's deadline still holds.
+    let _ = limit(Resource::Cpu, used + more.as_secs());
+}
+
+fn limit(resource: Resource, value: u64) -> io::Result<()> {
+    let maximum = getrlimit(resource).maximum;
+    let current = Some(value.min(maximum.unwrap_or(u64::MAX)));
+    Ok(setrlimit(resource, Rlimit { current, maximum })?)
+}

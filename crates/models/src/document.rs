@@ -1,0 +1,108 @@
+//! An open file, and the choice between the text layer and the pixels of each page.
+
+use crate::{
+    layout::{Piece, check_count, sheet},
+    pdf,
+    pixels::{Engine, Picture},
+};
+use althing_models_wire::{OcrSource, Outline, Sheet};
+use althing_protocol::{Error, Result};
+use hayro::{
+    hayro_syntax::{Pdf, page::Page},
+    kurbo::Affine,
+};
+use image::ImageFormat::{Jpeg, Png, WebP};
+
+pub(crate) enum Document {
+    Picture(Picture),
+    Pdf(Pdf),
+}
+
+impl Document {
+    /// The bytes decide the format. Names and media types are often wrong.
+    pub(crate) fn open(bytes: Vec<u8>) -> Result<Self> {
+        match image::guess_format(&bytes) {
+            Ok(format @ (Jpeg | Png | WebP)) => Picture::decode(&bytes, format).map(Self::Picture),
+            _ if bytes.windows(5).take(1024).any(|window| window == b"%PDF-") => {
+                pdf::open(bytes).map(Self::Pdf)
+            }
+            _ => Err(Error::invalid(refusal(&bytes))),
+        }
+    }
+
+    pub(crate) fn outline(&self) -> Result<Outline> {
+        let (page_count, attachments) = match self {
+            Self::Picture(_) => (1, Vec::new()),
+            Self::Pdf(pdf) => (pdf.pages().len() as u32, pdf::attachments(pdf)?),
+        };
+        Ok(Outline { page_count, attachments })
+    }
+
+    /// Reads the page `number`, from 1. Calls `decoded` once only the model's work is left.
+    pub(crate) fn read(
+        &self,
+        number: u32,
+        engine: Option<&Engine>,
+        decoded: impl FnOnce(),
+    ) -> Result<Sheet> {
+        match self {
+            Self::Picture(picture) => {
+                decoded();
+                let pieces = engine.ok_or_else(needs_model)?.read(picture)?;
+                Ok(sheet(number, picture.size(), OcrSource::Pixels, pieces))
+            }
+            Self::Pdf(pdf) => {
+                let page = pdf::page(pdf, number)?;
+                let (source, pieces) = read_pdf(page, engine, decoded)?;
+                Ok(sheet(number, pdf::size(page), source, pieces))
+            }
+        }
+    }
+}
+
+fn read_pdf<'a>(
+    page: &'a Page<'a>,
+    engine: Option<&Engine>,
+    decoded: impl FnOnce(),
+) -> Result<(OcrSource, Vec<Piece>)> {
+    let layer = pdf::text_layer(page);
+    check_count(layer.as_ref().map_or(0, Vec::len))?;
+    let Some(engine) = engine else {
+        return Ok((OcrSource::Text, layer.ok_or_else(needs_model)?));
+    };
+    let drawing = pdf::draw(page)?;
+    decoded();
+    let to_picture = Affine::scale(drawing.scale);
+    if let Some(layer) = layer
+        && !engine.refutes(&drawing.picture, &layer, to_picture)?
+    {
+        return Ok((OcrSource::Text, layer));
+    }
+    if drawing.has_gap {
+        return Err(Error::invalid("holds a damaged picture; export the PDF again"));
+    }
+    let mut pieces = engine.read(&drawing.picture)?;
+    for piece in &mut pieces {
+        piece.strip = piece.strip.mapped(to_picture.inverse());
+    }
+    Ok((OcrSource::Pixels, pieces))
+}
+
+fn needs_model() -> Error {
+    Error::conflict("needs the model")
+}
+
+fn refusal(bytes: &[u8]) -> &'static str {
+    let brand = bytes.get(4..12).and_then(|head| head.strip_prefix(b"ftyp"));
+    match (bytes, brand) {
+        ([], _) => "is empty; copy the file again",
+        (_, Some(b"heic" | b"heix" | b"hevc" | b"mif1" | b"msf1")) => {
+            "is a HEIC picture, which OCR cannot read; export it as JPEG (an iPhone takes JPEGs \
+             with Settings > Camera > Formats > Most Compatible)"
+        }
+        ([b'I', b'I', 42 | 43, 0, ..] | [b'M', b'M', 0, 42 | 43, ..], _) => {
+            "is a TIFF picture, which OCR cannot read; save it as PDF or PNG"
+        }
+        _ => "is no JPEG, PNG, WebP or PDF; save it in one of these formats",
+    }
+}

@@ -1,0 +1,66 @@
+//! The program `althing-models`: the decoders and the models, which a node runs as child processes.
+//!
+//! Files are untrusted, and decoders can panic, loop or take all memory. In a process of their own they cannot harm
+//! the node, and their memory comes back when the process ends.
+//!
+//! ```text
+//!   serve ─> document ─> pdf/ or pixels/ ─> layout: rows
+//!     └────> embeddings
+//!   confine: the limits of the process        samples: invented receipts
+//! ```
+//!
+//! Does not know: realms, capsules, the network.
+
+mod confine;
+mod document;
+mod embeddings;
+mod geometry;
+mod layout;
+mod pdf;
+mod pixels;
+mod samples;
+mod serve;
+
+use althing_models_wire::GREETING;
+use mimalloc::MiMalloc;
+use serve::{Model, serve};
+use std::{
+    env,
+    io::{self, Write as _},
+    path::Path,
+    process::ExitCode,
+};
+
+#[global_allocator]
+static ALLOCATOR: MiMalloc = MiMalloc;
+
+const HELP: &str = "\
+althing-models reads pictures and PDFs, and computes embeddings. A node starts it when needed.
+Keep it in the folder of althing, and see `althing models --help`.
+";
+
+fn main() -> ExitCode {
+    let args = Vec::from_iter(env::args_os().skip(1).map(|arg| arg.to_string_lossy().into_owned()));
+    match run(&Vec::from_iter(args.iter().map(String::as_str))) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("{error}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn run(args: &[&str]) -> io::Result<()> {
+    match *args {
+        ["ocr"] => serve(Model::Ocr),
+        ["embeddings"] => serve(Model::Embeddings),
+        [kind @ ("receipts" | "mails"), seed, count] => {
+            let seed = seed.parse().map_err(io::Error::other)?;
+            let count = count.parse().map_err(io::Error::other)?;
+            samples::write(Path::new("."), seed, count, kind == "mails")
+        }
+        ["--version"] => io::stdout().write_all(GREETING.as_bytes()),
+        ["--help" | "-h"] => io::stdout().write_all(HELP.as_bytes()),
+        _ => Err(io::Error::other(HELP.trim_end())),
+    }
+}

@@ -1,0 +1,118 @@
+//! Decodes a picture, and cuts the inputs of the models from it.
+
+use crate::geometry::Strip;
+use althing_models_wire::limits::PICTURE_PIXELS_MAX;
+use althing_protocol::{Error, Result};
+use hayro::kurbo::{Affine, Point, Size};
+use image::{
+    DynamicImage, ImageDecoder, ImageError, ImageFormat, ImageReader, Rgb, RgbImage,
+    metadata::Orientation,
+};
+use rten_tensor::NdTensor;
+use std::io::Cursor;
+
+/// The pixels of a page, as a viewer shows them.
+pub(crate) struct Picture(RgbImage);
+
+impl Picture {
+    pub(crate) fn new(pixels: RgbImage) -> Result<Self> {
+        if pixels.is_empty() {
+            return Err(Error::invalid("has no pixels; scan the page again"));
+        }
+        Ok(Self(pixels))
+    }
+
+    pub(crate) fn decode(bytes: &[u8], format: ImageFormat) -> Result<Self> {
+        if format == ImageFormat::Jpeg && !is_whole_jpeg(bytes) {
+            return Err(Error::invalid("the JPEG is cut short; copy the file again"));
+        }
+        let reader = ImageReader::with_format(Cursor::new(bytes), format);
+        let mut decoder = reader.into_decoder().map_err(damaged)?;
+        let (width, height) = decoder.dimensions();
+        if u64::from(width) * u64::from(height) > PICTURE_PIXELS_MAX {
+            return Err(Error::invalid(format!(
+                "has {width} x {height} pixels, and the limit is {} million; scale the picture down",
+                PICTURE_PIXELS_MAX / 1_000_000
+            )));
+        }
+        let orientation = decoder.orientation().unwrap_or(Orientation::NoTransforms);
+        let mut image = DynamicImage::from_decoder(decoder).map_err(damaged)?;
+        image.apply_orientation(orientation);
+        Self::new(opaque(image))
+    }
+
+    pub(crate) fn size(&self) -> Size {
+        Size::new(self.0.width().into(), self.0.height().into())
+    }
+
+    /// The pixels of `strip` as the models take them: planes of blue, green and red, from -1 to 1.
+    pub(super) fn cut(&self, strip: Strip, width: usize, height: usize) -> NdTensor<f32, 4> {
+        let steps = [strip.size.width / width as f64, strip.size.height / height as f64];
+        // With one sample for many pixels, thin strokes would fall between the samples.
+        let [across, down] = steps.map(|step| (step.round() as usize).max(1));
+        let to_page = strip.to_page()
+            * Affine::scale_non_uniform(steps[0] / across as f64, steps[1] / down as f64);
+        let (plane, share) = (width * height, 1.0 / (127.5 * (across * down) as f32));
+        let mut values = vec![-1.0; 3 * plane];
+        for y in 0..height * down {
+            for x in 0..width * across {
+                let colour = self.at(to_page * Point::new(x as f64 + 0.5, y as f64 + 0.5));
+                let at = y / down * width + x / across;
+                for (channel, value) in colour.into_iter().rev().enumerate() {
+                    values[channel * plane + at] += value * share;
+                }
+            }
+        }
+        NdTensor::from_data([1, 3, height, width], values)
+    }
+
+    /// Interpolates between four pixels. Outside the picture, the edge goes on.
+    fn at(&self, point: Point) -> [f32; 3] {
+        let between = |place: f64, count: u32| {
+            let place = (place - 0.5).clamp(0.0, f64::from(count - 1));
+            let before = place as u32;
+            (before, (before + 1).min(count - 1), (place - f64::from(before)) as f32)
+        };
+        let (left, right, x) = between(point.x, self.0.width());
+        let (top, bottom, y) = between(point.y, self.0.height());
+        let pixel = |x, y| self.0.get_pixel(x, y).0.map(f32::from);
+        let mix = |a: [f32; 3], b: [f32; 3], part| [0, 1, 2].map(|c| a[c] + (b[c] - a[c]) * part);
+        let row = |y| mix(pixel(left, y), pixel(right, y), x);
+        mix(row(top), row(bottom), y)
+    }
+}
+
+fn damaged(error: ImageError) -> Error {
+    let reason = error.to_string();
+    Error::invalid(format!("the picture is damaged ({}); save it again", reason.trim()))
+}
+
+/// The decoder fills the missing part of a JPEG with grey, and a total there would vanish silently.
+fn is_whole_jpeg(mut bytes: &[u8]) -> bool {
+    loop {
+        let skip = match *bytes {
+            [] => return false,
+            [0xff, 0xd9, ..] => return true,
+            // A segment with a length may hold a thumbnail, which has an end marker of its own.
+            [0xff, 0xc0..=0xcf | 0xda..=0xfe, high, low, ..] => {
+                2 + usize::from(u16::from_be_bytes([high, low]))
+            }
+            _ => 1,
+        };
+        bytes = bytes.get(skip..).unwrap_or_default();
+    }
+}
+
+/// Lays a transparent picture on white. If all its ink is bright, the ground is black.
+fn opaque(image: DynamicImage) -> RgbImage {
+    if !image.color().has_alpha() {
+        return image.into_rgb8();
+    }
+    let image = image.into_rgba8();
+    let has_dark = image.pixels().any(|pixel| pixel[3] > 64 && pixel[1] < 192);
+    let ground = if has_dark { 255 } else { 0 };
+    RgbImage::from_fn(image.width(), image.height(), |x, y| {
+        let [colour @ .., alpha] = image.get_pixel(x, y).0.map(u32::from);
+        Rgb(colour.map(|value| ((value * alpha + ground * (255 - alpha)) / 255) as u8))
+    })
+}

@@ -1,0 +1,117 @@
+//! A worker: answers the requests on stdin, one after the other.
+
+use crate::{
+    confine::{allow_cpu, confine, yield_to_others},
+    document::Document,
+    embeddings, pixels,
+};
+use althing_models_wire::{
+    Failure, GREETING, Request,
+    limits::{DECODE_CPU_MAX, MODEL_CPU_MAX},
+};
+use althing_protocol::{Error, Result};
+use serde::Serialize;
+use std::{
+    io::{self, Read, Write},
+    process,
+    sync::mpsc::{self, Receiver},
+    thread,
+};
+
+/// The model that a worker loads.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Model {
+    Ocr,
+    Embeddings,
+}
+
+pub(crate) fn serve(model: Model) -> io::Result<()> {
+    let mut out = io::stdout().lock();
+    out.write_all(GREETING.as_bytes())?;
+    out.flush()?;
+    confine()?;
+    // A person waits for a search, so embeddings keep the node's priority.
+    if model == Model::Ocr {
+        yield_to_others()?;
+    }
+    let mut server =
+        Server { model, frames: listen()?, ocr: None, embeddings: None, document: None };
+    while let Ok(request) = server.frames.recv() {
+        let (failure, result) = match server.answer(serde_json::from_slice(&request)?) {
+            Ok(result) => (None::<Failure>, result),
+            Err(error) => (Some((error.kind, error.message)), Vec::new()),
+        };
+        for frame in [serde_json::to_vec(&failure)?, result] {
+            out.write_all(&(frame.len() as u32).to_be_bytes())?;
+            out.write_all(&frame)?;
+        }
+        out.flush()?;
+    }
+    Ok(())
+}
+
+/// However the node ends, stdin closes. A thread of its own sees that even in the middle of a page.
+fn listen() -> io::Result<Receiver<Vec<u8>>> {
+    let (sender, frames) = mpsc::channel();
+    thread::Builder::new().spawn(move || {
+        while read_frame().is_ok_and(|frame| sender.send(frame).is_ok()) {}
+        process::exit(0);
+    })?;
+    Ok(frames)
+}
+
+fn read_frame() -> io::Result<Vec<u8>> {
+    let mut length = [0; 4];
+    io::stdin().read_exact(&mut length)?;
+    let mut frame = vec![0; u32::from_be_bytes(length) as usize];
+    io::stdin().read_exact(&mut frame)?;
+    Ok(frame)
+}
+
+struct Server {
+    model: Model,
+    frames: Receiver<Vec<u8>>,
+    ocr: Option<pixels::Engine>,
+    embeddings: Option<embeddings::Engine>,
+    document: Option<Document>,
+}
+
+impl Server {
+    fn answer(&mut self, request: Request) -> Result<Vec<u8>> {
+        allow_cpu(DECODE_CPU_MAX);
+        let file = || self.frames.recv().unwrap_or_default();
+        match request {
+            Request::Load => {
+                let (first, second) = (file(), file());
+                match self.model {
+                    Model::Ocr => self.ocr = Some(pixels::Engine::load(first, second)?),
+                    Model::Embeddings => {
+                        self.embeddings = Some(embeddings::Engine::load(first, &second)?)
+                    }
+                }
+                Ok(Vec::new())
+            }
+            Request::Open => {
+                // The file before must not count against the memory of this one.
+                self.document = None;
+                json(&self.document.insert(Document::open(file())?).outline()?)
+            }
+            Request::Page { number, with_model } => {
+                let document = self.document.as_ref();
+                let document = document.ok_or_else(|| Error::internal("no file is open"))?;
+                let engine = self.ocr.as_ref().filter(|_| with_model);
+                json(&document.read(number, engine, || allow_cpu(MODEL_CPU_MAX))?)
+            }
+            Request::Embed => {
+                let text = file();
+                let engine = self.embeddings.as_ref();
+                let engine = engine.ok_or_else(|| Error::internal("no model is loaded"))?;
+                json(&engine.read(&String::from_utf8_lossy(&text))?)
+            }
+        }
+    }
+}
+
+fn json(result: &impl Serialize) -> Result<Vec<u8>> {
+    serde_json::to_vec(result).map_err(|error| Error::internal(error.to_string()))
+}

@@ -1,0 +1,136 @@
+//! A mosquitto on loopback, and its own clients as witnesses.
+
+use crate::until;
+use rustix::process::{Pid, Signal, kill_process};
+use std::{
+    collections::BTreeMap,
+    fs,
+    net::{TcpListener, TcpStream},
+    path::PathBuf,
+    process::Stdio,
+    sync::{Arc, Mutex},
+};
+use tempfile::TempDir;
+use tokio::{
+    io::{AsyncBufReadExt, BufReader},
+    process::{Child, Command},
+};
+
+pub(crate) struct Mosquitto {
+    dir: TempDir,
+    port: u16,
+    scheme: &'static str,
+    child: Option<Child>,
+}
+
+/// A subscriber to all topics.
+pub(crate) struct Witness {
+    /// Topic and payload of each message.
+    heard: Arc<Mutex<Vec<(String, String)>>>,
+    _child: Child,
+}
+
+impl Mosquitto {
+    /// A broker that lets everybody in.
+    pub(crate) async fn open() -> Self {
+        let mut broker = Self::configured("mqtt", "allow_anonymous true");
+        broker.start().await;
+        broker
+    }
+
+    /// A broker that does not run yet. In `settings`, `DIR` stands for its folder.
+    pub(crate) fn configured(scheme: &'static str, settings: &str) -> Self {
+        let port = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
+        let broker = Self { dir: TempDir::new().unwrap(), port, scheme, child: None };
+        // Started as root, the broker would become a user that cannot read the folder.
+        let config =
+            format!("user root\nlog_dest file DIR/log\nlistener {port} 127.0.0.1\n{settings}\n");
+        fs::write(broker.path("conf"), config.replace("DIR", broker.dir.path().to_str().unwrap()))
+            .unwrap();
+        broker
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.dir.path().join(name)
+    }
+
+    pub(crate) fn address(&self) -> String {
+        format!("{}://127.0.0.1:{}", self.scheme, self.port)
+    }
+
+    pub(crate) async fn start(&mut self) {
+        let mut command = Command::new("mosquitto");
+        command.env("PATH", std::env::var("PATH").unwrap() + ":/usr/sbin").kill_on_drop(true);
+        let child = command.arg("-c").arg(self.path("conf")).stderr(Stdio::null()).spawn();
+        self.child =
+            Some(child.expect("mosquitto is missing: `cargo xtask test servers` installs it"));
+        until("mosquitto", async || TcpStream::connect(("127.0.0.1", self.port)).ok()).await;
+    }
+
+    /// Kills the broker, which forgets its retained messages.
+    pub(crate) async fn kill(&mut self) {
+        self.child.take().unwrap().kill().await.unwrap();
+    }
+
+    pub(crate) fn signal(&self, signal: Signal) {
+        let pid = self.child.as_ref().and_then(Child::id).unwrap();
+        kill_process(Pid::from_raw(pid.cast_signed()).unwrap(), signal).unwrap();
+    }
+
+    /// How often a node of the realm has logged in.
+    pub(crate) fn logins(&self) -> usize {
+        fs::read_to_string(self.path("log")).unwrap().matches(" as althing").count()
+    }
+
+    fn client(&self, program: &str) -> Command {
+        let mut command = Command::new(program);
+        command.args(["-h", "127.0.0.1", "-p", &self.port.to_string()]).kill_on_drop(true);
+        command
+    }
+
+    /// Runs `mosquitto_pub` until the broker has the messages.
+    pub(crate) async fn publish(&self, topic: &str, args: &[&str]) {
+        let ended =
+            self.client("mosquitto_pub").args(["-q", "1", "-t", topic]).args(args).status().await;
+        assert!(ended.unwrap().success());
+    }
+
+    /// The witness gets the retained messages first.
+    pub(crate) async fn witness(&self) -> Witness {
+        self.publish("ready", &["-r", "-m", "yes"]).await;
+        let mut command = self.client("mosquitto_sub");
+        let mut child =
+            command.args(["-t", "#", "-F", "%t %p"]).stdout(Stdio::piped()).spawn().unwrap();
+        let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
+        let witness = Witness { heard: Arc::default(), _child: child };
+        let heard = witness.heard.clone();
+        tokio::spawn(async move {
+            while let Ok(Some(line)) = lines.next_line().await {
+                let (topic, payload) = line.split_once(' ').unwrap();
+                heard.lock().unwrap().push((topic.into(), payload.into()));
+            }
+        });
+        witness.sees("ready", "yes").await;
+        witness
+    }
+}
+
+impl Witness {
+    /// The last payload of each topic that has one, among the topics that contain `part`.
+    pub(crate) fn last(&self, part: &str) -> BTreeMap<String, String> {
+        let mut last = BTreeMap::from_iter(self.heard.lock().unwrap().clone());
+        last.retain(|topic, payload| topic.contains(part) && !payload.is_empty());
+        last
+    }
+
+    /// Waits until the last payload of `topic` contains `text`.
+    pub(crate) async fn sees(&self, topic: &str, text: &str) {
+        let has = async || self.last(topic).get(topic).filter(|it| it.contains(text)).map(drop);
+        until(&format!("{text} at {topic}"), has).await;
+    }
+
+    /// The number of messages at topics that end with `end`.
+    pub(crate) fn count(&self, end: &str) -> usize {
+        self.heard.lock().unwrap().iter().filter(|(topic, _)| topic.ends_with(end)).count()
+    }
+}

@@ -1,0 +1,64 @@
+//! Chooses the member that runs a model.
+
+use crate::{
+    Program,
+    elsewhere::{Others, encode},
+    model::Model,
+};
+use althing_capsules::Capsules;
+use althing_protocol::{Error, Result};
+use bytes::Bytes;
+use std::{sync::Arc, time::Duration};
+
+/// The means of one node to run models.
+pub struct Runner {
+    /// The realm, which keeps the models.
+    pub capsules: Arc<Capsules>,
+    /// The setting `ai.run_models`.
+    pub runs_models: bool,
+    /// The program of the workers.
+    pub program: Program,
+    /// A worker ends after this time without work, which frees its memory.
+    pub idle: Duration,
+}
+
+impl Runner {
+    /// This node if it can run models, else one of the `others`.
+    ///
+    /// # Errors
+    /// Those of [`Program::find`] if this node should run models; else those of [`Others::find`].
+    pub async fn choose(&self, others: &Others) -> Result<u64> {
+        let realm = self.capsules.realm();
+        let mut lack = None;
+        if self.runs_models {
+            match self.program.find().await {
+                Ok(_) => return Ok(realm.me()),
+                Err(error) => lack = Some(error),
+            }
+        }
+        match others.find::<String>(realm, |_| true).await {
+            Ok((member, _)) => Ok(member),
+            Err(error) => Err(lack.unwrap_or(error)),
+        }
+    }
+
+    /// The answer to a member that asks for an offer of `model`.
+    ///
+    /// # Errors
+    /// Those of [`Program::find`].
+    pub async fn offer(&self, model: &Model) -> Result<Bytes> {
+        if self.runs_models {
+            self.program.find().await?;
+        }
+        encode(&self.runs_models.then_some(model.title))
+    }
+
+    /// Checks that this node takes work of other members.
+    ///
+    /// # Errors
+    /// `unavailable`.
+    pub fn check_offered(&self) -> Result<()> {
+        let refusal = || Error::unavailable("the member runs no models any more; try again");
+        self.runs_models.then_some(()).ok_or_else(refusal)
+    }
+}

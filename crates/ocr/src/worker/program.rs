@@ -1,0 +1,115 @@
+//! Finds the program `althing-models`, and checks that it fits this version.
+
+use althing_models_wire::{GREETING, PROGRAM};
+use althing_protocol::{Error, Result};
+use std::{
+    env::{self, consts::ARCH},
+    fmt::Display,
+    io,
+    os::unix::fs::MetadataExt as _,
+    path::{Path, PathBuf},
+    process::Stdio,
+    time::Duration,
+};
+use tokio::{
+    io::AsyncReadExt as _,
+    process::{Child, Command},
+    sync::Mutex,
+    time::timeout,
+};
+
+/// A small board needs seconds to read the program from its card.
+const GREETING_WAIT: Duration = Duration::from_secs(30);
+const RETRY_AFTER_MS: u64 = 10_000;
+
+/// The program on this machine. It may come, change and go while the node runs, so each use looks for it.
+#[derive(Debug, Default)]
+pub struct Program {
+    /// The setting `ai.program`.
+    named: Option<PathBuf>,
+    /// The inode and the time of change of the file that has passed the last check.
+    checked: Mutex<Option<(u64, i64, i64)>>,
+}
+
+impl Program {
+    /// The program at `path`. If `path` is empty, the program in the folder of `althing`.
+    pub fn at(path: &str) -> Self {
+        Self { named: (!path.is_empty()).then(|| path.into()), ..Self::default() }
+    }
+
+    /// The path of the program, if the program runs and fits this version.
+    ///
+    /// # Errors
+    /// `conflict`, with the remedy.
+    pub async fn find(&self) -> Result<PathBuf> {
+        let path = self.path();
+        let file = tokio::fs::metadata(&path).await.map_err(|error| self.unfit(&path, &error))?;
+        let identity = Some((file.ino(), file.ctime(), file.ctime_nsec()));
+        let mut checked = self.checked.lock().await;
+        if *checked != identity {
+            self.start("--version").await?;
+            *checked = identity;
+        }
+        Ok(path)
+    }
+
+    /// Starts the program, and takes its greeting. Dropping the child kills the process.
+    pub(super) async fn start(&self, argument: &str) -> Result<Child> {
+        let path = self.path();
+        let mut child = spawn(&path, argument).map_err(|error| self.unfit(&path, &error))?;
+        let mut greeting = [0; GREETING.len()];
+        if let Some(output) = &mut child.stdout {
+            // After a failed read, the comparison fails too.
+            let _ = timeout(GREETING_WAIT, output.read_exact(&mut greeting)).await;
+        }
+        if greeting != GREETING.as_bytes() {
+            return Err(self.refusal(&path, "does not fit this version of althing"));
+        }
+        Ok(child)
+    }
+
+    fn path(&self) -> PathBuf {
+        self.named.clone().unwrap_or_else(|| {
+            let plain = env::current_exe().unwrap_or_default().with_file_name(PROGRAM);
+            // The files of `cargo xtask dist` have the processor in their names.
+            let distributed = plain.with_file_name(format!("{PROGRAM}-{ARCH}"));
+            if distributed.exists() && !plain.exists() { distributed } else { plain }
+        })
+    }
+
+    fn unfit(&self, path: &Path, error: &io::Error) -> Error {
+        match error.kind() {
+            io::ErrorKind::NotFound => self.refusal(path, "is missing"),
+            _ => self.refusal(path, format!("does not start ({error})")),
+        }
+    }
+
+    /// The extension `receipts` knows this error by its first words, and keeps its work queued.
+    fn refusal(&self, path: &Path, reason: impl Display) -> Error {
+        let remedy = match self.named {
+            Some(_) => "correct ai.program in the node's host.toml, or replace that file",
+            None => {
+                "run `althing models install ocr` on that machine, or put the program of the same release there"
+            }
+        };
+        Error::conflict(format!("the program {PROGRAM} {reason}, at {}; {remedy}", path.display()))
+            .retry_after_ms(RETRY_AFTER_MS)
+    }
+}
+
+fn spawn(path: &Path, argument: &str) -> io::Result<Child> {
+    Command::new(path)
+        .arg(argument)
+        // The node's environment may hold secrets.
+        .env_clear()
+        // The log keeps the other cores.
+        .envs([("RTEN_NUM_THREADS", "1"), ("RAYON_NUM_THREADS", "1")])
+        // The allocator would reserve 1 GiB at a time, and reserved memory counts as used.
+        .env("MIMALLOC_ARENA_RESERVE", "256MiB")
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        // The message of a panic may quote the file.
+        .stderr(Stdio::null())
+        .kill_on_drop(true)
+        .spawn()
+}

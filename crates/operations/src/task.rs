@@ -1,0 +1,43 @@
+//! Starts tasks without a copy of tokio's code for each caller.
+//!
+//! tokio compiles its whole task for each type of future or closure. These functions hide that type behind a box.
+
+use futures::{FutureExt as _, future::BoxFuture};
+use std::{
+    any::Any,
+    marker::PhantomData,
+    pin::Pin,
+    task::{Context, Poll},
+};
+use tokio::task::{JoinError, JoinHandle};
+
+type AnyResult = Box<dyn Any + Send>;
+
+/// As [`tokio::spawn`].
+pub fn spawn<T: Send + 'static>(work: impl Future<Output = T> + Send + 'static) -> JoinHandle<T> {
+    tokio::spawn::<BoxFuture<'static, T>>(Box::pin(work))
+}
+
+/// As [`tokio::task::spawn_blocking`].
+pub fn spawn_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Blocking<T> {
+    Blocking(start(Box::new(|| Box::new(work()))), PhantomData)
+}
+
+fn start(work: Box<dyn FnOnce() -> AnyResult + Send>) -> JoinHandle<AnyResult> {
+    tokio::task::spawn_blocking(work)
+}
+
+/// The result of [`spawn_blocking`]. The work goes on if this value is dropped.
+#[derive(Debug)]
+pub struct Blocking<T>(JoinHandle<AnyResult>, PhantomData<fn() -> T>);
+
+impl<T: 'static> Future for Blocking<T> {
+    type Output = Result<T, JoinError>;
+
+    fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
+        self.0.poll_unpin(context).map_ok(|result| match result.downcast() {
+            Ok(result) => *result,
+            Err(_) => unreachable!("`spawn_blocking` has boxed a result of this type"),
+        })
+    }
+}

@@ -1,0 +1,32 @@
+//! A bounded number of seeds, with all that can go wrong.
+
+use althing_sim::{Counts, Options, Report, hunt, run, threads};
+use std::sync::Mutex;
+
+/// How many; `cargo xtask sim --seeds N` runs as many as wanted.
+const SEEDS: u64 = 20;
+
+#[test]
+fn all_holds() {
+    let sum = Mutex::new(Counts::default());
+    let count = |report: &Report| *sum.lock().unwrap() += report.counts;
+    if let Some(report) = hunt(0..SEEDS, Options::default(), threads(), count) {
+        let (seed, breach) = (report.seed, report.breach.unwrap());
+        panic!("seed {seed}: {breach}\nreplay: cargo xtask sim --seed {seed} --trace");
+    }
+    let sum = sum.into_inner().unwrap();
+    assert!(sum.switches > 0 && sum.stops_at_entry > 0, "no old binary met a switch: {sum}");
+    assert!(sum.jobs > 0 && sum.late_results > 0, "no lease of a job ran out: {sum}");
+}
+
+#[test]
+fn a_seed_gives_the_same_run() {
+    for seed in 1_000..1_012 {
+        let options = Options { trace: true, ..Options::default() };
+        let (one, two) = (run(seed, options), run(seed, options));
+        let differs = one.trace.iter().zip(&two.trace).find(|(one, two)| one != two);
+        assert_eq!(differs, None, "seed {seed}");
+        assert_eq!(one.hash, two.hash, "seed {seed}");
+        assert!(one.counts.acknowledged > 0, "seed {seed} did nothing");
+    }
+}

@@ -1,0 +1,77 @@
+//! The steps for the guests and the SDKs.
+
+use super::{tested, untested};
+use crate::{
+    Result,
+    checkout::{debug_althing, root},
+    counts::{Runner, Tested},
+    guests, plugins, transforms,
+};
+use std::{fs, process::Command};
+
+/// The guests that the quick tests run. A test builds a missing guest by itself, but renews none.
+const OF_QUICK_TESTS: [&str; 12] = [
+    "guests/alarm",
+    "guests/counter",
+    "guests/counter-js",
+    "guests/counter-python",
+    "guests/placement",
+    "guests/tagger",
+    "guests/token",
+    "guests/wc",
+    "plugins/bme280",
+    "plugins/python",
+    "extensions/probe",
+    "tasks/task-probe",
+];
+
+pub(super) fn build_for_quick_tests() -> Result<Tested> {
+    let althing = debug_althing()?;
+    for project in OF_QUICK_TESTS {
+        guests::build_one(&althing, project)?;
+    }
+    Ok(Tested::default())
+}
+
+pub(super) fn build() -> Result<Tested> {
+    guests::build(&debug_althing()?).map(|_| Tested::default())
+}
+
+/// The guests are libraries as well: their tests run without a node, on this machine. Then the
+/// components of actors play their scenarios.
+pub(super) fn test() -> Result<Tested> {
+    let althing = debug_althing()?;
+    let mut sum = Tested::default();
+    for workspace in ["guests", "extensions", "tasks"] {
+        let mut cargo = guests::cargo_in(workspace);
+        sum += tested(Runner::Cargo, cargo.args(["test", "--locked", "--workspace"]))?;
+    }
+    let others = guests::other_tests(&althing)?.into_iter().chain(plugins::tests());
+    for (runner, mut command) in others.chain(transforms::tests()) {
+        sum += tested(runner, &mut command)?;
+    }
+    for (scenario, component) in guests::scenarios()? {
+        let mut play = Command::new(&althing);
+        untested(play.args(["actor", "test"]).arg(scenario).arg(component))?;
+        sum.passed += 1;
+    }
+    Ok(sum)
+}
+
+/// The SDK for Rust is a crate of the workspace. The step `all guests` has installed the tools of the
+/// others.
+pub(super) fn test_sdks() -> Result<Tested> {
+    let sdk = root().join("sdk");
+    let mut python = Command::new("python3");
+    python.args(["-m", "unittest"]).env("PYTHONDONTWRITEBYTECODE", "1");
+    let mut sum = tested(Runner::Python, python.current_dir(sdk.join("python")))?;
+    let mut node = Command::new("node");
+    // By their names, because versions of Node.js differ in the files that they take for tests.
+    node.arg("--test");
+    let tests = sdk.join("js/tests");
+    for entry in fs::read_dir(&tests).map_err(|error| format!("{}: {error}", tests.display()))? {
+        node.arg(entry.map_err(|error| format!("{}: {error}", tests.display()))?.path());
+    }
+    sum += tested(Runner::Node, node.current_dir(sdk.join("js")))?;
+    Ok(sum)
+}

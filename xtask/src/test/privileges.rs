@@ -1,0 +1,70 @@
+//! The tests that need more than a user has, and whether this machine can run them.
+//!
+//! Such a test fails if it lacks its tool. So a run leaves the test out by name, and reports it.
+
+use super::report;
+use crate::{Result, command::works};
+use std::{env, process::Command};
+
+struct Need {
+    /// A script that succeeds if the machine has the thing. It leaves nothing behind.
+    probe: &'static str,
+    reason: &'static str,
+    /// Whether the lack is one of the machine itself. In CI, no other lack excuses a test.
+    is_of_machine: bool,
+    tests: &'static [&'static str],
+}
+
+const NEEDS: [Need; 4] = [
+    Need {
+        probe: r#"at=$(mktemp -d); mount -t tmpfs none "$at" && umount "$at"; was=$?; rmdir "$at"; exit $was"#,
+        reason: "a small disk needs root",
+        is_of_machine: false,
+        tests: &[
+            "care::backup::a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore",
+            "care::schedule::without_leases_the_leader_backs_up_and_a_full_disk_costs_no_backup",
+            "disks::a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room",
+            "disks::capsules_stop_before_the_log_does_and_gc_frees_the_disk",
+            "jobs::disks::a_full_node_refuses_new_jobs_and_loses_none",
+            "jobs::disks::a_full_worker_fails_the_attempt_and_stores_no_part_of_a_result",
+            "soak::everything_that_was_acknowledged_outlives_a_week_of_faults",
+        ],
+    },
+    Need {
+        probe: "ip netns add althing$$ && ip netns delete althing$$",
+        reason: "a network to cut needs root and `ip netns`",
+        is_of_machine: false,
+        tests: &[
+            "jobs::severed::only_the_holder_on_the_side_of_the_majority_takes_effect",
+            "severed::a_leader_that_is_cut_off_decides_and_shows_nothing",
+            "severed::links_that_carry_one_way_only_stop_nobody_else",
+            "severed::without_a_majority_nothing_is_decided_until_there_is_one",
+            "spokes::two_hosts_need_one_grant",
+        ],
+    },
+    Need {
+        probe: "modprobe --first-time gpio-sim && modprobe -r gpio-sim",
+        reason: "the kernel module gpio-sim cannot be loaded",
+        is_of_machine: true,
+        tests: &["gpio::lines_of_the_kernels_simulator_are_driven_read_and_watched"],
+    },
+    Need {
+        probe: "modprobe --first-time i2c-stub chip_addr=0x48 && modprobe -r i2c-stub",
+        reason: "the kernel module i2c-stub cannot be loaded",
+        is_of_machine: true,
+        tests: &["i2c::registers_of_the_kernels_stub_are_written_and_read"],
+    },
+];
+
+/// The names of the tests that this machine cannot run.
+pub(super) fn excused() -> Result<Vec<&'static str>> {
+    let mut excused = Vec::new();
+    for need in NEEDS.iter().filter(|need| !works(Command::new("sh").args(["-c", need.probe]))) {
+        if !need.is_of_machine && env::var_os("CI").is_some() {
+            return Err(format!("{}, and CI must run these tests: {:?}", need.reason, need.tests));
+        }
+        need.tests.iter().for_each(|test| report::not_run(test, need.reason));
+        excused.extend(need.tests);
+    }
+    Ok(excused)
+}

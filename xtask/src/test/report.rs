@@ -1,0 +1,92 @@
+//! The tables at the end of a run: its steps, its slowest tests, and the tests that did not run.
+//!
+//! Two processes add to the report, so it is a file. A line has a kind, milliseconds and a text.
+
+use crate::{Result, checkout::target_dir};
+use std::{
+    cmp::Reverse,
+    fs::{self, File},
+    io::Write as _,
+    path::PathBuf,
+    time::Duration,
+};
+
+const SLOWEST: usize = 10;
+
+fn path() -> PathBuf {
+    target_dir().join("test-report.tsv")
+}
+
+pub(super) fn begin() -> Result<()> {
+    fs::write(path(), "").map_err(|error| format!("{}: {error}", path().display()))
+}
+
+pub(super) fn step(name: &str, time: Duration) {
+    add("step", time, name);
+}
+
+pub(super) fn test(name: &str, time: Duration) {
+    add("test", time, name);
+}
+
+pub(super) fn not_run(name: &str, reason: &str) {
+    add("not run", Duration::ZERO, &format!("{name}: {reason}"));
+}
+
+fn add(kind: &str, time: Duration, text: &str) {
+    let line = format!("{kind}\t{}\t{text}\n", time.as_millis());
+    let file = File::options().append(true).open(path());
+    if let Err(error) = file.and_then(|mut file| file.write_all(line.as_bytes())) {
+        eprintln!("{}: {error}; the report lacks: {text}", path().display());
+    }
+}
+
+pub(super) fn print() {
+    eprint!("{}", tables(&fs::read_to_string(path()).unwrap_or_default()));
+}
+
+fn tables(report: &str) -> String {
+    let rows = |kind: &str| {
+        Vec::from_iter(report.lines().filter_map(|line| {
+            let (millis, text) = line.strip_prefix(kind)?.strip_prefix('\t')?.split_once('\t')?;
+            Some((Duration::from_millis(millis.parse().ok()?), text))
+        }))
+    };
+    let mut slowest = rows("test");
+    slowest.sort_by_key(|(time, _)| Reverse(*time));
+    slowest.truncate(SLOWEST);
+    let mut text = String::new();
+    for (title, rows) in [("Steps", rows("step")), ("Slowest tests", slowest)] {
+        if !rows.is_empty() {
+            text += &format!("\n{title}\n");
+        }
+        text.extend(rows.iter().map(|(time, name)| format!("  {:>11}  {name}\n", shown(*time))));
+    }
+    let not_run = rows("not run");
+    text += &format!("\nNot run: {}\n", not_run.len());
+    text.extend(not_run.iter().map(|(_, test)| format!("  {test}\n")));
+    text
+}
+
+pub(super) fn shown(time: Duration) -> String {
+    let seconds = time.as_secs();
+    if seconds < 60 {
+        return format!("{:.1} s", time.as_secs_f64());
+    }
+    format!("{} min {:02} s", seconds / 60, seconds % 60)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::tables;
+
+    #[test]
+    fn the_report_has_all_steps_ten_tests_and_each_reason() {
+        let tests = String::from_iter((1..=11).map(|n| format!("test\t{n}000\tnumber {n}.\n")));
+        let text =
+            tables(&format!("step\t61000\tlints: fine\n{tests}not run\t0\tgpio: no module\n"));
+        assert!(text.contains("1 min 01 s  lints: fine"), "{text}");
+        assert!(text.find("number 11.") < text.find("number 2.") && !text.contains("number 1."));
+        assert!(text.ends_with("Not run: 1\n  gpio: no module\n"), "{text}");
+    }
+}

@@ -66,6 +66,35 @@ fn a_folder_is_put_copied_moved_fetched_and_removed() {
 }
 
 #[test]
+fn a_forgotten_slash_makes_no_file_of_a_folders_name() {
+    let house = House::new();
+    house.user.write("a.pdf", "a");
+    house.put("/docs/old.pdf", "old");
+    house.put("/inbox/a.pdf", "a");
+    for command in ["mv /inbox/a.pdf", "cp /inbox/a.pdf", "put a.pdf"] {
+        house.ends(&format!("capsule {command} /docs"), 2, "end the path with a slash");
+    }
+    assert_eq!(house.paths("/"), ["/docs/old.pdf", "/inbox/a.pdf"]);
+}
+
+#[test]
+fn a_move_checks_its_whole_plan_and_replaces_nothing_unasked() {
+    let house = House::new();
+    for (path, text) in [("/phone/1.jpg", "new"), ("/phone/2.jpg", "2"), ("/photos/1.jpg", "old")] {
+        house.put(path, text);
+    }
+    house.says("kv put /note text");
+    for paths in ["/phone /photos", "/phone/1.jpg /photos/", "/phone/2.jpg /photos/1.jpg"] {
+        house.ends(&format!("capsule mv {paths}"), 5, "/photos/1.jpg: would be replaced");
+    }
+    house.ends("capsule mv /phone/2.jpg /note", 5, "/note");
+    assert_eq!(house.paths("/"), ["/phone/1.jpg", "/phone/2.jpg", "/photos/1.jpg"]);
+    assert_eq!(house.says("capsule get /photos/1.jpg") + &house.says("kv get /note"), "oldtext");
+    house.says("capsule mv /phone /photos --replace");
+    assert_eq!(house.says("capsule get /photos/1.jpg"), "new");
+}
+
+#[test]
 fn a_folder_reports_the_paths_that_no_file_in_it_can_have() {
     let house = House::new();
     let paths = ["/f/a", "/f/a/b", "/f/a//b", "/f/link/c", "/f/last"];
@@ -128,7 +157,7 @@ fn kv_and_ingest_spare_capsules_and_realm_keys() {
 }
 
 #[test]
-fn a_forgotten_slash_a_forgotten_raw_and_a_misspelt_prefix_are_pointed_out() {
+fn a_forgotten_raw_and_a_misspelt_prefix_are_pointed_out() {
     let house = House::new();
     house.user.write("a.txt", "a");
     house.user.write("p.yaml", "transform: [{name: same, image: 'file://same.wasm'}]");
@@ -141,7 +170,6 @@ fn a_forgotten_slash_a_forgotten_raw_and_a_misspelt_prefix_are_pointed_out() {
         ("policy set /notes p.yaml", None),
         ("capsule get /notes copy", Some("--raw")),
         ("capsule get /notes copy --raw", None),
-        ("capsule put a.txt /notes", Some("a folder has the same name")),
     ] {
         let ran = crate::Ran::from(house.command(line).output().unwrap());
         let is_told = note.map_or(ran.err.is_empty(), |note| ran.err.contains(note));

@@ -2,33 +2,80 @@
 
 use super::{
     batch::{Batch, Done, naming},
-    select::{Item, Selected, folder, placed, select},
+    select::{Item, Selected, check_is_no_folder, folder, placed, select, starting_with, stat},
 };
-use crate::{context::Context, exit::Outcome};
-use althing_protocol::{Error, Result};
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    output::printable,
+};
+use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
+
+/// Paths that a refusal names.
+const NAMED_MAX: usize = 5;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// A capsule or a folder
     from: String,
-    /// The new path, whose capsule is replaced; with a slash at its end, the folder for FROM
+    /// The new path; with a slash at its end, the folder for FROM
     to: String,
 }
 
-pub(super) async fn run(context: &Context, args: &Args, operation: &str, verb: &str) -> Outcome {
+#[derive(Debug, clap::Args)]
+pub(crate) struct MoveArgs {
+    #[command(flatten)]
+    paths: Args,
+    /// Replace the capsules that lie at the new paths
+    #[arg(long)]
+    replace: bool,
+}
+
+pub(super) async fn copy(context: &Context, args: &Args) -> Outcome {
+    run(context, args, ("action:capsule.copy.v1", "copied"), true).await
+}
+
+pub(super) async fn rename(context: &Context, args: &MoveArgs) -> Outcome {
+    run(context, &args.paths, ("action:capsule.move.v1", "moved"), args.replace).await
+}
+
+async fn run(
+    context: &Context,
+    args: &Args,
+    (operation, verb): (&str, &str),
+    replaces: bool,
+) -> Outcome {
     // If the new path has another policy, the node may store all bytes anew.
     let remote = context.patient_remote().await?;
     let selected = select(&remote, &args.from).await?;
     let jobs = match &selected {
-        Selected::One(item) => vec![(item, placed(&item.path, &args.to))],
-        Selected::Folder(from, items) => plan(items, from, &folder(&placed(&args.from, &args.to)))?,
+        Selected::One(item) => {
+            let to = placed(&item.path, &args.to);
+            check_is_no_folder(&remote, &to).await?;
+            if !replaces && stat(&remote, &to).await.is_ok_and(|it| it.capsule.path != item.path) {
+                return Err(in_the_way(&[&to]).into());
+            }
+            vec![(item, to)]
+        }
+        Selected::Folder(from, items) => {
+            let to = folder(&placed(&args.from, &args.to));
+            let jobs = plan(items, from, &to)?;
+            if !replaces {
+                check_are_free(&remote, &to, &jobs).await?;
+            }
+            jobs
+        }
     };
     let batch = Batch::new(context.out, Some(jobs.iter().map(|(item, _)| item.size).sum()));
     let all = batch.run(verb, jobs, async |(item, to), _| {
-        let index = remote.change(operation, json!({ "from": item.path, "to": to })).await;
-        let index = index.map_err(|error| naming(&item.path, error))?;
-        Ok(Done { bytes: item.size, index })
+        let mut input = json!({ "from": item.path, "to": to });
+        // The condition also guards a plain value, a capsule that the caller cannot see, and one that comes meanwhile.
+        if !replaces && !is_mark(&to) {
+            input["if_revision"] = 0.into();
+        }
+        let index = remote.change(operation, input).await;
+        Ok(Done { bytes: item.size, index: index.map_err(|error| naming(&item.path, error))? })
     });
     all.await
 }
@@ -38,7 +85,7 @@ fn plan<'a>(items: &'a [Item], from: &str, to: &str) -> Result<Vec<(&'a Item, St
     let mut jobs = Vec::new();
     for item in items {
         let new = item.path.replacen(from, to, 1);
-        if items.binary_search_by(|other| other.path.cmp(&new)).is_ok() {
+        if has(items, &new) {
             return Err(Error::invalid(format!(
                 "capsule {new:?}: is a source, and would be replaced; choose another folder than {to}"
             )));
@@ -49,4 +96,34 @@ fn plan<'a>(items: &'a [Item], from: &str, to: &str) -> Result<Vec<(&'a Item, St
         }
     }
     Ok(jobs)
+}
+
+async fn check_are_free(remote: &Remote, folder: &str, jobs: &[(&Item, String)]) -> Result<()> {
+    let present = match starting_with(remote, folder).await {
+        Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => return Ok(()),
+        present => present?,
+    };
+    let targets = jobs.iter().map(|(_, to)| to.as_str());
+    let taken = Vec::from_iter(targets.filter(|to| !is_mark(to) && has(&present, to)));
+    if taken.is_empty() { Ok(()) } else { Err(in_the_way(&taken)) }
+}
+
+fn in_the_way(taken: &[&str]) -> Error {
+    let mut named = Vec::from_iter(taken.iter().take(NAMED_MAX).map(|path| printable(path)));
+    if taken.len() > NAMED_MAX {
+        named.push(format!("and {} more", taken.len() - NAMED_MAX).into());
+    }
+    Error::conflict(format!(
+        "{}: would be replaced, so nothing was moved; choose another target, or add --replace",
+        named.join(", ")
+    ))
+}
+
+fn has(sorted: &[Item], path: &str) -> bool {
+    sorted.binary_search_by(|item| item.path.as_str().cmp(path)).is_ok()
+}
+
+/// The mark of a folder has no bytes to lose.
+fn is_mark(path: &str) -> bool {
+    path.ends_with('/')
 }

@@ -47,10 +47,10 @@ pub(crate) enum Command {
     },
     #[command(visible_alias = "ls")]
     List(list::Args),
-    /// Give a capsule, or all capsules of a folder, one more path
+    /// Give a capsule, or all capsules of a folder, one more path; replaces a capsule there
     Cp(copy::Args),
     /// Move a capsule or a folder
-    Mv(copy::Args),
+    Mv(copy::MoveArgs),
     Rm(remove::Args),
     Health(health::Args),
     /// Show which machines keep capsules, and how far their copies are
@@ -72,8 +72,8 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Stat { path } => list::stat(context, &path).await,
         Command::Explain { path } => explain::run(context, &path).await,
         Command::List(args) => list::run(context, args).await,
-        Command::Cp(args) => copy::run(context, &args, "action:capsule.copy.v1", "copied").await,
-        Command::Mv(args) => copy::run(context, &args, "action:capsule.move.v1", "moved").await,
+        Command::Cp(args) => copy::copy(context, &args).await,
+        Command::Mv(args) => copy::rename(context, &args).await,
         Command::Rm(args) => remove::run(context, &args).await,
         Command::Health(args) => health::run(context, &args).await,
         Command::Status => store::status(context).await,

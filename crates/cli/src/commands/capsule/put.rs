@@ -2,7 +2,7 @@
 
 use super::{
     batch::{Batch, Done, Progress, naming},
-    select::{folder, is_folder, placed},
+    select::{check_is_no_folder, folder, placed},
     source,
 };
 use crate::{
@@ -71,12 +71,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     attributes.check()?;
     let remote = context.remote().await?;
     let jobs = plan(args)?;
-    if let [Ok(Job { file: Some(_), path, .. })] = &jobs[..]
-        && is_folder(&remote, path).await == Some(true)
-    {
-        context.out.note(&format!(
-            "{path}: a folder has the same name; to put a file into it, end the path with a slash"
-        ));
+    if let [Ok(Job { file: Some(_), path, .. })] = &jobs[..] {
+        check_is_no_folder(&remote, path).await?;
     }
     let batch = Batch::new(context.out, jobs.iter().flatten().map(|job| job.bytes).sum());
     let all = batch.run("put", jobs, async |job, progress| {

@@ -83,6 +83,16 @@ pub(crate) async fn is_folder(remote: &Remote, path: &str) -> Option<bool> {
     Some(!page.capsules.is_empty())
 }
 
+/// A capsule with the name of a folder is nearly always a forgotten slash, and the next such slip would replace it.
+pub(super) async fn check_is_no_folder(remote: &Remote, path: &str) -> Result<()> {
+    if is_folder(remote, path).await != Some(true) || stat(remote, path).await.is_ok() {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "{path}: is a folder; to put a file into it, end the path with a slash"
+    )))
+}
+
 pub(crate) fn empty(folder: &str) -> Error {
     Error::not_found(format!(
         "folder {folder}: has no capsules; `althing capsule list` shows the folders"

@@ -63,7 +63,7 @@ Examples:
     List(list::Args),
     /// Move a file or a folder, also to another dataset
     #[command(mut_args(in_datasets), visible_alias = "mv")]
-    Move(copy::Args),
+    Move(copy::MoveArgs),
     /// Remove a file or a folder; snapshots keep their files
     #[command(mut_args(in_datasets), visible_alias = "rm")]
     Remove(remove::Args),

@@ -1,5 +1,6 @@
 //! Limits of capsules. Units come last.
 
+use althing_protocol::{Error, Result};
 use std::time::Duration;
 
 pub use althing_protocol::capsules::CAPSULE_BYTES_MAX;
@@ -34,3 +35,12 @@ pub const STALL_MAX: Duration = Duration::from_secs(60);
 pub(crate) const CACHED_RESULTS_MAX: usize = 16_384;
 /// Paths that one answer names as damaged, or as the paths of one capsule.
 pub const PATHS_SHOWN_MAX: usize = 100;
+
+/// Refuses more than [`CAPSULE_BYTES_MAX`].
+pub(crate) fn check_size(bytes: u64) -> Result<()> {
+    if bytes <= CAPSULE_BYTES_MAX {
+        return Ok(());
+    }
+    let limit = CAPSULE_BYTES_MAX >> 40;
+    Err(Error::invalid(format!("capsule: has more than {limit} TiB; split the file")))
+}

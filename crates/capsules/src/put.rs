@@ -155,7 +155,7 @@ impl Capsules {
         announced: Announced,
         body: Body,
     ) -> Result<Received> {
-        announced.attributes.check()?;
+        announced.check()?;
         let target = Target { announced, ..self.target(context, path, raw).await? };
         self.store_for(target, timed(body)).await
     }

@@ -159,7 +159,7 @@ impl Capsules {
         mut offset: u64,
         body: Body,
     ) -> Result<u64> {
-        announced.attributes.check()?;
+        announced.check()?;
         if offset == 0 {
             self.begin(id, Target { announced, ..self.target(context, &id.path, raw).await? })?;
         } else {

@@ -2,7 +2,10 @@
 
 use super::{CapsuleFacts, Draw, Placed};
 use crate::{
-    Attributes, Body, Capsules, Content, body_of, chunk::Packing, limits::PUTS_MAX, put::Target,
+    Attributes, Body, Capsules, Content, body_of,
+    chunk::Packing,
+    limits::{PUTS_MAX, check_size},
+    put::Target,
     tasks::turn,
 };
 use althing_protocol::{Hash, Result};
@@ -20,7 +23,7 @@ const FIRST_BYTES: usize = 4 << 20;
 /// The leader is asked this often, at most, which members do not answer.
 const SILENCE_AGE_MAX: Duration = Duration::from_secs(1);
 
-/// The things that a sender says before the bytes. Only a placement program uses them, and nothing checks them.
+/// The things that a sender says before the bytes. A placement program uses them. Nothing compares them with the bytes.
 #[derive(Clone, Debug, Default)]
 pub struct Announced {
     /// The number of bytes to come.
@@ -32,6 +35,12 @@ pub struct Announced {
 }
 
 impl Announced {
+    /// Checks the limits before the first byte.
+    pub(crate) fn check(&self) -> Result<()> {
+        self.size.map_or(Ok(()), check_size)?;
+        self.attributes.check()
+    }
+
     /// A new UUID. Its first half picks the members.
     fn id(&self) -> Uuid {
         let mut bytes: [u8; 16] = rand::random();

@@ -5,7 +5,7 @@ use crate::{
     Body, Layout,
     chunk::{self, Link, Packing},
     keys::Keys,
-    limits::{CAPSULE_BYTES_MAX, CHUNK_BYTES_MAX},
+    limits::{CHUNK_BYTES_MAX, check_size},
     tasks::turn,
 };
 use althing_protocol::{Error, Hash, Result};
@@ -107,12 +107,7 @@ impl Cutter {
             let room = BATCH_BYTES - self.buffer.len();
             self.buffer.extend_from_slice(&self.rest.split_to(room.min(self.rest.len())));
         }
-        if self.hasher.count() + self.buffer.len() as u64 > CAPSULE_BYTES_MAX {
-            return Err(Error::invalid(format!(
-                "capsule: has more than {CAPSULE_BYTES_MAX} bytes; split the file"
-            )));
-        }
-        Ok(())
+        check_size(self.hasher.count() + self.buffer.len() as u64)
     }
 
     fn cut(&mut self) -> Vec<Bytes> {

@@ -66,6 +66,17 @@ fn a_folder_is_put_copied_moved_fetched_and_removed() {
 }
 
 #[test]
+fn an_announced_size_beyond_the_limit_is_refused_before_the_first_byte() {
+    let house = House::new();
+    let folder = house.user.path("disks");
+    fs::create_dir(&folder).unwrap();
+    fs::File::create(folder.join("large.img")).unwrap().set_len(1_100 << 30).unwrap();
+    house.ends("capsule put disks/large.img /images/", 2, "more than 1 TiB");
+    house.ends("ingest disks --contents", 1, "more than 1 TiB");
+    assert!(!house.user.path("data/capsules/chunks").exists());
+}
+
+#[test]
 fn a_forgotten_slash_makes_no_file_of_a_folders_name() {
     let house = House::new();
     house.user.write("a.pdf", "a");

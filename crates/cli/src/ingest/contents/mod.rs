@@ -113,6 +113,7 @@ impl<'a> Contents<'a> {
         }
         if !self.options.dry_run {
             let mut upload = Upload::new(path, false);
+            upload.announce("size", &stamp.size.to_string());
             let sent = send_file(&self.remote.client, &mut upload, file).await;
             if has_changed() {
                 return Ok(Done::Unfinished);

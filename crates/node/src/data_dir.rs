@@ -81,6 +81,13 @@ pub(crate) struct Lock(#[expect(dead_code, reason = "holding the file is holding
 
 impl Lock {
     pub(crate) fn take(dir: &Path) -> Result<Self> {
+        if !realm(dir).is_dir() && capsules(dir).exists() {
+            return Err(Error::not_found(format!(
+                "{}: is missing, but the node's capsules are there; mount its disk, or run \
+                 `althing restore` with a backup",
+                realm(dir).display()
+            )));
+        }
         if !realm(dir).is_dir() {
             return Err(Error::not_found(format!(
                 "data directory {}: holds no realm; make one with `althing init`, join one with \

@@ -64,6 +64,13 @@ impl Parts {
     pub(crate) fn open(options: Options) -> Result<Self> {
         let dir = &options.dir;
         let state = state_path(dir);
+        if !state.exists() && dir.join("log").exists() {
+            return Err(Error::not_found(format!(
+                "{}: is missing, but the realm's log is there; if the realm has other members, run \
+                 `althing repair`, and otherwise `althing restore` with a backup",
+                state.display()
+            )));
+        }
         if !state.exists() {
             return Err(Error::not_found(format!(
                 "realm in {}: does not exist; make one with `althing init`, or, if `althing join` was \

@@ -14,7 +14,7 @@ pub enum StateError {
     #[error("state {0}: exists already; open it, or choose an empty directory")]
     Exists(PathBuf),
     /// There is no store.
-    #[error("state {0}: does not exist; create the realm with `althing init`")]
+    #[error("state {0}: is missing; run `althing repair`, or `althing restore` with a backup")]
     Missing(PathBuf),
     /// Another process, or a view of this one, holds the file.
     #[error("state: the file is in use; stop the other process that has it open")]

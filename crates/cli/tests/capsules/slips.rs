@@ -64,6 +64,24 @@ fn a_snapshot_is_found_by_the_name_that_saved_it() {
 }
 
 #[test]
+fn no_remedy_for_a_missing_file_leads_away_from_the_data() {
+    let house = House::new();
+    house.put("/photo", "bytes");
+    let House { node, user, .. } = house;
+    node.interrupt();
+    for name in ["realm/state.redb", "realm"] {
+        let (path, away) = (user.path("data").join(name), user.path("away"));
+        std::fs::rename(&path, &away).unwrap();
+        let said = user.fails(&["up", "--listen", "127.0.0.1:0"]).2;
+        assert!(said.contains(&format!("{name}: is missing")), "{said}");
+        assert!(said.contains("althing restore") && !said.contains("althing init"), "{said}");
+        std::fs::rename(away, path).unwrap();
+    }
+    let _node = user.up();
+    assert_eq!(user.says(&["capsule", "get", "/photo"]), "bytes");
+}
+
+#[test]
 fn a_restore_warns_that_revoked_tokens_work_again() {
     let house = House::new();
     house.says("backup usb/");

@@ -79,6 +79,9 @@ pub(crate) struct Args {
     /// With --contents: let a file replace a capsule that came from elsewhere
     #[arg(long, requires = "contents")]
     replace: bool,
+    /// Delete even if most files are gone, or another folder has taken the place of theirs
+    #[arg(long)]
+    allow_mass_delete: bool,
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
@@ -97,6 +100,7 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         list: context.verbose(),
         delete: args.delete,
         replace: args.replace,
+        allows_mass_delete: args.allow_mass_delete,
         root,
     };
     // The watch begins before the walk, so that nothing is missed in between.
@@ -138,7 +142,7 @@ async fn drive(
     mut pass: impl AsyncFnMut(Touched) -> Result<Summary>,
 ) -> Outcome {
     let first = pass(Touched::Everything).await?;
-    let Some(watch) = watch else {
+    let Some(mut watch) = watch else {
         context.out.show(&first, || first.text())?;
         // After a success, a script may delete the files.
         return if args.contents && first.errors > 0 { Err(Stop::Refuted) } else { Ok(()) };
@@ -150,7 +154,7 @@ async fn drive(
     let follow = async {
         let mut missed = false;
         loop {
-            let touched = if missed { Touched::Everything } else { watch.next().await };
+            let touched = if missed { Touched::Everything } else { watch.next().await? };
             match pass(touched).await {
                 Ok(summary) => {
                     missed = false;

@@ -8,7 +8,10 @@ use futures::{Stream, StreamExt as _, stream};
 use serde_json::json;
 
 /// The pairs whose keys begin with `prefix`.
-pub(crate) fn below(remote: &Remote, prefix: &str) -> impl Stream<Item = Result<Kept>> {
+pub(crate) fn below<'a>(
+    remote: &'a Remote,
+    prefix: &str,
+) -> impl Stream<Item = Result<Kept>> + use<'a> {
     let pages = Pages::new(remote, prefix.as_bytes());
     // An error is the last item: whoever reads stops at it.
     stream::unfold(pages, page).flat_map(|page| {

@@ -2,10 +2,11 @@
 //!
 //! [`walk`] gives the tree and [`kept`] what the realm has of it, both in key order; [`diff`] merges
 //! them; [`send`] takes what differs to tagger and `sys`. [`watch`] says which parts to do again.
-//! [`contents`] sends the files themselves instead.
+//! [`contents`] sends the files themselves instead. [`guard`] keeps a missing disk from deleting anything.
 
 mod contents;
 mod diff;
+mod guard;
 mod kept;
 mod name;
 mod send;
@@ -30,7 +31,7 @@ use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
-use walk::{Problem, Walk};
+use walk::{Problem, Walk, Walked};
 use watch::Reach;
 
 const BAR: &str = "{spinner} {human_pos} files  {per_sec}  {elapsed}";
@@ -54,6 +55,8 @@ pub(crate) struct Options {
     pub delete: bool,
     /// With contents: a file replaces a capsule that came from elsewhere.
     pub replace: bool,
+    /// Deletions go on although they look like a disk that is not mounted.
+    pub allows_mass_delete: bool,
 }
 
 impl Options {
@@ -116,22 +119,27 @@ impl Ingest {
         Ok(summary)
     }
 
-    /// Compares what is at `path` with what the realm has of it, and sends what differs.
-    async fn path(&mut self, path: &Path, reach: Reach, summary: &mut Summary) -> Result<()> {
-        self.check_root()?;
-        let prefix = self.options.prefix.clone();
-        // A file or a directory: one of the two keys at most is right.
-        let (file, directory) = (prefix.key(path, false), prefix.key(path, true));
-        let remote = Arc::clone(&self.remote);
-        let at_file = kept::at(&remote, file);
-        let depth_max = if reach == Reach::Below { usize::MAX } else { 0 };
-        let walk = Walk::new(prefix, path, depth_max, self.options.without.clone());
-        // What is gone or no directory any more leaves nothing below it, whatever was touched.
-        if reach == Reach::Below || !path.is_dir() {
-            self.compare(walk, at_file.chain(kept::below(&remote, &directory)), summary).await
-        } else {
-            self.compare(walk, at_file.chain(kept::at(&remote, directory)), summary).await
+    /// Refuses the deletions below `path` if most of the whole tree is gone.
+    async fn check_deletions(&self, path: &Path, reach: Reach) -> Result<()> {
+        let root = &self.options.root;
+        if self.options.allows_mass_delete
+            || path != root && self.count(path, reach).await?.deleted <= guard::FEW
+        {
+            return Ok(());
         }
+        let whole = self.count(root, Reach::Below).await?;
+        // The root itself is always there.
+        guard::check_share(root, whole.deleted, whole.scanned.saturating_sub(1))
+    }
+
+    /// Compares, and sends nothing.
+    async fn count(&self, path: &Path, reach: Reach) -> Result<Summary> {
+        let mut diff = diff(&self.options, &self.remote, path, reach);
+        let mut summary = Summary::default();
+        while let Some(change) = diff.next().await? {
+            summary.count(&change);
+        }
+        Ok(summary)
     }
 
     /// A tree that is not there, as when a disk is not mounted, is no reason to delete its records.
@@ -146,15 +154,17 @@ impl Ingest {
         )))
     }
 
-    async fn compare(
-        &mut self,
-        walk: Walk,
-        kept: impl Stream<Item = Result<Kept>>,
-        summary: &mut Summary,
-    ) -> Result<()> {
-        let mut diff = Diff::new(walk.stream(), kept);
-        let mut batch = Batch::default();
+    /// Compares the files at `path` with their records, and sends the differences.
+    async fn path(&mut self, path: &Path, reach: Reach, summary: &mut Summary) -> Result<()> {
+        self.check_root()?;
+        let remote = Arc::clone(&self.remote);
+        let mut diff = diff(&self.options, &remote, path, reach);
+        let (mut batch, mut may_delete) = (Batch::default(), false);
         while let Some(change) = diff.next().await? {
+            if matches!(change, Change::Deleted(_)) && !may_delete {
+                self.check_deletions(path, reach).await?;
+                may_delete = true;
+            }
             summary.count(&change);
             self.tell(&change)?;
             self.bar.set_position(summary.scanned);
@@ -222,4 +232,24 @@ impl Ingest {
         let _ = self.bar.suspend(|| self.out.say(line));
         Ok(())
     }
+}
+
+/// The comparison of the files at `path` with their records.
+fn diff<'a>(
+    options: &Options,
+    remote: &'a Remote,
+    path: &Path,
+    reach: Reach,
+) -> Diff<impl Stream<Item = Walked> + use<>, impl Stream<Item = Result<Kept>> + use<'a>> {
+    let prefix = options.prefix.clone();
+    // A file or a directory: one of the two keys at most is right.
+    let (file, directory) = (prefix.key(path, false), prefix.key(path, true));
+    let depth_max = if reach == Reach::Below { usize::MAX } else { 0 };
+    let walk = Walk::new(prefix, path, depth_max, options.without.clone());
+    // A path that is gone, or no directory any more, leaves nothing below it.
+    let at_directory = match reach == Reach::Below || !path.is_dir() {
+        true => kept::below(remote, &directory).left_stream(),
+        false => kept::at(remote, directory).right_stream(),
+    };
+    Diff::new(walk.stream(), kept::at(remote, file).chain(at_directory))
 }

@@ -1,5 +1,6 @@
 //! What the system says has been touched, collected until it is quiet for a moment.
 
+use super::guard;
 use althing_protocol::{Error, Result};
 use notify::{
     Config, Event, EventKind, RecommendedWatcher, RecursiveMode, Watcher as _,
@@ -7,6 +8,7 @@ use notify::{
 };
 use std::{
     collections::BTreeMap,
+    fs,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
@@ -22,6 +24,10 @@ const QUIET: Duration = Duration::from_millis(200);
 const WAIT_MAX: Duration = Duration::from_secs(2);
 /// More paths than this are cheaper to find by walking the tree.
 const PATHS_MAX: usize = 1_024;
+/// The time between two looks whether the root is still the watched folder.
+const LOOK: Duration = Duration::from_secs(3);
+/// After this time, the watch begins anew and reads everything. Network shares send no events.
+const RENEWAL: Duration = Duration::from_secs(10 * 60);
 
 /// What to look at again of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -109,9 +115,30 @@ impl Touched {
 /// Follows a tree.
 pub(crate) struct Watch {
     root: PathBuf,
+    without: Option<PathBuf>,
     shared: Arc<Shared>,
     /// Watches until it is dropped.
-    _watcher: RecommendedWatcher,
+    watcher: Option<RecommendedWatcher>,
+    watched: Place,
+    begun: Instant,
+}
+
+/// The system watches folders, not paths. If one of these facts changes, a path may name another folder.
+#[derive(PartialEq)]
+struct Place {
+    root: Option<String>,
+    /// The lines of the table of mounts that name the root, or a folder in it.
+    mounts: Vec<String>,
+}
+
+impl Place {
+    fn of(root: &Path) -> Self {
+        let table = fs::read("/proc/self/mountinfo").unwrap_or_default();
+        let (table, name) = (String::from_utf8_lossy(&table), root.to_string_lossy());
+        let name = name.replace(' ', r"\040");
+        let mounts = table.lines().filter(|line| line.contains(&name)).map(str::to_owned).collect();
+        Self { root: guard::identity(root), mounts }
+    }
 }
 
 #[derive(Default)]
@@ -134,10 +161,10 @@ impl Watch {
     /// `exhausted` when the system follows no more directories, `unavailable` when it cannot follow.
     pub(crate) fn start(root: &Path, without: Option<PathBuf>) -> Result<Self> {
         let shared = Arc::new(Shared::default());
-        let noted = Arc::clone(&shared);
+        let (noted, ignored, watched) = (Arc::clone(&shared), without.clone(), Place::of(root));
         let note = move |event: notify::Result<Event>| {
             match event {
-                Ok(event) => noted.touched().note(&event, without.as_deref()),
+                Ok(event) => noted.touched().note(&event, ignored.as_deref()),
                 Err(e) => {
                     tracing::warn!("watching the directory: {e}; reading all of it again");
                     *noted.touched() = Touched::Everything;
@@ -148,11 +175,38 @@ impl Watch {
         let config = Config::default().with_follow_symlinks(false);
         let mut watcher = RecommendedWatcher::new(note, config).map_err(|e| refused(root, &e))?;
         watcher.watch(root, RecursiveMode::Recursive).map_err(|e| refused(root, &e))?;
-        Ok(Self { root: root.to_owned(), shared, _watcher: watcher })
+        let (root, watcher) = (root.to_owned(), Some(watcher));
+        Ok(Self { root, without, shared, watcher, watched, begun: Instant::now() })
+    }
+
+    /// Waits for the next change. If events may have been missed, watches anew, and reports everything.
+    ///
+    /// # Errors
+    /// As [`start`](Self::start).
+    pub(crate) async fn next(&mut self) -> Result<Touched> {
+        loop {
+            let touched = timeout(LOOK, self.touched()).await.unwrap_or_default();
+            let is_root_touched = matches!(&touched, Touched::Paths(paths) if paths.get(&self.root) == Some(&Reach::Below));
+            if is_root_touched
+                || self.begun.elapsed() > RENEWAL
+                || self.watched != Place::of(&self.root)
+            {
+                // Two watchers at once could pass the system's limit.
+                drop(self.watcher.take());
+                // The pass names a root that is gone.
+                if self.root.is_dir() {
+                    *self = Self::start(&self.root, self.without.take())?;
+                }
+                return Ok(Touched::Everything);
+            }
+            if !touched.is_empty() {
+                return Ok(touched);
+            }
+        }
     }
 
     /// Waits for something to be touched, and then for quiet.
-    pub(crate) async fn next(&self) -> Touched {
+    async fn touched(&self) -> Touched {
         loop {
             while self.shared.touched().is_empty() {
                 self.shared.news.notified().await;
@@ -245,10 +299,29 @@ mod tests {
     async fn a_change_is_noticed() {
         let dir = tempfile::tempdir().unwrap();
         let root = dir.path().canonicalize().unwrap();
-        let watch = Watch::start(&root, None).unwrap();
+        let mut watch = Watch::start(&root, None).unwrap();
         std::fs::write(root.join("new"), "x").unwrap();
-        let Touched::Paths(paths) = watch.next().await else { panic!("everything") };
+        let Touched::Paths(paths) = watch.next().await.unwrap() else { panic!("everything") };
         assert_eq!(paths.get(&root.join("new")), Some(&Reach::Below));
         assert_eq!(paths.get(&root), Some(&Reach::Alone));
+    }
+
+    #[tokio::test]
+    async fn the_watch_follows_its_path_to_another_folder() {
+        let dir = tempfile::tempdir().unwrap();
+        let home = dir.path().canonicalize().unwrap();
+        let root = home.join("disk/in");
+        fs::create_dir_all(&root).unwrap();
+        let mut watch = Watch::start(&root, None).unwrap();
+        // The first swap sends an event. The second one, like a mount, sends none.
+        for (swapped, away) in [("disk/in", "first"), ("disk", "second")] {
+            fs::rename(home.join(swapped), home.join(away)).unwrap();
+            fs::create_dir_all(&root).unwrap();
+            let mut next = async || timeout(10 * LOOK, watch.next()).await.unwrap().unwrap();
+            assert_eq!(next().await, Touched::Everything, "{swapped}");
+            fs::write(root.join("new"), "x").unwrap();
+            let Touched::Paths(paths) = next().await else { panic!("everything") };
+            assert!(paths.contains_key(&root.join("new")), "{swapped}");
+        }
     }
 }

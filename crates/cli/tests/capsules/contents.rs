@@ -57,11 +57,46 @@ fn a_folder_that_is_missing_or_cannot_be_read_deletes_nothing() {
     fs::rename(house.user.path("in"), house.user.path("disk")).unwrap();
     house.ends(&delete, 3, "No such file");
     fs::create_dir(house.user.path("in")).unwrap();
-    house.ends(&delete, 1, "mount the disk");
+    house.ends(&delete, 5, "mount the disk");
     // Not even root can read through a loop.
     symlink("sub", house.user.path("in/sub")).unwrap();
     house.says(&delete);
     assert_eq!(house.paths("/r"), ["/r/sub/a"]);
+}
+
+#[test]
+fn a_mount_point_with_stray_files_deletes_nothing_at_any_depth() {
+    let (house, delete) = (House::new(), format!("{INGEST} --delete"));
+    let names = ["a", "b", "c", "usb/.DS_Store", "usb/2026/photo"];
+    names.iter().for_each(|name| house.user.write(&format!("in/{name}"), "real"));
+    house.says(INGEST);
+    for mounted in ["in", "in/usb"] {
+        let (place, disk) = (house.user.path(mounted), house.user.path("disk"));
+        fs::rename(&place, &disk).unwrap();
+        house.user.write("in/usb/.DS_Store", "stray");
+        house.ends(&delete, 5, &format!("{mounted}: is another folder"));
+        fs::remove_dir_all(&place).unwrap();
+        fs::rename(disk, place).unwrap();
+    }
+    assert_eq!(house.says("capsule get /r/usb/.DS_Store"), "real");
+
+    // A folder that has moved to a new disk still has its files.
+    fs::rename(house.user.path("in"), house.user.path("old")).unwrap();
+    names[1..].iter().for_each(|name| house.user.write(&format!("in/{name}"), "real"));
+    assert_eq!(counts(&house.json(&delete)), [0, 0, 1, 4]);
+}
+
+#[test]
+fn most_of_a_tree_goes_only_with_the_flag() {
+    let house = House::new();
+    let commands = [format!("{INGEST} --delete"), "ingest in --no-tag".to_owned()];
+    (0..7).for_each(|number| house.user.write(&format!("in/{number}"), "real"));
+    commands.iter().for_each(|command| drop(house.says(command)));
+    (0..4).for_each(|number| fs::remove_file(house.user.path(&format!("in/{number}"))).unwrap());
+    for command in commands {
+        house.ends(&command, 5, "4 of its 7 files are gone, so nothing was deleted; is the disk");
+        assert_eq!(house.json(&format!("{command} --allow-mass-delete"))["deleted"], 4);
+    }
 }
 
 #[test]

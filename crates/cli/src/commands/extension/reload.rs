@@ -126,7 +126,7 @@ async fn rebuild(
     choices: &Choices,
 ) -> Outcome {
     let (dir, mut sent) = (project.dir(), None);
-    let watch = Watch::start(dir, Some(build::out(project)))?;
+    let mut watch = Watch::start(dir, Some(build::out(project)))?;
     context.out.say(format!("watching {}; Ctrl-C stops", dir.display()))?;
     loop {
         let reloaded = match (package(context, remote, dir).await, sent.take()) {
@@ -145,7 +145,7 @@ async fn rebuild(
                 format!("not reloaded: {}", printable_lines(&error.message))
             })?,
         }
-        while !touches_source(&watch.next().await, dir) {}
+        while !touches_source(&watch.next().await?, dir) {}
     }
 }
 

@@ -1,6 +1,6 @@
 //! The capsules that the realm holds of a folder, and the marks by which an ingest knows its own.
 
-use super::local::{self, Folder, Stamp};
+use super::local::{self, Stamp};
 use crate::context::Remote;
 use althing_capsules::{Capsule, limits::PAGE_ITEMS_MAX, operations::capsule::CapsulePage};
 use althing_protocol::{Hash, Result, is_prefix};
@@ -21,8 +21,8 @@ pub(super) struct Held {
     pub is_own: bool,
     /// [`Stamp::text`] at that time.
     pub stamp: String,
-    /// [`Folder::inode`] at that time.
-    pub folder: String,
+    /// The [mark](super::folders::mark) of the folders at that time.
+    pub folders: String,
 }
 
 /// Makes and reads the marks of one folder and prefix.
@@ -39,8 +39,8 @@ impl Marks {
         Hash::of(&[&self.0, path.as_bytes()].join(&0)).to_string()
     }
 
-    pub(super) fn metadata(&self, path: &str, stamp: &Stamp, folder: &Folder) -> Value {
-        json!({ SOURCE: self.source(path), STAMP: stamp.text(), FOLDER: folder.inode })
+    pub(super) fn metadata(&self, path: &str, stamp: &Stamp, folders: &str) -> Value {
+        json!({ SOURCE: self.source(path), STAMP: stamp.text(), FOLDER: folders })
     }
 
     /// The capsules at `top` and below it, by path.
@@ -58,9 +58,9 @@ impl Marks {
 
     fn read(&self, capsule: Capsule) -> (String, Held) {
         let Capsule { path, revision, size, hash, mut metadata, .. } = capsule;
-        let [source, stamp, folder] =
+        let [source, stamp, folders] =
             [SOURCE, STAMP, FOLDER].map(|name| metadata.remove(name).unwrap_or_default());
         let is_own = source == self.source(&path);
-        (path, Held { revision, size, hash, is_own, stamp, folder })
+        (path, Held { revision, size, hash, is_own, stamp, folders })
     }
 }

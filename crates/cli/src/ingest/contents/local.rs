@@ -73,19 +73,9 @@ pub(super) fn is_gone(path: &Path) -> bool {
     }
 }
 
-/// A folder that can be read.
-pub(super) struct Folder {
-    /// If a disk is not mounted, its place has another number.
-    pub inode: String,
-    pub is_empty: bool,
-}
-
-impl Folder {
-    pub(super) fn at(path: &Path) -> Result<Self> {
-        let failed = |error| file_error(path, &error);
-        let is_empty = fs::read_dir(path).map_err(failed)?.next().is_none();
-        Ok(Self { inode: fs::metadata(path).map_err(failed)?.ino().to_string(), is_empty })
-    }
+/// Refuses a folder that is gone, or cannot be read.
+pub(super) fn check_folder(path: &Path) -> Result<()> {
+    fs::read_dir(path).map(drop).map_err(|error| file_error(path, &error))
 }
 
 /// Tells two machines apart that have a folder at the same path.

@@ -3,11 +3,12 @@
 //! Phones and other folders write below the same prefix. So an ingest marks its capsules ([`held`]), and changes
 //! only these. [`plan`] finds the differences, and this module sends them.
 
+mod folders;
 mod held;
 mod local;
 mod plan;
 
-use super::{Options, Summary, Touched, walk::Problem, watch::Reach};
+use super::{Options, Summary, Touched, guard, walk::Problem, watch::Reach};
 use crate::{
     commands::capsule::send_file,
     context::Remote,
@@ -18,7 +19,7 @@ use althing_protocol::{Error, Kind, Result};
 use futures::{StreamExt as _, stream};
 use held::{Held, Marks};
 use indicatif::ProgressBar;
-use local::{Folder, Stamp};
+use local::Stamp;
 use plan::{Plan, Put};
 use serde_json::json;
 use std::{
@@ -29,6 +30,7 @@ use std::{
 
 /// Capsules under way at once. Their records share the flushes of the log.
 const AT_ONCE: usize = 8;
+const REPLACED: &str = "is another folder than at the last ingest, and lacks its files";
 
 /// The result for one file.
 enum Done {
@@ -55,25 +57,47 @@ impl<'a> Contents<'a> {
 
     /// Brings the capsules of the touched files up to date.
     pub(crate) async fn touched(&self, touched: Touched) -> Result<Summary> {
-        let (start, folder) = (Instant::now(), Folder::at(&self.options.root)?);
+        let (start, root) = (Instant::now(), &self.options.root);
+        local::check_folder(root)?;
+        let identity = guard::identity(root);
         let mut tally = Tally::new(self, touched == Touched::Everything);
-        let plan = self.plan(touched).await?;
+        let plan = self.guarded_plan(touched).await?;
         (tally.summary.scanned, tally.summary.unchanged) = (plan.scanned, plan.unchanged);
         plan.problems.iter().for_each(|(file, reason)| tally.problem(file, reason));
         for file in &plan.others {
             self.out.note(&format!("{}: is no regular file, and is left out", file.display()));
         }
         let open = self.settle(&plan.puts).await;
-        let puts =
-            plan.puts.iter().map(async |put| (&put.file, self.put(put, &folder, &open).await));
+        let puts = plan.puts.iter().map(async |put| (&put.file, self.put(put, &open).await));
         tally.all(puts).await?;
         // Deletions come last, so the realm always has the bytes of a renamed file.
         let missing = plan.missing.iter();
-        let deletions =
-            missing.map(async |(file, path, held)| (file, self.delete(file, path, held).await));
+        let deletions = missing.map(async |(file, path, held)| {
+            // The puts may have taken hours.
+            if guard::identity(root) != identity {
+                return (file, Err(guard::refusal(root, REPLACED)));
+            }
+            (file, self.delete(file, path, held).await)
+        });
         tally.all(deletions).await?;
         tally.summary.took(start.elapsed());
         Ok(tally.summary)
+    }
+
+    /// A refusal comes before all puts: a stray file on a mount point may have the name of a real one.
+    async fn guarded_plan(&self, touched: Touched) -> Result<Plan> {
+        let (root, is_whole) = (&self.options.root, touched == Touched::Everything);
+        let check = |plan: &Plan| match folders::replaced(root, plan) {
+            Some(folder) => Err(guard::refusal(&folder, REPLACED)),
+            None => guard::check_share(root, plan.missing.len() as u64, plan.scanned),
+        };
+        let plan = self.plan(touched).await?;
+        match check(&plan) {
+            _ if self.options.allows_mass_delete => Ok(plan),
+            // Only the whole tree tells how much is left.
+            Err(_) if !is_whole => check(&self.plan(Touched::Everything).await?).map(|()| plan),
+            checked => checked.map(|()| plan),
+        }
     }
 
     async fn plan(&self, touched: Touched) -> Result<Plan> {
@@ -105,7 +129,7 @@ impl<'a> Contents<'a> {
         local::being_written(&self.options.root)
     }
 
-    async fn put(&self, put: &Put, folder: &Folder, open: &HashSet<PathBuf>) -> Result<Done> {
+    async fn put(&self, put: &Put, open: &HashSet<PathBuf>) -> Result<Done> {
         let Put { file, path, stamp, revision } = put;
         let has_changed = || Stamp::of(file).as_ref() != Ok(stamp);
         if open.contains(file) || has_changed() {
@@ -120,7 +144,7 @@ impl<'a> Contents<'a> {
             }
             let input = json!({
                 "path": path, "upload": upload.name, "size": sent?, "if_revision": revision,
-                "metadata": self.marks.metadata(path, stamp, folder),
+                "metadata": self.marks.metadata(path, stamp, &folders::mark(&self.options.root, file)),
             });
             self.remote.change("action:capsule.put.v1", input).await?;
         }
@@ -130,13 +154,6 @@ impl<'a> Contents<'a> {
     async fn delete(&self, file: &Path, path: &str, held: &Held) -> Result<Done> {
         if !local::is_gone(file) {
             return Ok(Done::Nothing);
-        }
-        // After the look at the file: the whole folder may have gone a moment ago.
-        let folder = Folder::at(&self.options.root)?;
-        if folder.is_empty && folder.inode != held.folder {
-            return Err(Error::conflict(
-                "an empty folder has replaced its folder; mount the disk, or use `althing capsule rm`",
-            ));
         }
         if !self.options.dry_run {
             let input = json!({ "path": path, "if_revision": held.revision });

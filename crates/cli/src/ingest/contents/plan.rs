@@ -20,8 +20,10 @@ pub(super) struct Plan {
     pub scanned: u64,
     pub unchanged: u64,
     pub puts: Vec<Put>,
-    /// With `--delete`: file, path and facts of each own capsule whose file the walk did not see.
+    /// With `--delete`: file, path and facts of each own capsule whose file is gone.
     pub missing: Vec<(PathBuf, String, Held)>,
+    /// With `--delete`: each file that is unchanged since its put, with the mark of its folders.
+    pub intact: Vec<(PathBuf, String)>,
     /// Links, pipes and devices.
     pub others: Vec<PathBuf>,
     /// Files and folders that cannot be taken, each with the reason.
@@ -46,7 +48,7 @@ impl Plan {
                 Ok(entry) if entry.file_type().is_dir() => {}
                 Ok(entry) if entry.file_type().is_file() => {
                     self.scanned += 1;
-                    match compare(options, entry.path(), &mut held) {
+                    match self.compare(options, entry.path(), &mut held) {
                         Ok(Some(put)) => self.puts.push(put),
                         Ok(None) => self.unchanged += 1,
                         Err(error) => self.problems.push((entry.into_path(), error.message)),
@@ -64,8 +66,37 @@ impl Plan {
         held.retain(|_, held| options.delete && held.is_own);
         let folder = format!("{}/", options.prefix);
         self.missing.extend(held.into_iter().filter_map(|(path, held)| {
-            Some((options.root.join(path.strip_prefix(&folder)?), path, held))
+            let file = options.root.join(path.strip_prefix(&folder)?);
+            local::is_gone(&file).then_some((file, path, held))
         }));
+    }
+
+    /// None if the realm has the bytes of `file`. Takes the file's capsule out of `held`.
+    fn compare(
+        &mut self,
+        options: &Options,
+        file: &Path,
+        held: &mut BTreeMap<String, Held>,
+    ) -> Result<Option<Put>> {
+        let (path, stamp) = (path_of(options, file)?, Stamp::of(file)?);
+        let revision = match held.remove(&path) {
+            None => 0,
+            Some(held) if !held.is_own && options.replace => held.revision,
+            Some(held)
+                if held.is_own && held.stamp == stamp.text()
+                    || held.size == stamp.size && held.hash == Some(local::hash(file)?) =>
+            {
+                self.intact.extend(options.delete.then(|| (file.to_owned(), held.folders)));
+                return Ok(None);
+            }
+            Some(held) if held.is_own => held.revision,
+            Some(_) => {
+                return Err(Error::conflict(format!(
+                    "the capsule {path} came from elsewhere; rename the file, or add --replace"
+                )));
+            }
+        };
+        Ok(Some(Put { file: file.to_owned(), path, stamp, revision }))
     }
 }
 
@@ -75,28 +106,4 @@ pub(super) fn path_of(options: &Options, file: &Path) -> Result<String> {
     let below = below.ok_or_else(|| Error::invalid("its name is not UTF-8; rename it"))?;
     let path = path::parse(&format!("{}/{below}", options.prefix))?;
     path::check_is_free(&path).map(|()| path)
-}
-
-/// None if the realm has the bytes of `file`. Takes the file's capsule out of `held`.
-fn compare(
-    options: &Options,
-    file: &Path,
-    held: &mut BTreeMap<String, Held>,
-) -> Result<Option<Put>> {
-    let (path, stamp) = (path_of(options, file)?, Stamp::of(file)?);
-    let revision = match held.remove(&path) {
-        None => 0,
-        Some(held) if !held.is_own && options.replace => held.revision,
-        Some(held) if held.is_own && held.stamp == stamp.text() => return Ok(None),
-        Some(held) if held.size == stamp.size && held.hash == Some(local::hash(file)?) => {
-            return Ok(None);
-        }
-        Some(held) if held.is_own => held.revision,
-        Some(_) => {
-            return Err(Error::conflict(format!(
-                "the capsule {path} came from elsewhere; rename the file, or add --replace"
-            )));
-        }
-    };
-    Ok(Some(Put { file: file.to_owned(), path, stamp, revision }))
 }

@@ -1,0 +1,31 @@
+//! Tells a disk that is not mounted from files that a person has deleted. All functions block.
+
+use althing_protocol::{Error, Result};
+use std::{fs, os::unix::fs::MetadataExt as _, path::Path, time::UNIX_EPOCH};
+
+/// So many files may always go, even if they are all that a folder had.
+pub(super) const FEW: u64 = 3;
+
+/// Refuses to delete most of the tree at `root`.
+pub(super) fn check_share(root: &Path, gone: u64, left: u64) -> Result<()> {
+    if gone <= FEW.max(left) {
+        return Ok(());
+    }
+    Err(refusal(root, &format!("{gone} of its {} files are gone", gone + left)))
+}
+
+pub(super) fn refusal(folder: &Path, reason: &str) -> Error {
+    Error::conflict(format!(
+        "{}: {reason}, so nothing was deleted; is the disk mounted? If not, mount the disk. If the files \
+         are gone for good, add --allow-mass-delete",
+        folder.display()
+    ))
+}
+
+/// The inode of a folder, a dot, and its time of birth. The roots of two disks often have the same inode. The
+/// number of the device is left out, because it changes from one start to the next. None if `path` is no folder.
+pub(super) fn identity(path: &Path) -> Option<String> {
+    let folder = fs::metadata(path).ok().filter(fs::Metadata::is_dir)?;
+    let birth = folder.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
+    Some(format!("{}.{:x}", folder.ino(), birth.unwrap_or_default().as_micros()))
+}

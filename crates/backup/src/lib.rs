@@ -5,11 +5,13 @@
 //!   streams    the names and the order of the streams             files      the machine's settings and secrets
 //!   archive/   where streams lie: a file, a folder, a bucket      schedule/  backups by the clock, retention
 //!   recovery   the key that opens backups                         operation  `action:backup.take.v1`
+//!   extract    single capsules come back as bytes
 //! ```
 //!
 //! Does not know: HTTP, tokens, the settings of a node.
 
 pub mod archive;
+mod extract;
 pub mod files;
 mod operation;
 pub mod recovery;
@@ -18,6 +20,7 @@ mod streams;
 mod take;
 mod unpack;
 
+pub use extract::Extraction;
 pub use operation::{TAKE, operation};
 pub use take::{Backups, Request, Taken};
 pub use unpack::{Source, Unpacked};

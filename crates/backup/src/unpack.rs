@@ -6,7 +6,7 @@ use crate::{
     streams::Stream,
 };
 use althing_capsules::backup::{CHUNK_BYTES_MAX, Refill};
-use althing_protocol::{Error, Result, SecretKey, limits::IMAGE_BYTES_MAX};
+use althing_protocol::{Error, Kind, Result, SecretKey, limits::IMAGE_BYTES_MAX};
 use althing_realm::{Owner, Rebuild, Recovered, Verified};
 use std::{
     io::{self, Cursor, Read},
@@ -15,7 +15,7 @@ use std::{
 use zeroize::Zeroizing;
 
 /// The realm keys, and the list of gaps, in bytes.
-const LIST_BYTES_MAX: usize = 16 << 20;
+pub(crate) const LIST_BYTES_MAX: usize = 16 << 20;
 
 /// A backup that is open for a restore.
 pub struct Source {
@@ -24,6 +24,8 @@ pub struct Source {
     reader: Reader,
     /// The stream at which the reader stands.
     stream: Option<Stream>,
+    /// In a partial restore: the damaged streams that were left out.
+    skipped: Option<Vec<Stream>>,
 }
 
 /// The realm that a backup gave.
@@ -39,20 +41,41 @@ pub struct Unpacked {
     pub chunks: u64,
     /// Sentences about the things that the backup lacks.
     pub gaps: Vec<String>,
+    /// After a partial restore: the paths of the capsules that are not whole.
+    pub lost: Vec<String>,
 }
 
 impl Source {
-    /// Opens `backup` with the recovery key.
+    /// Opens `backup` with the recovery key. A partial restore goes on behind damage, unless state or log has it.
     ///
     /// # Errors
     /// When the backup is damaged, or needs another key.
-    pub fn open(place: &Place, backup: Backup, key: Option<&SecretKey>) -> Result<Self> {
+    pub fn open(
+        place: &Place,
+        backup: Backup,
+        key: Option<&SecretKey>,
+        is_partial: bool,
+    ) -> Result<Self> {
         let reader = Archive::open(place)?.read(&backup, key)?;
-        let mut source = Self { backup, reader, stream: None };
+        let mut source = Self { backup, reader, stream: None, skipped: is_partial.then(Vec::new) };
         source.advance().map(|()| source)
     }
 
+    /// The bytes of the present stream. None if a partial restore leaves the stream out.
+    fn bytes(&mut self, bytes_max: usize) -> Result<Option<Vec<u8>>> {
+        match (self.reader.bytes(bytes_max), &mut self.skipped) {
+            (Err(error), Some(skipped)) if error.kind == Kind::Invalid => {
+                skipped.extend(self.stream.clone());
+                Ok(None)
+            }
+            (bytes, _) => bytes.map(Some),
+        }
+    }
+
     fn advance(&mut self) -> Result<()> {
+        if self.skipped.is_some() {
+            self.reader.skip()?;
+        }
         self.stream = self.reader.next_stream()?.as_deref().map(Stream::parse).transpose()?;
         Ok(())
     }
@@ -62,10 +85,28 @@ impl Source {
     /// # Errors
     /// When the backup is damaged.
     pub fn next_file(&mut self) -> Result<Option<(String, Vec<u8>)>> {
-        let Some(Stream::File(path)) = self.stream.clone() else { return Ok(None) };
-        files::check_path(&path)?;
-        let bytes = self.reader.bytes(FILE_BYTES_MAX)?;
-        self.advance().map(|()| Some((path, bytes)))
+        while let Some(Stream::File(path)) = self.stream.clone() {
+            files::check_path(&path)?;
+            let bytes = self.bytes(FILE_BYTES_MAX)?;
+            self.advance()?;
+            if let Some(bytes) = bytes {
+                return Ok(Some((path, bytes)));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Whether the two streams without which there is no restore are whole.
+    pub fn has_state_and_log(mut self) -> bool {
+        while let Ok(Some(_)) = self.next_file() {}
+        let read = |due| self.read(&due, |bytes| Ok(io::copy(bytes, &mut io::sink()))).is_ok();
+        [Stream::State, Stream::Log].into_iter().all(read)
+    }
+
+    /// Writes the state into the new folder `realm`.
+    pub(crate) fn state(&mut self, realm: &Path) -> Result<Rebuild> {
+        while self.next_file()?.is_some() {}
+        self.read(&Stream::State, |state| Rebuild::begin(realm, state))
     }
 
     /// Makes the folder `realm`, with the node of `owner` as the only member. Adds chunks and realm keys to the folder
@@ -79,8 +120,7 @@ impl Source {
         capsules: Option<&Path>,
         owner: Owner,
     ) -> Result<Unpacked> {
-        while self.next_file()?.is_some() {}
-        let rebuild = self.read(&Stream::State, |state| Rebuild::begin(realm, state))?;
+        let rebuild = self.state(realm)?;
         let id = rebuild.realm();
         if id.to_string() != self.backup.header.realm {
             return Err(damaged(&format!("its state is of realm {id}")));
@@ -88,36 +128,43 @@ impl Source {
         let verified = self.read(&Stream::Log, |log| rebuild.log(log))?;
         let (mut refill, mut keys) = (capsules.map(Refill::new), None);
         let (mut images, mut chunks) = (0, 0);
-        loop {
+        let gaps = loop {
             match self.stream {
                 Some(Stream::Image(_)) => {
-                    rebuild.image(&self.reader.bytes(IMAGE_BYTES_MAX)?)?;
-                    images += 1;
-                }
-                Some(Stream::Keys) => {
-                    keys = Some(Zeroizing::new(self.reader.bytes(LIST_BYTES_MAX)?))
-                }
-                Some(Stream::Chunk(name)) => {
-                    match &mut refill {
-                        Some(refill) if refill.has(name) => {}
-                        Some(refill) => refill.chunk(name, self.reader.bytes(CHUNK_BYTES_MAX)?)?,
-                        None => drop(self.reader.bytes(CHUNK_BYTES_MAX)?),
+                    if let Some(image) = self.bytes(IMAGE_BYTES_MAX)? {
+                        rebuild.image(&image)?;
+                        images += 1;
                     }
+                }
+                Some(Stream::Keys) => keys = self.bytes(LIST_BYTES_MAX)?.map(Zeroizing::new),
+                Some(Stream::Chunk(name)) if refill.as_ref().is_some_and(|it| it.has(name)) => {
                     chunks += 1;
                 }
-                Some(Stream::Gaps) => break,
+                Some(Stream::Chunk(name)) => {
+                    if let Some(stored) = self.bytes(CHUNK_BYTES_MAX)? {
+                        refill.as_mut().map_or(Ok(()), |refill| refill.chunk(name, stored))?;
+                        chunks += 1;
+                    }
+                }
+                Some(Stream::Gaps) => break self.bytes(LIST_BYTES_MAX)?,
+                None if self.skipped.is_some() => break None,
                 _ => return Err(damaged("its end is missing")),
             }
             self.advance()?;
-        }
-        let gaps = serde_json::from_slice(&self.reader.bytes(LIST_BYTES_MAX)?);
-        let gaps = gaps.map_err(|_| damaged("its end is no list"))?;
+        };
+        let gaps = gaps.map(|list| serde_json::from_slice::<Vec<String>>(&list)).transpose();
+        let mut gaps = gaps.map_err(|_| damaged("its end is no list"))?.unwrap_or_default();
+        gaps.extend(self.skipped.iter().flatten().filter_map(left_out));
+        refill.as_mut().map_or(Ok(()), Refill::flush)?;
+        let lost = match capsules.filter(|_| self.skipped.is_some()) {
+            Some(dir) => althing_capsules::inventory(dir, &rebuild.view())?.incomplete,
+            None => Vec::new(),
+        };
         let recovered = rebuild.finish(owner)?;
-        if let Some(refill) = &mut refill {
-            refill.flush()?;
-            keys.map_or(Ok(()), |keys| refill.keys(&keys, &id, &owner.node))?;
+        if let Some((refill, keys)) = refill.zip(keys) {
+            refill.keys(&keys, &id, &owner.node)?;
         }
-        Ok(Unpacked { verified, recovered, images, chunks, gaps })
+        Ok(Unpacked { verified, recovered, images, chunks, gaps, lost })
     }
 
     /// Hands the stream that must come now to `take`.
@@ -135,6 +182,19 @@ impl Source {
         // The archive knows the cause better than the parser that found no more bytes.
         let taken = pieces.failure.map_or(taken, Err)?;
         self.advance().map(|()| taken)
+    }
+}
+
+/// Chunks and images are named by their capsules and programs.
+fn left_out(stream: &Stream) -> Option<String> {
+    match stream {
+        Stream::File(path) => Some(format!("the file {path} is damaged in the backup; write it again")),
+        Stream::Keys => Some(
+            "the realm keys are damaged in the backup, so no capsule opens on a new machine; run `althing keys \
+             import`, or restore another backup"
+                .into(),
+        ),
+        _ => None,
     }
 }
 

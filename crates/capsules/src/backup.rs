@@ -101,6 +101,11 @@ impl Capsules {
     }
 }
 
+pub(crate) fn keys_of(exposed: &[u8]) -> Result<Keys> {
+    Keys::from_exposed(exposed)
+        .ok_or_else(|| Error::invalid("realm keys: are damaged in the backup; use another backup"))
+}
+
 fn root(link: &Link) -> Root {
     Root { name: link.name, is_list: link.is_list }
 }
@@ -123,9 +128,7 @@ impl Refill {
     /// # Errors
     /// When the keys are damaged, or the disk fails.
     pub fn keys(&self, exposed: &[u8], realm: &RealmId, node: &PublicKey) -> Result<()> {
-        let damaged =
-            || Error::invalid("realm keys: are damaged in the backup; use another backup");
-        let spare = Keys::from_exposed(exposed).ok_or_else(damaged)?.wrap(realm, &[*node])?;
+        let spare = keys_of(exposed)?.wrap(realm, &[*node])?;
         write_whole(&self.disk.spare_keys(), &spare)
     }
 

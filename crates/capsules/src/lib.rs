@@ -13,11 +13,13 @@
 //!   decide/                       placement programs
 //!   contents/                     the bytes that contracts read and write
 //!   attached                      sidecars        kept                  capsules of other features
+//!   backup, archived              into a backup, and out of it
 //! ```
 //!
 //! Does not know: HTTP, S3 as a server, tokens, WebAssembly.
 
 mod access;
+mod archived;
 pub mod attached;
 pub mod backup;
 mod capsules;
@@ -53,6 +55,7 @@ mod wire;
 
 pub use access::{grants, missing_grants, write_need};
 pub use althing_transforms::Body;
+pub use archived::Archived;
 pub use capsules::{Capsules, Options};
 pub use care::{
     Affected, Checked, Collected, Drained, Health, Inventory, MemberHealth, Presence, Report,

@@ -102,13 +102,12 @@ pub(crate) struct Facts {
 impl Facts {
     pub(crate) async fn of(host: &Host) -> Self {
         let capsules = &host.features.capsules;
-        let backups = capsules.look(Freshness::Local, |_, view| schedule::Status::of(view));
         Self {
             capsules: capsules.report().await.unwrap_or_default(),
             jobs: host.realm.jobs_overview().await.ok(),
             readings: althing_readings::current(&host.realm).await.unwrap_or_default(),
             house: host.house.lately().await.ok().map(|seen| seen.house),
-            backups: backups.await.ok(),
+            backups: host.features.schedule.status(Freshness::Local).await.ok(),
         }
     }
 }

@@ -28,7 +28,7 @@ pub mod doctor {
 
 /// The output of `backup.status`.
 pub mod schedule {
-    pub use althing_backup::schedule::{LastBackup, Scheduled, Status};
+    pub use althing_backup::schedule::{Flaw, LastBackup, Scheduled, Status};
 }
 
 /// The output of `house.show`.

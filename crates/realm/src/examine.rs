@@ -98,6 +98,14 @@ impl AtRest {
         Ok(Kept::read(&log)?.last.saturating_sub(applied))
     }
 
+    /// As [`Realm::grant_list`].
+    ///
+    /// # Errors
+    /// When the state cannot be read.
+    pub fn grant_list(&self) -> Result<Vec<(u64, v1::Grant)>> {
+        self.machine.grant_list(&self.view()).map_err(internal)
+    }
+
     /// As [`Realm::examine`].
     ///
     /// # Errors

@@ -3,10 +3,10 @@
 use super::{
     damaged,
     manifest::Manifest,
-    pack::{Key, Piece, Run},
-    shelf::{Group, Shelf},
+    pack::{self, Key, Piece, Run},
+    shelf::Shelf,
 };
-use althing_protocol::{Error, Hash, Kind, PublicKey, Result};
+use althing_protocol::{Error, Hash, PublicKey, Result};
 use ring::aead::LessSafeKey;
 use std::ops::Range;
 use zeroize::Zeroizing;
@@ -84,12 +84,7 @@ impl Source<'_> {
 
     /// All bytes in `range` of the pack of `piece`.
     pub(super) fn fetch(self, piece: &Piece, range: Range<u64>) -> Result<Vec<u8>> {
-        match self.shelf.get(Group::Packs, &piece.pack.to_string(), range.clone()) {
-            Ok(bytes) if bytes.len() as u64 == range.end - range.start => Ok(bytes),
-            Ok(_) => Err(self.fault(piece, "is cut")),
-            Err(error) if error.kind == Kind::NotFound => Err(self.fault(piece, "is missing")),
-            Err(error) => Err(error),
-        }
+        pack::fetch(self.shelf, piece.pack, range)?.map_err(|fault| self.fault(piece, fault))
     }
 
     pub(super) fn fault(self, piece: &Piece, fault: &str) -> Error {

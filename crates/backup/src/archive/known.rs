@@ -45,7 +45,7 @@ impl Known {
 
     /// Learns the pieces of an earlier backup. If its catalog does not open, the new backup is only larger.
     pub(super) fn learn(&mut self, shelf: &dyn Shelf, plan: &Plan, base: &Manifest) -> Result<()> {
-        let stored = pack::sizes(shelf)?;
+        let stored = pack::sound(shelf)?;
         // A pack that is mostly garbage is not shared again. Its pieces move on, and retention frees it.
         let is_worth = |id: &PackId| {
             let pack = base.packs.get(id).filter(|_| base.keys.contains_key(&id.run));

@@ -37,7 +37,7 @@ pub struct Header {
     pub scheduled: bool,
 }
 
-/// A backup that is whole.
+/// A backup that was written to its end.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Backup {
     /// Its number in the archive, its time in UTC, and four random digits.
@@ -52,6 +52,13 @@ pub struct Backup {
     pub bytes: u64,
     /// The bytes that this backup added to the archive.
     pub added_bytes: u64,
+    /// The number of things that the backup lacks, such as capsules whose disk was missing. Absent if it lacks nothing.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub gaps: u64,
+}
+
+fn is_zero(number: &u64) -> bool {
+    *number == 0
 }
 
 #[derive(Serialize, Deserialize)]
@@ -118,7 +125,14 @@ impl Manifest {
 
     /// The catalog's key is wrapped for these bytes. So the key does not open under another header or catalog.
     pub(super) fn context(&self) -> Vec<u8> {
-        serde_json::to_vec(&(&self.backup, &self.catalog)).unwrap_or_default()
+        // Versions that know no gaps must come to the same bytes.
+        let backup = Backup { gaps: 0, ..self.backup.clone() };
+        serde_json::to_vec(&(&backup, &self.catalog)).unwrap_or_default()
+    }
+
+    /// Whether each pack is among the [`sound`](super::pack::sound) ones.
+    pub(super) fn has_packs(&self, sound: &BTreeMap<PackId, u64>) -> bool {
+        self.packs.iter().all(|(id, pack)| sound.get(id) == Some(&pack.bytes))
     }
 }
 

@@ -6,6 +6,7 @@
 //!                └───> manifest: header, keys, packs ───┘
 //!
 //!   known, table   the pieces of earlier backups        read        pieces ─> streams
+//!   check          damage in the packs                  pick        single streams
 //!   retention      the backups that stay                sweep       the packs that no backup needs
 //! ```
 //!
@@ -14,9 +15,11 @@
 //! Does not know: the contents of the streams.
 
 mod catalog;
+mod check;
 mod known;
 mod manifest;
 mod pack;
+mod pick;
 mod place;
 mod read;
 mod retention;
@@ -28,15 +31,20 @@ mod tests;
 mod write;
 
 pub use manifest::{Backup, Header};
+pub use pick::{Located, Picker};
 pub use place::{Place, S3};
 pub use read::Reader;
 pub use retention::Retention;
 pub use write::{Content, Plan, Writer};
 
-use althing_protocol::{Error, Hash, Kind, Result, SecretKey};
+use althing_protocol::{Error, Result, SecretKey};
 use manifest::Manifest;
 use shelf::{Group, Shelf};
 use std::sync::Arc;
+
+/// [`Archive::check_part`] divides the packs into parts of about this many or more, and into at most so many parts.
+const PART_PACKS_MIN: usize = 8;
+const PARTS_MAX: usize = 30;
 
 /// The backups of one realm at one place.
 pub struct Archive {
@@ -87,30 +95,32 @@ impl Archive {
     /// Reads each pack of `backup` back, and compares it with its hash. Needs no secret. Gives the bytes read.
     ///
     /// # Errors
-    /// `invalid`, with the names of the packs that are missing, cut or altered.
+    /// `invalid`, with the names of the packs that are missing, cut or altered. No later backup builds on these.
     pub fn check(&self, backup: &Backup) -> Result<u64> {
         let shelf = self.shelf()?;
-        let manifest = manifest::find(&*shelf, Some(&backup.id))?;
-        let stored = pack::sizes(&*shelf)?;
-        let mut faults = Vec::new();
-        for (id, pack) in &manifest.packs {
-            let fault = match stored.get(id) {
-                None => "is missing",
-                Some(bytes) if *bytes < pack.bytes => "is cut",
-                Some(bytes) if *bytes > pack.bytes => "is altered",
-                Some(bytes) => match shelf.get(Group::Packs, &id.to_string(), 0..*bytes) {
-                    Ok(read) if Hash::of(&read).to_string() == pack.hash => continue,
-                    Ok(_) => "is altered",
-                    Err(error) if error.kind == Kind::NotFound => "is missing",
-                    Err(error) => return Err(error),
-                },
-            };
-            faults.push(format!("packs/{id} {fault}"));
-        }
-        match faults.is_empty() {
-            true => Ok(manifest.packs.values().map(|pack| pack.bytes).sum()),
-            false => Err(damaged(&*shelf, &backup.id, &faults)),
-        }
+        check::check(&*shelf, &manifest::find(&*shelf, Some(&backup.id))?, |_| true)
+    }
+
+    /// As [`check`](Self::check), for a part of the newest backup. Each backup has its own part, so that 30 backups in
+    /// a row cover all packs.
+    ///
+    /// # Errors
+    /// As [`check`](Self::check); `not-found` if there is no backup.
+    pub fn check_part(&self) -> Result<u64> {
+        let shelf = self.shelf()?;
+        let newest = manifest::find(&*shelf, None)?;
+        let parts = newest.packs.len().div_ceil(PART_PACKS_MIN).clamp(1, PARTS_MAX) as u64;
+        let due = manifest::number_of(&newest.backup.id).unwrap_or_default() % parts;
+        check::check(&*shelf, &newest, |id| id.ordinal() % parts == due)
+    }
+
+    /// Whether a pack of the backup `id` is missing, or is known to be damaged. Reads no pack.
+    ///
+    /// # Errors
+    /// As [`find`](Self::find).
+    pub fn is_damaged(&self, id: &str) -> Result<bool> {
+        let shelf = self.shelf()?;
+        Ok(!manifest::find(&*shelf, Some(id))?.has_packs(&pack::sound(&*shelf)?))
     }
 
     /// Opens `backup`. An encrypted backup needs the recovery key.
@@ -118,9 +128,17 @@ impl Archive {
     /// # Errors
     /// `denied` if the key is missing or is another key.
     pub fn read(&self, backup: &Backup, key: Option<&SecretKey>) -> Result<Reader> {
+        Reader::begin(self.pick(backup, key)?)
+    }
+
+    /// Opens `backup` for reads of single streams.
+    ///
+    /// # Errors
+    /// As [`read`](Self::read).
+    pub fn pick(&self, backup: &Backup, key: Option<&SecretKey>) -> Result<Picker> {
         let shelf = self.shelf()?;
-        let manifest: Manifest = manifest::find(&*shelf, Some(&backup.id))?;
-        Reader::begin(shelf, manifest, key)
+        let manifest = manifest::find(&*shelf, Some(&backup.id))?;
+        Picker::open(shelf, manifest, key)
     }
 
     /// Deletes the scheduled backups that `retention` does not keep, and then the packs that no backup needs.
@@ -130,11 +148,19 @@ impl Archive {
     /// `invalid` if a manifest is damaged. Nobody knows which packs that backup needs, so all packs stay.
     pub fn retain(&self, retention: &Retention) -> Result<Vec<String>> {
         let shelf = self.shelf()?;
-        let mut backups = Vec::new();
+        let (sound, mut all, mut complete) = (pack::sound(&*shelf)?, Vec::new(), Vec::new());
         for object in manifest::list(&*shelf)? {
-            backups.push(Manifest::load(&*shelf, &object)?.backup);
+            let manifest = Manifest::load(&*shelf, &object)?;
+            if manifest.backup.gaps == 0 && manifest.has_packs(&sound) {
+                complete.push(manifest.backup.clone());
+            }
+            all.push(manifest.backup);
         }
-        let expired = retention.expired(&backups);
+        // A backup with gaps or damage pushes no complete one out.
+        let (mut expired, expired_complete) =
+            (retention.expired(&all), retention.expired(&complete));
+        expired
+            .retain(|id| expired_complete.contains(id) || complete.iter().all(|it| it.id != *id));
         for id in &expired {
             shelf.remove(Group::Backups, id)?;
         }
@@ -155,12 +181,9 @@ fn damaged(shelf: &dyn Shelf, id: &str, faults: &[String]) -> Error {
     if faults.len() > FAULTS_SHOWN_MAX {
         named += &format!(", and {} more packs", faults.len() - FAULTS_SHOWN_MAX);
     }
-    let remedy = match shelf.place() {
-        Place::File(_) => "use another copy, or take a new backup",
-        _ => {
-            "use another backup. If the realm still runs, move the damaged files away and take a new \
-              backup, which stores their data again"
-        }
-    };
-    Error::invalid(format!("backup {id} in {}: is damaged: {named}; {remedy}", shelf.place()))
+    Error::invalid(format!(
+        "backup {id} in {}: is damaged: {named}; if the realm still runs, take a new backup, which stores that data \
+         again. Otherwise, `althing restore --partial` brings back all that is whole",
+        shelf.place()
+    ))
 }

@@ -1,15 +1,16 @@
 //! Packs: objects that hold encrypted pieces, one behind the other.
 
 use super::{
+    Place,
     manifest::Pack,
     shelf::{Group, Shelf},
 };
-use althing_protocol::{Error, Hash, Result};
+use althing_protocol::{Error, Hash, Kind, Result};
 use data_encoding::BASE64;
 use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, Nonce, UnboundKey};
 use serde::{Deserialize, Serialize};
 use std::{
-    collections::{BTreeMap, VecDeque},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     fmt, mem,
     ops::Range,
     sync::Arc,
@@ -23,6 +24,8 @@ pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
 /// so each pack costs about twice its size.
 const PACKS_UNDER_WAY_MAX: usize = 2;
 const TAG_BYTES: usize = 16;
+/// An empty object with a pack's name and this ending marks the pack as damaged.
+const MARK: &str = ".damaged";
 
 pub(super) type Key = Zeroizing<[u8; 32]>;
 
@@ -85,6 +88,11 @@ impl fmt::Display for Run {
 }
 
 impl PackId {
+    /// A number that never changes, and that the packs of a run have in a row.
+    pub(super) fn ordinal(self) -> u64 {
+        self.run.0.wrapping_add(self.number.into())
+    }
+
     fn parse(text: &str) -> Option<Self> {
         let (run, number) = text.split_once('-')?;
         Some(Self { run: Run::parse(run)?, number: number.parse().ok()? })
@@ -164,6 +172,50 @@ fn refused(_: ring::error::Unspecified) -> Error {
 pub(super) fn sizes(shelf: &dyn Shelf) -> Result<BTreeMap<PackId, u64>> {
     let objects = shelf.list(Group::Packs)?.into_iter();
     Ok(objects.filter_map(|it| Some((it.name.try_into().ok()?, it.bytes))).collect())
+}
+
+/// As [`sizes`], without the packs that are marked as damaged.
+pub(super) fn sound(shelf: &dyn Shelf) -> Result<BTreeMap<PackId, u64>> {
+    let mut sizes = sizes(shelf)?;
+    marked(shelf)?.iter().for_each(|id| _ = sizes.remove(id));
+    Ok(sizes)
+}
+
+/// The packs in which a read has found damage.
+pub(super) fn marked(shelf: &dyn Shelf) -> Result<BTreeSet<PackId>> {
+    let objects = shelf.list(Group::Packs)?.into_iter();
+    Ok(objects
+        .filter_map(|it| PackId::try_from(it.name.strip_suffix(MARK)?.to_owned()).ok())
+        .collect())
+}
+
+/// Keeps later backups from building on the pack. A file has no later backups.
+pub(super) fn mark(shelf: &dyn Shelf, id: PackId) -> Result<()> {
+    match shelf.place() {
+        Place::File(_) => Ok(()),
+        _ => unmark(shelf, id)
+            .and_then(|()| shelf.put(Group::Packs, &format!("{id}{MARK}"), Vec::new())),
+    }
+}
+
+pub(super) fn unmark(shelf: &dyn Shelf, id: PackId) -> Result<()> {
+    shelf.remove(Group::Packs, &format!("{id}{MARK}"))
+}
+
+/// The bytes in `range` of a pack, or its fault. A bucket that does not answer is no fault of a pack.
+pub(super) fn fetch(
+    shelf: &dyn Shelf,
+    id: PackId,
+    range: Range<u64>,
+) -> Result<Result<Vec<u8>, &'static str>> {
+    let is_disk = !matches!(shelf.place(), Place::Bucket { .. });
+    match shelf.get(Group::Packs, &id.to_string(), range.clone()) {
+        Ok(bytes) if bytes.len() as u64 == range.end - range.start => Ok(Ok(bytes)),
+        Ok(_) => Ok(Err("is cut")),
+        Err(error) if error.kind == Kind::NotFound => Ok(Err("is missing")),
+        Err(error) if error.kind == Kind::Unavailable && is_disk => Ok(Err("cannot be read")),
+        Err(error) => Err(error),
+    }
 }
 
 /// Fills the packs of one run. Other threads encrypt, hash and write the full packs.

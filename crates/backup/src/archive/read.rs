@@ -1,20 +1,13 @@
 //! Reads the streams of one backup, in their order.
 
 use super::{
-    catalog::{Record, Source},
-    damaged,
-    manifest::{self, Manifest},
-    pack::{self, Piece, Run, no_thread},
-    shelf::Shelf,
+    catalog::Record,
+    pack::{Piece, no_thread},
+    pick::{Picker, check_size},
 };
-use althing_protocol::{Error, Result, SecretKey};
-use ring::aead::LessSafeKey;
+use althing_protocol::{Error, Kind, Result};
 use std::{
-    collections::BTreeMap,
-    sync::{
-        Arc,
-        mpsc::{Receiver, SyncSender, sync_channel},
-    },
+    sync::mpsc::{Receiver, SyncSender, sync_channel},
     thread,
 };
 
@@ -35,16 +28,10 @@ pub struct Reader {
 }
 
 impl Reader {
-    pub(super) fn begin(
-        shelf: Arc<dyn Shelf>,
-        manifest: Manifest,
-        key: Option<&SecretKey>,
-    ) -> Result<Self> {
-        let ciphers = Ciphers::open(&*shelf, &manifest, key)?;
+    pub(super) fn begin(picker: Picker) -> Result<Self> {
         let (sender, items) = sync_channel(PIECES_AHEAD_MAX);
         let reading = thread::Builder::new().name("backup-read".into()).spawn(move || {
-            let source = Source { shelf: &*shelf, manifest: &manifest };
-            let _ = sender.send(send_all(source, &ciphers, &sender).map(|()| Item::End));
+            let _ = sender.send(send_all(&picker, &sender).map(|()| Item::End));
         });
         reading.map(|_| Self { items, next: None }).map_err(no_thread)
     }
@@ -62,6 +49,21 @@ impl Reader {
                 Ok(None)
             }
         }
+    }
+
+    /// Skips the rest of the present stream, even if it is damaged.
+    ///
+    /// # Errors
+    /// When the place fails.
+    pub fn skip(&mut self) -> Result<()> {
+        while self.next.is_none() {
+            if let Err(error) = self.piece()
+                && error.kind != Kind::Invalid
+            {
+                return Err(error);
+            }
+        }
+        Ok(())
     }
 
     /// The next bytes of the present stream, at most 1 MiB. None at the stream's end.
@@ -86,11 +88,7 @@ impl Reader {
         let (mut pieces, mut bytes) = (Vec::new(), 0);
         while let Some(piece) = self.piece()? {
             bytes += piece.len();
-            if bytes > bytes_max {
-                return Err(Error::invalid(format!(
-                    "backup: a part has more than {bytes_max} bytes; use another backup, or a newer althing"
-                )));
-            }
+            check_size(bytes, bytes_max)?;
             pieces.push(piece);
         }
         // A buffer that grows piece by piece would end with up to twice the size.
@@ -102,70 +100,35 @@ fn ended() -> Error {
     Error::conflict("backup: the reading has ended early; open the backup again")
 }
 
-struct Ciphers {
-    catalog: Arc<LessSafeKey>,
-    runs: BTreeMap<Run, Arc<LessSafeKey>>,
-}
-
-impl Ciphers {
-    fn open(shelf: &dyn Shelf, manifest: &Manifest, key: Option<&SecretKey>) -> Result<Self> {
-        let id = &manifest.backup.id;
-        let refused =
-            |why: String| Error::denied(format!("backup {id} in {}: {why}", shelf.place()));
-        let key = match (&manifest.backup.recipient, key) {
-            (None, _) => None,
-            (Some(wanted), Some(key)) if *wanted == key.public().to_string() => Some(key),
-            (Some(wanted), Some(key)) => {
-                return Err(refused(format!(
-                    "is encrypted to the recovery key {wanted}, but these words are the key {}; give the words \
-                     that the realm had at the time of the backup",
-                    key.public()
-                )));
-            }
-            (Some(_), None) => {
-                return Err(refused("is encrypted; give the words of the recovery key".into()));
-            }
-        };
-        let open = |context: &[u8], wrap: &str| match manifest::unwrap(key, context, wrap) {
-            Some(key) => pack::cipher(&key),
-            None => Err(damaged(shelf, id, &[format!("backups/{id} is altered")])),
-        };
-        let runs =
-            manifest.keys.iter().map(|(run, wrap)| Ok((*run, open(&run.0.to_le_bytes(), wrap)?)));
-        Ok(Self {
-            catalog: open(&manifest.context(), &manifest.catalog_key)?,
-            runs: runs.collect::<Result<_>>()?,
-        })
-    }
-}
-
-fn send_all(
-    source: Source<'_>,
-    ciphers: &Ciphers,
-    sender: &SyncSender<Result<Item>>,
-) -> Result<()> {
-    for block in &source.manifest.catalog {
-        let records = source.block(&ciphers.catalog, block)?;
+/// Damage is sent as an error in the place of its bytes. Each other error ends the reading.
+fn send_all(picker: &Picker, sender: &SyncSender<Result<Item>>) -> Result<()> {
+    let send = |item: Result<Item>| match item {
+        Err(error) if error.kind != Kind::Invalid => Err(error),
+        item => sender.send(item).map_err(|_| ended()),
+    };
+    for block in picker.blocks() {
+        let records = block.or_else(|error| send(Err(error)).map(|()| Vec::new()))?;
         // The bytes of the next pieces, from one request.
         let (mut fetched, mut taken) = (Vec::new(), 0);
+        let mut open = |piece: &Piece, later: &[Record]| {
+            let range = piece.range();
+            if taken == fetched.len() {
+                (fetched, taken) = (Vec::new(), 0);
+                fetched = match picker.fetch(piece, end_of_row(piece, later)) {
+                    // The damage may lie behind this piece.
+                    Err(error) if error.kind == Kind::Invalid => picker.fetch(piece, range.end),
+                    row => row,
+                }?;
+            }
+            let stored = fetched[taken..][..(range.end - range.start) as usize].to_vec();
+            taken += stored.len();
+            picker.decrypt(piece, stored)
+        };
         for (at, record) in records.iter().enumerate() {
-            let item = match record {
-                Record::Stream { name, .. } => Item::Stream(name.clone()),
-                Record::Piece(piece) => {
-                    let range = piece.range();
-                    if taken == fetched.len() {
-                        drop(fetched);
-                        let end = end_of_row(piece, &records[at + 1..]);
-                        (fetched, taken) = (source.fetch(piece, range.start..end)?, 0);
-                    }
-                    let stored = fetched[taken..][..(range.end - range.start) as usize].to_vec();
-                    taken += stored.len();
-                    let plain =
-                        ciphers.runs.get(&piece.pack.run).and_then(|it| piece.open(it, stored));
-                    Item::Bytes(plain.ok_or_else(|| source.fault(piece, "is altered"))?)
-                }
-            };
-            sender.send(Ok(item)).map_err(|_| ended())?;
+            send(match record {
+                Record::Stream { name, .. } => Ok(Item::Stream(name.clone())),
+                Record::Piece(piece) => open(piece, &records[at + 1..]).map(Item::Bytes),
+            })?;
         }
     }
     Ok(())

@@ -26,6 +26,8 @@ pub(super) fn sweep(shelf: &dyn Shelf) -> Result<()> {
         }
     }
     unneeded.keys().try_for_each(|id| shelf.remove(Group::Packs, &id.to_string()))?;
+    let mut healed = pack::marked(shelf)?.into_iter().filter(|id| unneeded.contains_key(id));
+    healed.try_for_each(|id| pack::unmark(shelf, id))?;
     // A mark that looked dead may have been one that its writer had not locked yet.
     for mark in &marks {
         if !shelf.is_running(&mark.name)? {

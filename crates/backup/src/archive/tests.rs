@@ -1,7 +1,12 @@
 #![allow(clippy::unwrap_used)]
 use super::*;
+use althing_protocol::{Hash, Kind};
 use rand::{Rng, SeedableRng, rngs::StdRng};
-use std::{fs, io, net::TcpListener, path::PathBuf};
+use std::{
+    fs, io,
+    net::TcpListener,
+    path::{Path, PathBuf},
+};
 use tempfile::TempDir;
 
 const MIB: usize = 1 << 20;
@@ -21,6 +26,12 @@ fn noise(seed: u64, bytes: usize) -> Vec<u8> {
     let mut noise = vec![0; bytes];
     StdRng::seed_from_u64(seed).fill_bytes(&mut noise);
     noise
+}
+
+fn flip(path: &Path, at: usize) {
+    let mut bytes = fs::read(path).unwrap();
+    bytes[at] ^= 1;
+    fs::write(path, bytes).unwrap();
 }
 
 fn refusal<T>(result: Result<T>) -> String {
@@ -198,6 +209,74 @@ fn a_damaged_pack_is_named_and_the_next_backup_replaces_it() {
     fs::remove_file(&pack).unwrap();
     is_named("is missing");
     store.gives(&store.take(&[&bytes]), &[&bytes]);
+}
+
+#[test]
+fn no_backup_builds_on_a_pack_in_which_any_read_has_found_damage() {
+    let reads: [fn(&Store) -> bool; 3] = [
+        |store| store.check().is_ok(),
+        |store| store.archive.check_part().is_ok(),
+        |store| store.open(None, Some(&recovery())).is_ok(),
+    ];
+    for is_whole in reads {
+        let (store, bytes) = (Store::at("b/"), noise(1, 9_999));
+        let first = store.take(&[&bytes]);
+        flip(&store.files("b/packs")[0], 5);
+        assert!(!is_whole(&store) && store.archive.is_damaged(&first.id).unwrap());
+        store.gives(&store.take(&[&bytes]), &[&bytes]);
+        assert_eq!(store.archive.retain(&NEWEST_ONLY).unwrap(), [first.id]);
+        assert_eq!(store.files("b/packs").len(), 1, "the mark goes with its pack");
+    }
+}
+
+#[test]
+fn a_backup_with_gaps_pushes_no_complete_one_out() {
+    let (store, video) = (Store::at("b/"), noise(1, 99_999));
+    let take = |streams: &[&[u8]], gaps| {
+        let mut plan = store.plan();
+        plan.header.capsules = true;
+        let mut writer = store.begin(plan, streams);
+        writer.set_gaps(gaps);
+        let backup = writer.finish().unwrap();
+        store.archive.retain(&NEWEST_ONLY).unwrap();
+        backup
+    };
+    let complete = take(&[&video], 0);
+    take(&[b"state"], 1);
+    let newest = take(&[b"state"], 1);
+    assert_eq!(store.archive.list().unwrap(), [&complete.id[..], &newest.id]);
+    assert_eq!(store.archive.find(None).unwrap().gaps, 1);
+    store.gives(&complete, &[&video]);
+    store.gives(&newest, &[b"state"]);
+
+    let healed = take(&[&video], 0);
+    assert!(healed.added_bytes < 999, "the video is not stored again: {healed:?}");
+    assert_eq!(store.archive.list().unwrap(), [healed.id]);
+}
+
+#[test]
+fn damage_costs_only_its_own_stream() {
+    let streams = [noise(1, 999), noise(2, 999), noise(3, 999)];
+    for (store, folder) in [(Store::at("b"), ""), (Store::at("b/"), "b/packs")] {
+        let mut writer = store.begin(store.plan(), &[]);
+        for (name, bytes) in ["a", "b", "c"].into_iter().zip(&streams) {
+            writer.add(name, None, Content::Sealed, &bytes[..]).unwrap();
+        }
+        let backup = writer.finish().unwrap();
+        flip(&store.files(folder)[0], 1_500);
+        let whole = [Some(streams[0].clone()), None, Some(streams[2].clone())];
+
+        let mut reader = store.archive.read(&backup, Some(&recovery())).unwrap();
+        let mut read = Vec::new();
+        while reader.next_stream().unwrap().is_some() {
+            read.push(reader.bytes(MIB).ok());
+            reader.skip().unwrap();
+        }
+        assert!(read == whole);
+        let picker = store.archive.pick(&backup, Some(&recovery())).unwrap();
+        let found = picker.locate(|_| true).unwrap();
+        assert!(["a", "b", "c"].map(|name| picker.bytes(&found[name], MIB).ok()) == whole);
+    }
 }
 
 #[test]

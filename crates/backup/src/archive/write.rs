@@ -117,14 +117,15 @@ impl Writer {
         writer.learn().map(|()| writer)
     }
 
-    /// Builds on the newest backup. If that one has no capsules, builds on the last one with capsules too.
+    /// Builds on the newest backup. A backup with capsules also builds on the last one with capsules, and on the last
+    /// complete one.
     fn learn(&mut self) -> Result<()> {
         let (shelf, header) = (&*self.shelf, &self.plan.header);
         let objects = manifest::list(shelf)?;
         let last = objects.last().and_then(|newest| manifest::number_of(&newest.name));
         self.backup.id =
             manifest::new_id(last.unwrap_or(0).saturating_add(1), header.time_us, self.run);
-        let mut is_newest = true;
+        let (mut is_newest, mut lacks_capsules) = (true, true);
         for object in objects.iter().rev().take(BASES_SEARCHED_MAX) {
             let base = match Manifest::load(shelf, object) {
                 Err(error) if matches!(error.kind, Kind::Invalid | Kind::NotFound) => continue,
@@ -137,10 +138,12 @@ impl Writer {
                     shelf.place()
                 )));
             }
-            if mem::take(&mut is_newest) || *capsules {
+            let is_enough = !header.capsules || *capsules && base.backup.gaps == 0;
+            let brings_capsules = *capsules && mem::take(&mut lacks_capsules);
+            if mem::take(&mut is_newest) || brings_capsules || is_enough {
                 self.known.learn(shelf, &self.plan, &base)?;
             }
-            if *capsules || !header.capsules {
+            if is_enough {
                 break;
             }
         }
@@ -270,6 +273,11 @@ impl Writer {
 
     fn catalog_key(&self) -> Key {
         catalog::key(&self.plan.secret, self.plan.recipient.as_ref(), self.run)
+    }
+
+    /// Notes the number of things that the backup lacks.
+    pub fn set_gaps(&mut self, gaps: u64) {
+        self.backup.gaps = gaps;
     }
 
     /// Writes the manifest. Only now does the backup exist.

@@ -3,7 +3,7 @@
 mod run;
 mod status;
 
-pub use status::{LastBackup, SCHEDULE, Scheduled, Status, record};
+pub use status::{FLAW, Flaw, LastBackup, SCHEDULE, Scheduled, Status, record};
 
 use crate::{
     Backups,
@@ -68,7 +68,11 @@ impl Schedule {
     /// # Errors
     /// `unavailable` when the state cannot be as fresh as `read`.
     pub async fn status(&self, read: Freshness) -> Result<Status> {
-        let mut status = self.site.capsules.look(read, |_, view| Status::of(view)).await?;
+        let status = self
+            .site
+            .capsules
+            .look(read, |capsules, view| Status::of(view, &capsules.realm().grant_list(view)?));
+        let mut status = status.await?;
         let last_us = status.schedule.as_ref().and_then(|written| written.last_us);
         if let Some(mut own) = self.unwritten().clone().filter(|own| own.last_us >= last_us) {
             if let (None, Err(error)) = (&own.trouble, status::check_grants(&self.site)) {

@@ -1,6 +1,6 @@
 //! The life of a member towards the schedule: it waits until a backup is due, takes the lease, backs up, and prunes.
 
-use super::{Options, SCHEDULE, Schedule, Scheduled, Status, status::commit};
+use super::{Options, SCHEDULE, Schedule, Scheduled, status::commit};
 use crate::{Request, archive::Archive};
 use althing_capsules::Change;
 use althing_neighbours::{
@@ -62,8 +62,7 @@ pub(super) async fn run(schedule: Arc<Schedule>, options: Option<Options>) {
 async fn withdraw(schedule: &Schedule) {
     let site = &schedule.site;
     let delete = || async {
-        let status =
-            site.capsules.look(Freshness::Linearizable, |_, view| Status::of(view)).await?;
+        let status = schedule.status(Freshness::Linearizable).await?;
         match status.schedule.is_some_and(|state| state.member == site.realm.me()) {
             true => commit(site, Change::default().delete(SCHEDULE)).await,
             false => Ok(()),
@@ -84,7 +83,7 @@ impl Member<'_> {
     async fn wait_for_turn(&self) -> Option<Lease> {
         let (site, interval) = (&self.schedule.site, self.options.interval);
         loop {
-            let wait = match self.state(Freshness::Local).await.map(|it| self.time_left(&it)) {
+            let wait = match self.time_left(Freshness::Local).await {
                 Ok(Duration::ZERO) if self.has_leases().await => {
                     let ttl = interval.clamp(LEASE_TIME_MIN, LEASE_TIME_MAX);
                     match Lease::take(site, LEASE, "takes a backup", ttl).await {
@@ -137,16 +136,20 @@ impl Member<'_> {
         }
     }
 
-    fn time_left(&self, state: &Scheduled) -> Duration {
-        time_left(state.last_us, self.options.interval, now_us())
+    /// After a change of the recovery key, a backup is due at once: the new words open none yet.
+    async fn time_left(&self, read: Freshness) -> Result<Duration> {
+        let (state, key) =
+            (self.state(read).await?, self.schedule.status(read).await?.recovery_key);
+        let last_us = state.last_us.filter(|_| key.is_none() || key == state.recipient);
+        Ok(time_left(last_us, self.options.interval, now_us()))
     }
 
     async fn take_turn(&self) -> Result<()> {
         // Another node may have taken the backup just before it gave up the lease.
-        let state = self.state(Freshness::Linearizable).await?;
-        if !self.time_left(&state).is_zero() {
+        if !self.time_left(Freshness::Linearizable).await?.is_zero() {
             return Ok(());
         }
+        let state = self.state(Freshness::Local).await?;
         let mut next = self.as_own(Scheduled { trouble: None, may_pass: false, ..state.clone() });
         let done = self.back_up(&mut next).await;
         if let Err(error) = &done {
@@ -162,9 +165,17 @@ impl Member<'_> {
     async fn back_up(&self, state: &mut Scheduled) -> Result<()> {
         let Options { place, capsules, retention, .. } = self.options.clone();
         let request = Request { place: place.clone(), capsules, secrets: false, scheduled: true };
+        // First, so that this backup stores damaged data again. The backup itself reports a place that fails.
+        let archive = Archive::open(&place)?;
+        if let Err(error) = blocking(move || archive.check_part()).await
+            && error.kind == Kind::Invalid
+        {
+            tracing::warn!(%error, "the schedule has found damage, and takes a new backup");
+        }
         let taken = self.schedule.backups.take(request).await?;
         taken.warnings.iter().for_each(|warning| tracing::warn!("scheduled backup: {warning}"));
         state.last_us = Some(taken.backup.header.time_us);
+        state.recipient.clone_from(&taken.backup.recipient);
         let pruned = blocking(move || Archive::open(&place)?.retain(&retention)).await;
         let deleted = pruned.map_err(|error| {
             Error::new(error.kind, format!("old backups cannot be deleted: {}", error.message))

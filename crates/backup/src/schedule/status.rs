@@ -1,14 +1,19 @@
-//! The last good backup and the state of the schedule. Both are keys of `sys`, so all nodes say the same.
+//! The last good backup, a flaw, and the state of the schedule. They are keys of `sys`, so all nodes say the same.
 
-use crate::archive::{Backup, Place};
+use crate::{
+    archive::{Backup, Place},
+    recovery,
+};
 use althing_capsules::Change;
 use althing_neighbours::{Site, stored};
-use althing_protocol::{Error, Result};
-use althing_realm::{View, kv};
+use althing_protocol::{Error, Result, v1};
+use althing_realm::{Freshness, View, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 const LAST: &str = "/.althing/nodes/backup/last";
+/// The key of the [`Flaw`].
+pub const FLAW: &str = "/.althing/nodes/backup/flaw";
 /// The key of the schedule's state.
 pub const SCHEDULE: &str = "/.althing/nodes/backup/schedule";
 
@@ -25,6 +30,26 @@ pub struct Status {
     /// The schedule, if a member has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule: Option<Scheduled>,
+    /// Present if the newest backup cannot be restored in full.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub flaw: Option<Flaw>,
+    /// The public half of the realm's recovery key, if the realm has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recovery_key: Option<String>,
+}
+
+/// A backup with gaps or damage. The next complete backup ends the flaw.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[schemars(rename = "BackupFlaw")]
+pub struct Flaw {
+    /// The id of the backup.
+    pub id: String,
+    /// Its file, folder or bucket.
+    pub to: String,
+    /// Whether it should hold the bytes of capsules. If so, only a backup with capsules ends the flaw.
+    pub capsules: bool,
+    /// One fault, a semicolon, and the remedy.
+    pub reason: String,
 }
 
 /// A backup that was written whole.
@@ -48,6 +73,9 @@ pub struct LastBackup {
     pub is_encrypted: bool,
     /// Whether the schedule took it.
     pub is_scheduled: bool,
+    /// The public half of the recovery key that opens it. An older node leaves this out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recipient: Option<String>,
 }
 
 /// The state of the schedule.
@@ -62,9 +90,12 @@ pub struct Scheduled {
     pub member: u64,
     /// The beginning of the schedule, in microseconds since the Unix epoch.
     pub since_us: u64,
-    /// The start of its last good backup, in microseconds since the Unix epoch.
+    /// The start of its last backup, in microseconds since the Unix epoch.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_us: Option<u64>,
+    /// The public half of the recovery key that opens its last backup.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub recipient: Option<String>,
     /// If the last try has failed: the fault, a semicolon, and the remedy.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trouble: Option<String>,
@@ -73,12 +104,17 @@ pub struct Scheduled {
 }
 
 impl Status {
-    /// The status in `view`. Blocks.
+    /// The status in `view`, which has these `grants`. Blocks.
     ///
     /// # Errors
     /// When the state cannot be read.
-    pub fn of(view: &View) -> Result<Self> {
-        Ok(Self { last: read(view, LAST)?, schedule: read(view, SCHEDULE)? })
+    pub fn of(view: &View, grants: &[(u64, v1::Grant)]) -> Result<Self> {
+        Ok(Self {
+            last: read(view, LAST)?,
+            schedule: read(view, SCHEDULE)?,
+            flaw: read(view, FLAW)?,
+            recovery_key: recovery::among(grants).map(|key| key.to_string()),
+        })
     }
 }
 
@@ -97,11 +133,20 @@ impl Scheduled {
     }
 }
 
-/// Tells the realm of a good backup.
+/// Tells the realm of a backup. Only a backup without `gaps` becomes the last good one.
 ///
 /// # Errors
 /// `denied`, with the command, if the realm lacks the nodes' grant.
-pub async fn record(site: &Site, place: &Place, backup: &Backup) -> Result<()> {
+pub async fn record(site: &Site, place: &Place, backup: &Backup, gaps: &[String]) -> Result<()> {
+    let capsules = backup.header.capsules;
+    let before = site.capsules.look(Freshness::Local, |_, view| read::<Flaw>(view, FLAW)).await?;
+    // A backup without capsules says nothing about them.
+    let replaces = capsules || before.is_none_or(|flaw| !flaw.capsules);
+    if let Some(reason) = gaps.last().cloned() {
+        let flaw = Flaw { id: backup.id.clone(), to: place.to_string(), capsules, reason };
+        let change = Change::default().put(FLAW, stored::encode(&flaw)?);
+        return if replaces { commit(site, change).await } else { Ok(()) };
+    }
     let last = LastBackup {
         id: backup.id.clone(),
         to: place.to_string(),
@@ -109,11 +154,13 @@ pub async fn record(site: &Site, place: &Place, backup: &Backup) -> Result<()> {
         time_us: backup.header.time_us,
         index: backup.header.index,
         bytes: backup.bytes,
-        capsules: backup.header.capsules,
+        capsules,
         is_encrypted: backup.recipient.is_some(),
         is_scheduled: backup.header.scheduled,
+        recipient: backup.recipient.clone(),
     };
-    commit(site, Change::default().put(LAST, stored::encode(&last)?)).await
+    let change = Change::default().put(LAST, stored::encode(&last)?);
+    commit(site, if replaces { change.delete(FLAW) } else { change }).await
 }
 
 pub(super) async fn commit(site: &Site, change: Change) -> Result<()> {

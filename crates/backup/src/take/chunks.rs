@@ -101,8 +101,8 @@ async fn name_lost(
     paths.truncate(PATHS_NAMED_MAX);
     paths.extend((more > 0).then(|| format!("and {more} more")));
     Ok(format!(
-        "no member has all chunks of these capsules, so they are not whole in the backup: {}; put their files \
-         again, or remove them",
+        "no member has all chunks of these capsules, so they are not whole in the backup: {}; if their disk is \
+         missing, mount it. Otherwise get their files back with `althing restore --path`, or remove them",
         paths.join(", ")
     ))
 }

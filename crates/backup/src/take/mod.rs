@@ -65,7 +65,7 @@ impl Backups {
         Arc::new(Self { site: Arc::clone(site), dir, reserve_bytes, turn })
     }
 
-    /// Takes a backup, and notes it as the last good one. If the future is dropped, the work ends and leaves no backup.
+    /// Takes a backup, and tells the realm of it. If the future is dropped, the work ends and leaves no backup.
     ///
     /// # Errors
     /// When the place refuses the backup, or a silent member has a part of the realm.
@@ -86,11 +86,12 @@ impl Backups {
             (Arc::clone(self), request.place.clone(), CancellationToken::new());
         let _stops_the_work = stop.clone().drop_guard();
         let work = Work { runtime: Handle::current(), stop, request };
-        let (backup, mut warnings) = blocking(move || {
+        let (backup, gaps) = blocking(move || {
             let _until_the_work_ends = turn;
-            this.write(&work)
+            this.write(&work, is_fresh)
         })
         .await?;
+        let mut warnings = gaps.clone();
         if backup.recipient.is_none() {
             warnings.push(
                 "the backup is not encrypted, so anybody who gets it can read the whole realm; run `althing key \
@@ -98,24 +99,25 @@ impl Backups {
                     .into(),
             );
         }
-        if !is_fresh {
-            warnings.push(format!(
-                "no majority of the voters answers, so the backup may lack entries after entry {}",
-                backup.header.index
-            ));
-        } else if let Err(error) = schedule::record(&self.site, &place, &backup).await {
+        if is_fresh && let Err(error) = schedule::record(&self.site, &place, &backup, &gaps).await {
             warnings.push(format!("the realm has not noted the backup: {}", error.message));
         }
         Ok(Taken { place: place.to_string(), backup, warnings })
     }
 
     /// Gives the backup and its gaps. Blocks.
-    fn write(&self, work: &Work) -> Result<(Backup, Vec<String>)> {
+    fn write(&self, work: &Work, is_fresh: bool) -> Result<(Backup, Vec<String>)> {
         let Site { realm, capsules, .. } = &*self.site;
         let archive = Archive::open(&work.request.place)?;
         let moment = realm.moment(work.runtime.clone());
         let mut writer = archive.write(self.plan(moment.view(), &work.request)?)?;
         let mut gaps = self.add_files(&mut writer, work.request.secrets)?;
+        if !is_fresh {
+            gaps.push(format!(
+                "no majority of the voters answered, so the backup may lack entries after entry {}",
+                moment.view().applied().index
+            ));
+        }
         work.add_written(&mut writer, &Stream::State, |out| moment.write_state(out))?;
         work.add_written(&mut writer, &Stream::Log, |out| moment.write_log(out))?;
         gaps.extend(self.add_images(&mut writer, &moment)?);
@@ -133,6 +135,7 @@ impl Backups {
         }
         let list = serde_json::to_vec(&gaps).map_err(|error| Error::internal(error.to_string()))?;
         add(&mut writer, &Stream::Gaps, &list)?;
+        writer.set_gaps(gaps.len() as u64);
         Ok((writer.finish()?, gaps))
     }
 

@@ -2,41 +2,33 @@
 
 use super::known::each_record;
 use crate::{
-    Options,
     chunk::{self, Link},
     store::{Disk, Part},
 };
 use althing_protocol::Result;
 use althing_realm::View;
-
-/// Paths that an inventory names.
-const NAMED_MAX: usize = 3;
+use std::path::Path;
 
 /// The capsules in a state.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Inventory {
     /// Paths and holds that have a capsule.
     pub capsules: u64,
-    /// Those with a chunk of which this disk has neither a copy nor a shard.
-    pub incomplete: u64,
-    /// The first of their paths.
-    pub examples: Vec<String>,
+    /// The paths of those with a chunk of which this disk has neither a copy nor a shard.
+    pub incomplete: Vec<String>,
 }
 
-/// Looks for the file of each chunk in `view`. Reads only the chunks that list other chunks, and asks no
-/// bucket. Blocks.
+/// Looks in the folder `dir` for the file of each chunk in `view`. Reads only the chunks that list other chunks, and
+/// asks no bucket. Blocks.
 ///
 /// # Errors
 /// When the state or the disk cannot be read.
-pub fn inventory(options: &Options, view: &View) -> Result<Inventory> {
-    let (disk, mut found) = (Disk::new(options.dir.clone(), 0), Inventory::default());
+pub fn inventory(dir: &Path, view: &View) -> Result<Inventory> {
+    let (disk, mut found) = (Disk::new(dir.to_owned(), 0), Inventory::default());
     each_record(view, |path, _, links| {
         found.capsules += 1;
         if !has_parts(&disk, links)? {
-            found.incomplete += 1;
-            if found.examples.len() < NAMED_MAX {
-                found.examples.push(String::from_utf8_lossy(path).into());
-            }
+            found.incomplete.push(String::from_utf8_lossy(path).into());
         }
         Ok(())
     })?;

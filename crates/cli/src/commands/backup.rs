@@ -3,13 +3,14 @@
 use crate::{
     answer::Answer,
     context::Context,
-    exit::Outcome,
+    exit::{Outcome, Stop},
     output::{self, counted, fields, printable, short},
     values,
 };
 use althing_backup::{
     TAKE, Taken,
     archive::{Archive, Backup, Place, S3},
+    schedule::{FLAW, Flaw, Status},
 };
 use althing_node::{Config, Overrides, Settings};
 use althing_operations::task::spawn_blocking;
@@ -118,9 +119,10 @@ async fn list(context: &Context, place: Place) -> Outcome {
                 output::size(backup.added_bytes),
                 yes(backup.header.capsules),
                 yes(backup.recipient.is_some()),
+                yes(backup.gaps > 0),
             ]
         };
-        let titles = ["BACKUP", "TIME", "ENTRY", "SIZE", "ADDED", "CAPSULES", "ENCRYPTED"];
+        let titles = ["BACKUP", "TIME", "ENTRY", "SIZE", "ADDED", "CAPSULES", "ENCRYPTED", "GAPS"];
         output::table(&titles, backups.iter().map(row), "no backups")
     })
 }
@@ -141,25 +143,55 @@ fn all_in(place: &Place) -> Result<(Vec<Backup>, Vec<String>)> {
 }
 
 async fn check(context: &Context, place: Place, id: Option<String>) -> Outcome {
-    let name = place.to_string();
-    let (backup, bytes) = off_the_reactor(move || {
-        let archive = Archive::open(&place)?;
+    let (name, at) = (place.to_string(), place.clone());
+    let checked = off_the_reactor(move || {
+        let archive = Archive::open(&at)?;
         let backup = archive.find(id.as_deref())?;
         archive.check(&backup).map(|bytes| (backup, bytes))
     })
-    .await?;
+    .await;
+    if checked.as_ref().is_err_and(|error| error.kind == Kind::Invalid) {
+        report_damage(context, &place).await;
+    }
+    let (backup, bytes) = checked?;
     context.out.show(&json!({ "place": name, "backup": backup, "read_bytes": bytes }), || {
         let mut lines = describe(&name, &backup);
-        lines.push(("check", format!("whole: {} read back", counted(bytes, "byte"))));
+        let verdict = if backup.gaps == 0 { "whole" } else { "has gaps, but no damage" };
+        lines.push(("check", format!("{verdict}: {} read back", counted(bytes, "byte"))));
         fields(&lines)
-    })
+    })?;
+    if backup.gaps == 0 { Ok(()) } else { Err(Stop::Refuted) }
+}
+
+/// If the damage at `place` hits the realm's last good backup, makes it a need. A check runs without a node too, so
+/// a failure here is only logged.
+pub(super) async fn report_damage(context: &Context, place: &Place) {
+    let report = async {
+        let remote = context.remote().await?;
+        let status: Status = remote.ask("query:backup.status.v1", json!({})).await?;
+        let Some(last) = status.last else { return Ok(()) };
+        let (archive, id) = (Archive::open(place)?, last.id.clone());
+        // A file keeps no marks, and has only one backup.
+        let is_file = matches!(place, Place::File(_)) && last.to == place.to_string();
+        let is_hit = off_the_reactor(move || archive.is_damaged(&id)).await;
+        if is_file || is_hit.unwrap_or_else(|error| error.kind == Kind::Invalid) {
+            let reason = "a check has found damage in it; look after its disk".into();
+            let flaw = Flaw { id: last.id, to: last.to, capsules: last.capsules, reason };
+            let input = json!({ "key": FLAW, "value": json!(flaw).to_string() });
+            remote.call("action:kv.put.v1", input).await?;
+        }
+        Ok::<_, Error>(())
+    };
+    if let Err(error) = report.await {
+        tracing::info!(%error, "no node was told of the damaged backup");
+    }
 }
 
 /// The lines that all commands print about a backup.
 pub(super) fn describe(place: &str, backup: &Backup) -> Vec<(&'static str, String)> {
     let capsules = if backup.header.capsules { "with" } else { "without" };
     let key = backup.recipient.as_deref().map(printable);
-    vec![
+    let mut lines = vec![
         ("backup", format!("{} in {}", printable(&backup.id), printable(place))),
         ("realm", printable(&backup.header.realm).into()),
         ("entry", format!("{} at {}", backup.header.index, output::time(backup.header.time_us))),
@@ -168,7 +200,14 @@ pub(super) fn describe(place: &str, backup: &Backup) -> Vec<(&'static str, Strin
             "encrypted",
             key.map_or("no".into(), |key| format!("to the recovery key {}", short(&key))),
         ),
-    ]
+    ];
+    if backup.gaps > 0 {
+        lines.push((
+            "gaps",
+            "yes: it lacks a part of the realm; `althing restore --dry-run` names it".into(),
+        ));
+    }
+    lines
 }
 
 /// The place that the user names, or else the place of the settings.

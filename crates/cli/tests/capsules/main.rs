@@ -1,6 +1,7 @@
 //! Capsules, policies, realm keys, sidecars and extensions by the command line, against a real node.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
+mod backups;
 #[path = "../common/mod.rs"]
 mod common;
 mod contents;

@@ -3,12 +3,12 @@
 use super::{date, diagnosis::Notes, span, told};
 use crate::house;
 use althing_backup::schedule::{LastBackup, Status};
-use althing_realm::View;
+use althing_protocol::Result;
 
-/// A realm without a schedule has no finding: its owner may back it up in another way. Blocks.
-pub(super) fn check(view: &View, is_running: bool, now_us: u64) -> Notes {
+/// A realm without a schedule has no finding: its owner may back it up in another way.
+pub(super) fn check(status: Result<Status>, is_running: bool, now_us: u64) -> Notes {
     let mut notes = Notes::default();
-    let status = match Status::of(view) {
+    let status = match status {
         Ok(status) => status,
         Err(error) => {
             let finding = format!("The note of the last backup cannot be read: {}", told(&error));
@@ -20,15 +20,29 @@ pub(super) fn check(view: &View, is_running: bool, now_us: u64) -> Notes {
         || "The realm knows of no backup. `althing backup DIR` takes one.".to_owned(),
         |last| last_good(last, now_us),
     ));
+    if status.recovery_key.is_none() {
+        notes.see("The realm has no recovery key, so backups are not encrypted. `althing key recovery` makes one.");
+    }
+    if let Some(last) = status.last.as_ref().filter(|last| !last.is_encrypted) {
+        notes.find(
+            "backup-clear",
+            format!(
+                "The last backup is not encrypted. Anybody who gets {} can read the whole realm.",
+                last.to
+            ),
+            "Once the realm has a recovery key, back up to a new place, and delete the old place.",
+            status.recovery_key.is_none().then_some("althing key recovery"),
+        );
+    }
     if let Some(schedule) = &status.schedule {
         let interval = span(schedule.interval_seconds.saturating_mul(super::SECOND_US));
         notes.see(format!("A schedule writes to {} every {interval}.", schedule.to));
     } else {
         notes.see("No schedule takes backups. The setting backup.to starts one.");
     }
-    // The house of a running node has this need, and knows faults that the state lacks.
-    if let Some(need) = house::backup::need(&status, now_us).filter(|_| !is_running) {
-        notes.need(&need);
+    // The house of a running node has these needs, and knows faults that the state lacks.
+    if !is_running {
+        house::backup::needs(&status, now_us).for_each(|need| notes.need(&need));
     }
     notes
 }

@@ -4,6 +4,9 @@ use super::{counted, diagnosis::Notes, words::size};
 use althing_capsules::{Inventory, Report};
 use althing_realm::Examined;
 
+/// Paths that a finding names.
+const NAMED_MAX: usize = 3;
+
 pub(super) fn images(examined: &Examined) -> Notes {
     let mut notes = Notes::default();
     let Examined { programs, without_image, .. } = examined;
@@ -36,7 +39,8 @@ pub(super) fn capsules(report: &Report) -> Notes {
 /// Only the realm keys tell which member should have a capsule. But an only member should have all of them.
 pub(super) fn capsules_at_rest(found: &Inventory, is_only_place: bool) -> Notes {
     let mut notes = Notes::default();
-    let Inventory { capsules, incomplete, examples } = found;
+    let Inventory { capsules, incomplete: paths } = found;
+    let incomplete = paths.len() as u64;
     let complete = capsules - incomplete;
     notes
         .see(format!("Capsules with a file of each chunk on this disk: {complete} of {capsules}."));
@@ -47,8 +51,8 @@ pub(super) fn capsules_at_rest(found: &Inventory, is_only_place: bool) -> Notes 
             "capsules-damaged",
             format!(
                 "Chunks of {} are missing, and the realm has no other member. Among them: {}.",
-                counted(*incomplete, "capsule"),
-                examples.join(", ")
+                counted(incomplete, "capsule"),
+                paths[..paths.len().min(NAMED_MAX)].join(", ")
             ),
             "If the folder capsules lies on another disk, mount that disk. Otherwise restore a backup, \
              or start the node and put these files again.",

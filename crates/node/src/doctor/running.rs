@@ -16,6 +16,7 @@ use crate::{
     reach::{Reach, Tls},
     tokens::PROGRAM,
 };
+use althing_backup::schedule::Status;
 use althing_capsules::Capsules;
 use althing_operations::{GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{PublicKey, Result, SYS};
@@ -119,11 +120,13 @@ impl Doctor {
                 &mut versions,
                 &althing_capsules::missing_grants(&self.realm, &self.node),
             );
-            let view = self.realm.view(Freshness::Local).await?;
+            let status = self.capsules.look(Freshness::Local, |capsules, view| {
+                Status::of(view, &capsules.realm().grant_list(view)?)
+            });
             of_member = vec![
                 ("images", contents::images(&examined)),
                 ("capsules", contents::capsules(&self.capsules.report().await?)),
-                ("backup", blocking(move || Ok(backup::check(&view, true, now_us))).await?),
+                ("backup", backup::check(status.await, true, now_us)),
             ];
         }
         let of_each_node = [

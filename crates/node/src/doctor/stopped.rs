@@ -15,6 +15,7 @@ use crate::{
     data_dir::{self, Lock},
     reach::Validity,
 };
+use althing_backup::schedule::Status;
 use althing_client::Keystore;
 use althing_protocol::{Error, Result};
 use althing_realm::{AtRest, Examined, now_us};
@@ -62,7 +63,8 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     diagnosis.add("certificates", ports::certificate(validity, maker, now_us));
     if let Some(found) = found.filter(|_| !data_dir::observed(dir).exists()) {
         diagnosis.add("images", contents::images(&found.examined));
-        let backup = backup::check(&found.realm.view(), false, now_us);
+        let status = found.realm.grant_list().and_then(|it| Status::of(&found.realm.view(), &it));
+        let backup = backup::check(status, false, now_us);
         for (check, mut notes) in
             [("capsules", capsules(dir, &settings, &found)), ("backup", backup)]
         {
@@ -140,7 +142,7 @@ fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {
 fn capsules(dir: &Path, settings: &Settings, found: &Found) -> Notes {
     let counted = settings.for_capsules(dir).and_then(|options| {
         let is_only_place = found.members.all.len() == 1 && options.bucket.is_none();
-        let inventory = althing_capsules::inventory(&options, &found.realm.view())?;
+        let inventory = althing_capsules::inventory(&options.dir, &found.realm.view())?;
         Ok(contents::capsules_at_rest(&inventory, is_only_place))
     });
     counted.unwrap_or_else(|error| {

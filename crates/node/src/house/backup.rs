@@ -1,14 +1,44 @@
-//! A schedule of backups that needs a person.
+//! Backups that need a person.
 
 use super::{Need, words};
-use althing_backup::schedule::{SCHEDULE, Scheduled, Status};
+use althing_backup::schedule::{Flaw, SCHEDULE, Scheduled, Status};
 use std::time::Duration;
 
 /// The end of the year 9999. A later time has no text.
 const TIME_US_MAX: u64 = 253_402_300_799_000_000;
 
+pub(crate) fn needs(status: &Status, now_us: u64) -> impl Iterator<Item = Need> + use<> {
+    [status.flaw.as_ref().map(flawed), of_other_key(status), of_schedule(status, now_us)]
+        .into_iter()
+        .flatten()
+}
+
+fn flawed(Flaw { id, to, reason, .. }: &Flaw) -> Need {
+    let (fault, remedy) = reason.rsplit_once("; ").unwrap_or((reason, "fix the cause"));
+    Need {
+        id: "backup-incomplete".into(),
+        title: "The newest backup cannot be restored in full".into(),
+        reason: format!("It is {id} at {to}. {}", words::said(fault)),
+        since_us: None,
+        remedy: format!("{} Then take a new backup.", words::said(remedy)),
+        command: Some("althing backup PLACE".into()),
+    }
+}
+
+fn of_other_key(status: &Status) -> Option<Need> {
+    let last = status.last.as_ref()?;
+    (last.recipient.is_some() && last.recipient != status.recovery_key).then(|| Need {
+        id: "backup-key".into(),
+        title: "Only the old recovery words open the last backup".into(),
+        reason: format!("The recovery key has changed since the backup to {}.", last.to),
+        since_us: None,
+        remedy: "Take a new backup now.".into(),
+        command: Some("althing backup PLACE".into()),
+    })
+}
+
 /// A fault that may pass needs nobody until the last backup is two intervals old.
-pub(crate) fn need(status: &Status, now_us: u64) -> Option<Need> {
+fn of_schedule(status: &Status, now_us: u64) -> Option<Need> {
     let schedule = status.schedule.as_ref()?;
     let Scheduled { to, trouble, .. } = schedule;
     let is_overdue = schedule.is_overdue(now_us);
@@ -65,12 +95,13 @@ mod tests {
                 may_pass,
                 ..Scheduled::default()
             };
-            need(&Status { last: None, schedule: Some(schedule) }, now_us).map(|need| need.title)
+            of_schedule(&Status { schedule: Some(schedule), ..Status::default() }, now_us)
+                .map(|need| need.title)
         };
         assert_eq!(title(None, false, 20_000_005), None);
         assert_eq!(title(Some("away; wait"), true, 20_000_005), None);
         assert_eq!(title(None, false, 20_000_006).as_deref(), Some("The backup is overdue"));
         assert!(title(Some("full; free"), false, 6).is_some());
-        assert!(need(&Status::default(), u64::MAX).is_none());
+        assert_eq!(needs(&Status::default(), u64::MAX).count(), 0);
     }
 }

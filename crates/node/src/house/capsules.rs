@@ -103,7 +103,8 @@ pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
             "capsules-damaged",
             "Capsules are damaged",
             "No machine has a whole copy of them.",
-            "See which they are, then put these files again, or remove them.",
+            "If the disk of a machine's capsules is missing, mount it. Otherwise see which they are, and get them \
+             from a backup with `althing restore --path`, or put these files again.",
             "althing capsule verify",
         )
     });

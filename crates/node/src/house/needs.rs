@@ -30,7 +30,7 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
     needs.extend(spokes::needs(&facts.spokes, facts.now_us));
     needs.extend(capsules::needs(&facts.capsules));
     needs.extend(facts.extensions.iter().filter_map(extensions::need));
-    needs.extend(super::backup::need(&facts.backups, facts.now_us));
+    needs.extend(super::backup::needs(&facts.backups, facts.now_us));
     needs.extend(letters(facts));
     needs.extend(jobs::needs(facts.jobs, facts.now_us));
     needs.extend(mqtt::need(&facts.mqtt, facts.now_us));

@@ -13,7 +13,7 @@ use althing_log::LogCopy;
 use althing_protocol::{
     Error, Hash, RealmId, Result, next_entry_chain, next_result_chain, realm_id,
 };
-use althing_state::{Fingerprint, Past, Store, snapshot};
+use althing_state::{Fingerprint, Past, Store, View, snapshot};
 use prost::Message;
 use std::{
     fs,
@@ -45,6 +45,11 @@ impl Rebuild {
     /// The realm of the state.
     pub fn realm(&self) -> RealmId {
         realm_id(&self.store.genesis())
+    }
+
+    /// The state.
+    pub fn view(&self) -> View {
+        self.store.view()
     }
 
     /// Adds the log. Its signatures must hold, and its chains must end at the chains of the state.

@@ -10,7 +10,7 @@ pub(super) mod list;
 pub(super) mod put;
 pub(super) mod remove;
 pub(super) mod select;
-mod sink;
+pub(super) mod sink;
 mod source;
 mod store;
 

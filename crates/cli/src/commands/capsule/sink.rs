@@ -102,7 +102,7 @@ async fn copy<E: From<Error>>(
 }
 
 /// Makes the folders of the path `below` in `root`, and gives the place of the file. The place is never outside `root`.
-pub(super) fn inside(root: &Path, below: &str) -> Result<PathBuf> {
+pub(crate) fn inside(root: &Path, below: &str) -> Result<PathBuf> {
     if below.split_terminator('/').any(|part| matches!(part, "" | "." | "..")) {
         return Err(Error::invalid(
             "a part of the path is no name for a file; get this capsule by itself",

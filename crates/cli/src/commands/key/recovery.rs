@@ -147,6 +147,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         rights::take(&remote, &old).await.map_err(|error| not_revoked(&old, &error))?;
         lines.push(format!("The old key is revoked. {OLD_WORDS}"));
     }
+    lines.push("These words open no backup yet. Take one now: althing backup PLACE".into());
     let Some(out) = out else {
         lines.iter().for_each(|line| context.out.note(line));
         return Ok(());

@@ -72,6 +72,31 @@ async fn one_member_runs_the_schedule_and_another_goes_on_when_it_dies() {
 }
 
 #[tokio::test]
+async fn a_new_recovery_key_makes_a_backup_due_and_that_backup_replaces_rotten_packs() {
+    let mut node = Machine::new(&[]);
+    let (to, words) = (node.user.path("b"), node.user.path("words"));
+    node.user.says(&["init", "--recovery"]);
+    node.set(&format!("backup.to={}", to.display()));
+    node.start().await;
+    until("the first backup", async || status(&node)["schedule"]["last_us"].is_number()).await;
+    let pack = fs::read_dir(to.join("packs")).unwrap().next().unwrap().unwrap().path();
+    fs::write(&pack, vec![0; fs::read(&pack).unwrap().len()]).unwrap();
+    node.user.says(&["key", "recovery", "--replace", "--out", words.to_str().unwrap()]);
+    // A running schedule looks once a minute.
+    node.terminate();
+    node.start().await;
+    until("a backup for the new words", async || number(&node) == 2).await;
+    assert!(pack.with_extension("damaged").exists());
+    node.user.says(&[
+        "restore",
+        to.to_str().unwrap(),
+        "--words",
+        words.to_str().unwrap(),
+        "--dry-run",
+    ]);
+}
+
+#[tokio::test]
 async fn a_bucket_takes_only_encrypted_backups_and_may_be_away() {
     let mut server = Machine::new(&[]);
     server.set(&format!("s3.listen={}:9000", server.address));

@@ -1,7 +1,9 @@
 //! `althing restore`: makes this machine the only member of the realm in a backup.
 
+mod files;
+
 use super::{
-    backup::{describe, off_the_reactor, place},
+    backup::{describe, off_the_reactor, place, report_damage},
     confirm,
     key::words,
 };
@@ -12,11 +14,13 @@ use crate::{
 };
 use althing_backup::{
     Source,
-    archive::{Archive, Backup},
+    archive::{Archive, Backup, Place},
 };
+use althing_capsules::path::rooted;
 use althing_node::{RestoredBackup, restore_backup};
+use althing_protocol::{Error, Kind, SecretKey};
 use serde_json::json;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const OLD_RIGHTS: &str = "
 If you revoked a token or a grant after the backup, it works again. See `althing token list` and `althing grants`.";
@@ -32,7 +36,7 @@ All other tokens, and the old keys, keep their rights. If a stranger may have th
   althing token revoke NAME      for each token but `local`, which is this machine's
   althing keys rotate";
 
-/// Bring a realm back from a backup, on this machine or on a new one
+/// Bring a realm or single files back from a backup
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
 The command verifies the state and the chains of the log. Then this machine is the only member of
@@ -41,7 +45,10 @@ the realm, and you may do everything here. The other members must join anew.
 On a new machine, restore into an empty data directory. An existing data directory keeps its
 settings, keys and callers. Stop its node first. Its old realm is moved aside.
 
+With --path, the command only writes plain files. It needs no node, and changes no realm.
+
 Examples:
+  althing restore /mnt/usb/althing/ --path /docs/tax.pdf --to out/
   althing restore /mnt/usb/althing/
   althing restore /mnt/usb/althing/ --words words.txt --dry-run
   althing restore s3://house/althing --id 17")]
@@ -60,23 +67,43 @@ pub(crate) struct Args {
     /// Do not ask before the realm of an existing data directory is replaced
     #[arg(long)]
     yes: bool,
+    /// Restore all that is whole in a damaged backup, and name the rest
+    #[arg(long, conflicts_with = "dry_run")]
+    partial: bool,
+    /// Bring back only this capsule or folder, as plain files
+    #[arg(long, requires = "to", conflicts_with_all = ["dry_run", "partial"])]
+    path: Option<String>,
+    /// With --path: the folder of this machine for the files
+    #[arg(long, value_name = "DIR", requires = "path")]
+    to: Option<PathBuf>,
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
-    let (data, place) = (context.data()?, place(context, Some(&args.place))?);
+    let place = place(context, Some(&args.place))?;
     let (at, id, is_dry_run) = (place.clone(), args.id, args.dry_run);
     let backup = off_the_reactor(move || Archive::open(&at)?.find(id.as_deref())).await?;
+    let needs_words = backup.recipient.is_some();
+    let key = || needs_words.then(|| words::read(args.words.as_deref())).transpose();
+    if let Some((top, to)) = args.path.as_deref().map(rooted).zip(args.to) {
+        return files::run(context, files::Job { place, backup, key: key()?, top, to }).await;
+    }
+    let data = context.data()?;
     if data.join("realm").exists() && !is_dry_run && !args.yes {
         let (data, index) = (data.display(), backup.header.index);
         let question = format!("Replace the realm in {data} by the backup of entry {index}?");
         confirm(&question, "--yes")?;
     }
-    let needs_words = backup.recipient.is_some();
-    let key = needs_words.then(|| words::read(args.words.as_deref())).transpose()?;
-    let (at, opened, dir) = (place.clone(), backup.clone(), data.clone());
-    let restore =
-        move || restore_backup(&dir, Source::open(&at, opened, key.as_ref())?, is_dry_run);
-    let restored = off_the_reactor(restore).await?;
+    let (at, opened, dir, key) = (place.clone(), backup.clone(), data.clone(), key()?);
+    let restore = move || {
+        let source = Source::open(&at, opened.clone(), key.as_ref(), args.partial);
+        let restored = source.and_then(|source| restore_backup(&dir, source, is_dry_run));
+        restored.map_err(|error| with_way_out(error, &at, &opened, key.as_ref()))
+    };
+    let restored = off_the_reactor(restore).await;
+    if restored.as_ref().is_err_and(|error| error.kind == Kind::Invalid) {
+        report_damage(context, &place).await;
+    }
+    let restored = restored?;
     let warnings = warnings(&backup, &restored);
     warnings.iter().for_each(|text| context.out.note(text));
     let unpacked = &restored.unpacked;
@@ -86,11 +113,34 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         "former_members": Vec::from_iter(unpacked.recovered.former.iter().map(|member| member.id)),
         "line": unpacked.recovered.line,
         "previous": restored.previous, "dry_run": is_dry_run, "warnings": warnings,
+        "lost": unpacked.lost,
     });
     context.out.show(&document, || {
         let mut lines = describe(&place.to_string(), &backup);
         lines.extend(outcome(&restored));
         format!("{}\n\n{}", fields(&lines), next_steps(&restored, &data, is_dry_run))
+    })
+}
+
+/// If state or log is damaged, `--partial` cannot help. The remedy is then the newest backup that has both.
+fn with_way_out(error: Error, place: &Place, backup: &Backup, key: Option<&SecretKey>) -> Error {
+    let has_state =
+        |backup| Source::open(place, backup, key, true).is_ok_and(Source::has_state_and_log);
+    let Some((fault, _)) = error.message.split_once("; ") else { return error };
+    if error.kind != Kind::Invalid || has_state(backup.clone()) {
+        return error;
+    }
+    let other = Archive::open(place).ok().and_then(|archive| {
+        let ids = archive.list().ok()?.into_iter().rev();
+        ids.filter(|id| *id != backup.id).find(|id| archive.find(Some(id)).is_ok_and(has_state))
+    });
+    Error::invalid(match other {
+        Some(id) => format!(
+            "{fault}; its state is hurt. The newest backup with a whole state is {id}: add --id {id}"
+        ),
+        None => format!(
+            "{fault}; its state is hurt, and no other backup there has a whole one. Use another copy"
+        ),
     })
 }
 
@@ -112,6 +162,10 @@ fn outcome(restored: &RestoredBackup) -> Vec<(&'static str, String)> {
 
 fn warnings(backup: &Backup, restored: &RestoredBackup) -> Vec<String> {
     let mut all = [&restored.unpacked.gaps[..], &restored.notes].concat();
+    let lost = restored.unpacked.lost.iter();
+    all.extend(
+        lost.map(|path| format!("capsule {path}: is lost; try an older backup with --path")),
+    );
     if !backup.header.capsules {
         all.push(
             "the backup holds no bytes of capsules, so a capsule opens only if its chunks are in the folder \
@@ -130,6 +184,9 @@ fn warnings(backup: &Backup, restored: &RestoredBackup) -> Vec<String> {
 }
 
 fn next_steps(restored: &RestoredBackup, data: &Path, is_dry_run: bool) -> String {
+    if is_dry_run && !restored.unpacked.gaps.is_empty() {
+        return "The backup has the gaps that are named above. This was a dry run, so nothing was changed.".into();
+    }
     if is_dry_run {
         return "The backup can be restored. This was a dry run, so nothing was changed.".into();
     }

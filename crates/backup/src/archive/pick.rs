@@ -1,0 +1,154 @@
+//! Opens a backup with its key, and reads single streams.
+
+use super::{
+    catalog::{Record, Source},
+    damaged,
+    manifest::{self, Manifest},
+    pack::{self, PackId, Piece, Run},
+    shelf::Shelf,
+};
+use althing_protocol::{Error, Kind, Result, SecretKey};
+use ring::aead::LessSafeKey;
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
+
+/// An open backup. It gives only bytes that it has compared with their hash.
+pub struct Picker {
+    shelf: Arc<dyn Shelf>,
+    manifest: Manifest,
+    ciphers: Ciphers,
+    /// The size of each pack on the shelf.
+    stored: BTreeMap<PackId, u64>,
+}
+
+/// The pieces of one stream.
+pub struct Located(Vec<Piece>);
+
+impl Picker {
+    pub(super) fn open(
+        shelf: Arc<dyn Shelf>,
+        manifest: Manifest,
+        key: Option<&SecretKey>,
+    ) -> Result<Self> {
+        let (ciphers, stored) = (Ciphers::open(&*shelf, &manifest, key)?, pack::sizes(&*shelf)?);
+        Ok(Self { shelf, manifest, ciphers, stored })
+    }
+
+    /// The wanted streams, by their names. Reads the catalog alone, and leaves out the streams of its damaged blocks.
+    ///
+    /// # Errors
+    /// When the place fails.
+    pub fn locate(&self, is_wanted: impl Fn(&str) -> bool) -> Result<HashMap<String, Located>> {
+        let (mut found, mut open) = (HashMap::new(), None);
+        for block in self.blocks() {
+            let records = match block {
+                // The block may have had the end of the open stream.
+                Err(error) if error.kind == Kind::Invalid => {
+                    open = None;
+                    continue;
+                }
+                records => records?,
+            };
+            for record in records {
+                match (record, &mut open) {
+                    (Record::Stream { name, .. }, open) => {
+                        found.extend(open.take());
+                        *open = is_wanted(&name).then(|| (name, Located(Vec::new())));
+                    }
+                    (Record::Piece(piece), Some((_, Located(pieces)))) => pieces.push(piece),
+                    (Record::Piece(_), None) => {}
+                }
+            }
+        }
+        found.extend(open);
+        Ok(found)
+    }
+
+    /// The bytes of a stream.
+    ///
+    /// # Errors
+    /// `invalid` if the stream is damaged, or has more than `bytes_max` bytes.
+    pub fn bytes(&self, Located(pieces): &Located, bytes_max: usize) -> Result<Vec<u8>> {
+        let mut bytes = Vec::new();
+        for piece in pieces {
+            bytes.extend(self.decrypt(piece, self.fetch(piece, piece.range().end)?)?);
+            check_size(bytes.len(), bytes_max)?;
+        }
+        Ok(bytes)
+    }
+
+    /// The records of each block of the catalog.
+    pub(super) fn blocks(&self) -> impl Iterator<Item = Result<Vec<Record>>> {
+        self.manifest.catalog.iter().map(|block| self.source().block(&self.ciphers.catalog, block))
+    }
+
+    /// The stored bytes from the start of `first` to `end`.
+    pub(super) fn fetch(&self, first: &Piece, end: u64) -> Result<Vec<u8>> {
+        // A bucket would answer a range behind the end with an error of its own.
+        match self.stored.get(&first.pack) {
+            Some(bytes) if *bytes < end => Err(self.source().fault(first, "is cut")),
+            _ => self.source().fetch(first, first.range().start..end),
+        }
+    }
+
+    pub(super) fn decrypt(&self, piece: &Piece, stored: Vec<u8>) -> Result<Vec<u8>> {
+        let cipher = self.ciphers.runs.get(&piece.pack.run);
+        cipher.and_then(|it| piece.open(it, stored)).ok_or_else(|| {
+            // A restore must also work from a place that it cannot write to.
+            drop(pack::mark(&*self.shelf, piece.pack));
+            self.source().fault(piece, "is altered")
+        })
+    }
+
+    fn source(&self) -> Source<'_> {
+        Source { shelf: &*self.shelf, manifest: &self.manifest }
+    }
+}
+
+pub(super) fn check_size(bytes: usize, bytes_max: usize) -> Result<()> {
+    if bytes <= bytes_max {
+        return Ok(());
+    }
+    Err(Error::invalid(format!(
+        "backup: a part has more than {bytes_max} bytes; use another backup, or a newer althing"
+    )))
+}
+
+struct Ciphers {
+    catalog: Arc<LessSafeKey>,
+    runs: BTreeMap<Run, Arc<LessSafeKey>>,
+}
+
+impl Ciphers {
+    fn open(shelf: &dyn Shelf, manifest: &Manifest, key: Option<&SecretKey>) -> Result<Self> {
+        let id = &manifest.backup.id;
+        let refused =
+            |why: String| Error::denied(format!("backup {id} in {}: {why}", shelf.place()));
+        let key = match (&manifest.backup.recipient, key) {
+            (None, _) => None,
+            (Some(wanted), Some(key)) if *wanted == key.public().to_string() => Some(key),
+            (Some(wanted), Some(key)) => {
+                return Err(refused(format!(
+                    "is encrypted to the recovery key {wanted}, but these words are the key {}; give the words \
+                     that the realm had at the time of the backup",
+                    key.public()
+                )));
+            }
+            (Some(_), None) => {
+                return Err(refused("is encrypted; give the words of the recovery key".into()));
+            }
+        };
+        let open = |context: &[u8], wrap: &str| match manifest::unwrap(key, context, wrap) {
+            Some(key) => pack::cipher(&key),
+            None => Err(damaged(shelf, id, &[format!("backups/{id} is altered")])),
+        };
+        let runs =
+            manifest.keys.iter().map(|(run, wrap)| Ok((*run, open(&run.0.to_le_bytes(), wrap)?)));
+        Ok(Self {
+            catalog: open(&manifest.context(), &manifest.catalog_key)?,
+            runs: runs.collect::<Result<_>>()?,
+        })
+    }
+}

@@ -1,0 +1,76 @@
+//! Reads single capsules out of a backup. Only state, catalog and their own chunks are read. All functions block.
+
+use crate::{
+    Source,
+    archive::{Archive, Backup, Located, Picker, Place},
+    streams::Stream,
+    unpack::LIST_BYTES_MAX,
+};
+use althing_capsules::{Archived, backup::CHUNK_BYTES_MAX};
+use althing_protocol::{Error, Hash, Kind, Result, SecretKey};
+use bytes::Bytes;
+use std::{
+    collections::{HashMap, HashSet},
+    path::Path,
+};
+use zeroize::Zeroizing;
+
+/// The capsules at one path of a backup, and below it.
+pub struct Extraction {
+    /// In the order of their paths.
+    pub capsules: Vec<Archived>,
+    picker: Picker,
+    chunks: HashMap<String, Located>,
+}
+
+impl Extraction {
+    /// Finds the capsules at `top`. The state goes into the empty folder `scratch`, which the caller removes.
+    ///
+    /// # Errors
+    /// When state or keys are damaged, or the backup needs another key.
+    pub fn open(
+        place: &Place,
+        backup: &Backup,
+        key: Option<&SecretKey>,
+        top: &str,
+        scratch: &Path,
+    ) -> Result<Self> {
+        let picker = Archive::open(place)?.pick(backup, key)?;
+        let state = Source::open(place, backup.clone(), key, true)?.state(scratch)?;
+        let keys = Stream::Keys.to_string();
+        // A realm that never had a capsule has no keys.
+        let mut capsules = match picker.locate(|name| name == keys)?.get(&keys) {
+            Some(keys) => {
+                let keys = Zeroizing::new(picker.bytes(keys, LIST_BYTES_MAX)?);
+                Archived::below(&state.view(), &keys, top)?
+            }
+            None => Vec::new(),
+        };
+        let lists = locate(&picker, &capsules)?;
+        for capsule in &mut capsules {
+            // A damaged list fails only the read of its own capsule.
+            if let Err(error) = capsule.open_lists(|name| stored(&picker, &lists, name))
+                && error.kind != Kind::Invalid
+            {
+                return Err(error);
+            }
+        }
+        Ok(Self { chunks: locate(&picker, &capsules)?, capsules, picker })
+    }
+
+    /// The original bytes of one of the capsules.
+    pub fn read(&self, capsule: &Archived) -> impl Iterator<Item = Result<Bytes>> {
+        capsule.read(|name| stored(&self.picker, &self.chunks, name))
+    }
+}
+
+fn locate(picker: &Picker, capsules: &[Archived]) -> Result<HashMap<String, Located>> {
+    let wanted: HashSet<_> = capsules.iter().flat_map(Archived::chunks).collect();
+    picker
+        .locate(|name| matches!(Stream::parse(name), Ok(Stream::Chunk(it)) if wanted.contains(&it)))
+}
+
+fn stored(picker: &Picker, chunks: &HashMap<String, Located>, name: Hash) -> Result<Vec<u8>> {
+    let missing = || Error::invalid("the backup lacks a chunk of it; try an older backup");
+    picker.bytes(chunks.get(&Stream::Chunk(name).to_string()).ok_or_else(missing)?, CHUNK_BYTES_MAX)
+}

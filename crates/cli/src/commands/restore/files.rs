@@ -1,0 +1,124 @@
+//! `althing restore --path`: capsules of a backup become plain files. No realm changes.
+
+use crate::{
+    commands::{
+        backup::off_the_reactor,
+        capsule::{batch::naming, select::name, sink::inside},
+    },
+    context::Context,
+    exit::Outcome,
+    output::{counted, printable, size},
+    values::file_error,
+};
+use althing_backup::{
+    Extraction,
+    archive::{Backup, Place},
+};
+use althing_capsules::Archived;
+use althing_protocol::{Error, Kind, Result, SecretKey};
+use serde::Serialize;
+use std::{
+    fs::{self, Permissions},
+    io::Write as _,
+    os::unix::fs::PermissionsExt as _,
+    path::{Path, PathBuf},
+    time::{Duration, UNIX_EPOCH},
+};
+
+pub(super) struct Job {
+    pub place: Place,
+    pub backup: Backup,
+    pub key: Option<SecretKey>,
+    /// The path of a capsule or a folder.
+    pub top: String,
+    pub to: PathBuf,
+}
+
+#[derive(Default, Serialize)]
+struct Summary {
+    files: u64,
+    bytes: u64,
+    /// The message of each failure.
+    failures: Vec<String>,
+}
+
+pub(super) async fn run(context: &Context, job: Job) -> Outcome {
+    let to = job.to.display().to_string();
+    let summary = off_the_reactor(move || job.restore()).await?;
+    summary.failures.iter().for_each(|failure| context.out.note(failure));
+    context.out.show(&summary, || {
+        let (files, bytes) = (counted(summary.files, "file"), size(summary.bytes));
+        format!("restored {files}, {bytes}, into {}", printable(&to))
+    })?;
+    match summary.failures.len() as u64 {
+        0 => Ok(()),
+        left => {
+            let left = counted(left, "file");
+            Err(Error::invalid(format!("{left}: not restored; see the failures above")).into())
+        }
+    }
+}
+
+impl Job {
+    fn restore(&self) -> Result<Summary> {
+        let Self { place, backup, key, top, to } = self;
+        let private = tempfile::Builder::new().permissions(Permissions::from_mode(0o700)).tempdir();
+        let scratch = private.map_err(|error| file_error(std::env::temp_dir(), &error))?;
+        let found = Extraction::open(place, backup, key.as_ref(), top, scratch.path())?;
+        drop(scratch);
+        if found.capsules.is_empty() {
+            return Err(Error::not_found(format!(
+                "{top}: has no capsule in backup {}; check the path, or name an older backup with --id. Files of \
+                 datasets come back only with the whole realm",
+                backup.id
+            )));
+        }
+        fs::create_dir_all(to).map_err(|error| file_error(to, &error))?;
+        let mut summary = Summary::default();
+        for capsule in &found.capsules {
+            let below = &capsule.path[top.len() - name(top).len()..];
+            match inside(to, below).and_then(|file| write(&found, capsule, &file)) {
+                Ok(None) => {}
+                Ok(Some(bytes)) => {
+                    (summary.files, summary.bytes) = (summary.files + 1, summary.bytes + bytes)
+                }
+                // The other files would fail too.
+                Err(error) if matches!(error.kind, Kind::Unavailable | Kind::Exhausted) => {
+                    return Err(error);
+                }
+                Err(error) => summary.failures.push(naming(&capsule.path, error).message),
+            }
+        }
+        Ok(summary)
+    }
+}
+
+/// Makes `file`, whole or not at all, and gives its size. None for the mark of a folder.
+fn write(found: &Extraction, capsule: &Archived, file: &Path) -> Result<Option<u64>> {
+    if capsule.path.ends_with('/') {
+        return Ok(None);
+    }
+    if file.symlink_metadata().is_ok() {
+        let file = file.display();
+        return Err(Error::conflict(format!(
+            "{file}: exists, and stays; name another folder with --to"
+        )));
+    }
+    let (failed, mut bytes) = (|error| file_error(file, &error), 0);
+    let temporary = tempfile::Builder::new()
+        .prefix(".althing-")
+        .permissions(Permissions::from_mode(0o666))
+        .tempfile_in(file.parent().unwrap_or(file));
+    let mut temporary = temporary.map_err(failed)?;
+    for chunk in found.read(capsule) {
+        let chunk = chunk?;
+        temporary.write_all(&chunk).map_err(failed)?;
+        bytes += chunk.len() as u64;
+    }
+    let modified = UNIX_EPOCH + Duration::from_micros(capsule.modified_us);
+    // Some file systems take no times.
+    drop(temporary.as_file().set_modified(modified));
+    temporary.as_file().sync_data().map_err(failed)?;
+    temporary.persist(file).map_err(|error| failed(error.error))?;
+    Ok(Some(bytes))
+}

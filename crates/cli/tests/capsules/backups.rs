@@ -1,0 +1,144 @@
+//! Backups that lack something, are damaged, or fit other words; and single files out of a backup.
+
+use crate::{House, common::User};
+use std::{fs, path::PathBuf};
+
+const MIB: usize = 1 << 20;
+
+fn with_words() -> House {
+    let house = House::new();
+    house.says("key recovery --out words");
+    house
+}
+
+/// The ids of doctor's findings on backups.
+fn findings(house: &House) -> Vec<String> {
+    let said = house.command("doctor --json").output().unwrap().stdout;
+    let diagnosis: serde_json::Value = serde_json::from_slice(&said).unwrap();
+    let ids = diagnosis["findings"].as_array().unwrap().iter().map(|it| it["id"].as_str().unwrap());
+    ids.filter(|id| id.starts_with("backup")).map(str::to_owned).collect()
+}
+
+fn has_findings(house: &House, ids: &[&str]) {
+    crate::common::until(&format!("the findings {ids:?}"), || {
+        (findings(house) == ids).then_some(())
+    });
+}
+
+/// The packs of the backup with this id, in their order.
+fn packs(house: &House, taken: &serde_json::Value) -> Vec<PathBuf> {
+    let run = taken["backup"]["id"].as_str().unwrap().rsplit('-').next().unwrap();
+    let all = fs::read_dir(house.user.path("usb/packs")).unwrap().map(|file| file.unwrap());
+    let own = all.filter(|file| file.file_name().to_str().unwrap().starts_with(run));
+    let mut paths = Vec::from_iter(own.map(|file| file.path()));
+    paths.sort();
+    paths
+}
+
+fn flip(pack: &PathBuf, at: impl Fn(usize) -> usize) {
+    let mut bytes = fs::read(pack).unwrap();
+    let at = at(bytes.len());
+    bytes[at] ^= 1;
+    fs::write(pack, bytes).unwrap();
+}
+
+fn restore(house: &House, new: &User, more: &[&str]) -> crate::Ran {
+    let [usb, words] = ["usb", "words"].map(|name| house.user.path(name).display().to_string());
+    new.run(&[&["restore", &usb, "--words", &words], more].concat())
+}
+
+#[test]
+fn a_backup_with_gaps_is_a_need_and_never_the_last_good_one() {
+    let house = with_words();
+    house.random("video", 20 * MIB);
+    house.says("capsule put video /videos/");
+    let complete = house.json("backup usb/");
+    let (chunks, disk) = (house.user.path("data/capsules/chunks"), house.user.path("disk"));
+    fs::rename(&chunks, &disk).unwrap();
+
+    house.ends("backup usb/", 0, "/videos/video; if their disk is missing, mount it");
+    house.ends("backup usb/ --check", 1, "has gaps");
+    assert_eq!(house.json("backup usb/ --list")["backups"][1]["gaps"], 1);
+    let status = house.json("ops call query:backup.status.v1 {}");
+    assert_eq!(status["last"]["id"], complete["backup"]["id"]);
+    house.says("backup other/ --no-capsules");
+    has_findings(&house, &["backup-incomplete"]);
+
+    fs::rename(disk, chunks).unwrap();
+    assert!(house.json("backup usb/")["backup"]["added_bytes"].as_u64().unwrap() < MIB as u64);
+    has_findings(&house, &[]);
+}
+
+#[test]
+fn a_flipped_bit_costs_one_capsule_and_the_next_backup_heals_it() {
+    let house = with_words();
+    house.random("photo", 3 * MIB);
+    house.says("capsule put photo /");
+    house.put("/letter", "whole");
+    flip(&packs(&house, &house.json("backup usb/"))[0], |length| length / 2);
+
+    let new = User::new();
+    assert!(restore(&house, &new, &[]).err.contains("`althing restore --partial`"));
+    let partial = restore(&house, &new, &["--partial"]);
+    assert!(partial.code == 0 && partial.err.contains("capsule /photo: is lost"), "{partial:?}");
+    assert!(!partial.err.contains("/letter"), "{partial:?}");
+    let _node = new.up();
+    assert_eq!(new.says(&["capsule", "get", "/letter"]), "whole");
+
+    house.ends("backup usb/ --check", 2, "is altered");
+    has_findings(&house, &["backup-incomplete"]);
+    house.says("backup usb/");
+    house.ends("restore usb/ --words words --dry-run", 0, "can be restored");
+    has_findings(&house, &[]);
+}
+
+#[test]
+fn a_hurt_state_leads_to_the_newest_backup_with_a_whole_one() {
+    let house = with_words();
+    let whole = house.json("backup usb/");
+    house.says("kv put /note new");
+    // The files of the data directory are unchanged, so the pack begins with the state.
+    flip(&packs(&house, &house.json("backup usb/"))[0], |_| 0);
+    let refused = restore(&house, &User::new(), &["--partial"]).err;
+    let remedy = format!("add --id {}", whole["backup"]["id"].as_str().unwrap());
+    assert!(refused.contains(&remedy), "{refused}");
+}
+
+#[test]
+fn single_files_come_back_from_their_own_packs_alone() {
+    let house = with_words();
+    let film = house.random("film", 20 * MIB);
+    house.says("capsule put film /films/");
+    let first = house.json("backup usb/");
+    for path in ["/docs/tax.pdf", "/docs/2026/ä b", "/docs2/other"] {
+        house.put(path, path);
+    }
+    house.says("backup usb/");
+    let restore = |more: &str| format!("restore usb/ --words words --path {more}");
+    house.ends(&restore("/films --to out"), 0, "restored 1 file");
+    assert!(house.read("out/films/film") == film);
+
+    fs::remove_file(&packs(&house, &first)[1]).unwrap();
+    house.ends(&restore("/docs --to out"), 0, "restored 2 files");
+    assert_eq!(house.read("out/docs/2026/ä b"), "/docs/2026/ä b".as_bytes());
+    house.ends(&restore("/docs/tax.pdf --to out/docs"), 2, "exists, and stays");
+    house.ends(&restore("/docs/tax.pdf --to out --id 1"), 3, "has no capsule");
+    house.ends(&restore("/ --to all"), 2, "capsule /films/film");
+    assert_eq!(house.read("all/docs2/other"), b"/docs2/other");
+    assert_eq!(fs::read_dir(house.user.path("all/films")).unwrap().count(), 0);
+}
+
+#[test]
+fn a_backup_in_the_clear_or_for_other_words_is_a_finding() {
+    let house = House::new();
+    house.says("backup open/");
+    house.ends("doctor", 1, "has no recovery key");
+    has_findings(&house, &["backup-clear"]);
+    house.says("key recovery --out words");
+    house.says("backup usb/");
+    has_findings(&house, &[]);
+    house.ends("key recovery --replace --out new", 0, "Take one now");
+    has_findings(&house, &["backup-key"]);
+    house.says("backup usb/");
+    has_findings(&house, &[]);
+}

@@ -500,6 +500,8 @@ class ActionBackupTakeV1OutputBackup(TypedDict):
     """The bytes that this backup added to the archive."""
     bytes: int
     """The size of its streams."""
+    gaps: NotRequired[int]
+    """The number of things that the backup lacks, such as capsules whose disk was missing. Absent if it lacks nothing."""
     header: ActionBackupTakeV1OutputBackupHeader
     """Its realm, its time and its kind."""
     id: str
@@ -8181,6 +8183,19 @@ class QueryBackupStatusV1Input(TypedDict):
     pass
 
 
+class QueryBackupStatusV1OutputFlaw(TypedDict):
+    """Present if the newest backup cannot be restored in full."""
+
+    capsules: bool
+    """Whether it should hold the bytes of capsules. If so, only a backup with capsules ends the flaw."""
+    id: str
+    """The id of the backup."""
+    reason: str
+    """One fault, a semicolon, and the remedy."""
+    to: str
+    """Its file, folder or bucket."""
+
+
 class QueryBackupStatusV1OutputLast(TypedDict):
     """The last good backup, by hand or by the schedule."""
 
@@ -8198,6 +8213,8 @@ class QueryBackupStatusV1OutputLast(TypedDict):
     """Whether the schedule took it."""
     member: int
     """The number of the member that took it."""
+    recipient: NotRequired[str | None]
+    """The public half of the recovery key that opens it. An older node leaves this out."""
     time_us: int
     """Its start, in microseconds since the Unix epoch."""
     to: str
@@ -8210,11 +8227,13 @@ class QueryBackupStatusV1OutputSchedule(TypedDict):
     interval_seconds: int
     """The time from one backup to the next."""
     last_us: NotRequired[int | None]
-    """The start of its last good backup, in microseconds since the Unix epoch."""
+    """The start of its last backup, in microseconds since the Unix epoch."""
     may_pass: bool
     """Whether the fault may end without a person, as when a bucket is away."""
     member: int
     """The number of the member that ran the schedule last."""
+    recipient: NotRequired[str | None]
+    """The public half of the recovery key that opens its last backup."""
     since_us: int
     """The beginning of the schedule, in microseconds since the Unix epoch."""
     to: str
@@ -8226,8 +8245,12 @@ class QueryBackupStatusV1OutputSchedule(TypedDict):
 class QueryBackupStatusV1Output(TypedDict):
     """The backups of the realm."""
 
+    flaw: NotRequired[QueryBackupStatusV1OutputFlaw | None]
+    """Present if the newest backup cannot be restored in full."""
     last: NotRequired[QueryBackupStatusV1OutputLast | None]
     """The last good backup, by hand or by the schedule."""
+    recovery_key: NotRequired[str | None]
+    """The public half of the realm's recovery key, if the realm has one."""
     schedule: NotRequired[QueryBackupStatusV1OutputSchedule | None]
     """The schedule, if a member has one."""
 
@@ -9704,6 +9727,8 @@ class QueryHouseShowV1OutputLastBackup(TypedDict):
     """Whether the schedule took it."""
     member: int
     """The number of the member that took it."""
+    recipient: NotRequired[str | None]
+    """The public half of the recovery key that opens it. An older node leaves this out."""
     time_us: int
     """Its start, in microseconds since the Unix epoch."""
     to: str

@@ -1737,6 +1737,11 @@ export interface components {
                  * @description The size of its streams.
                  */
                 bytes: number;
+                /**
+                 * Format: uint64
+                 * @description The number of things that the backup lacks, such as capsules whose disk was missing. Absent if it lacks nothing.
+                 */
+                gaps?: number;
                 /** @description Its realm, its time and its kind. */
                 header: {
                     /** @description Whether the backup holds the bytes of capsules. */
@@ -10831,6 +10836,17 @@ export interface components {
          * @description The backups of the realm.
          */
         QueryBackupStatusV1Output: {
+            /** @description Present if the newest backup cannot be restored in full. */
+            flaw?: {
+                /** @description Whether it should hold the bytes of capsules. If so, only a backup with capsules ends the flaw. */
+                capsules: boolean;
+                /** @description The id of the backup. */
+                id: string;
+                /** @description One fault, a semicolon, and the remedy. */
+                reason: string;
+                /** @description Its file, folder or bucket. */
+                to: string;
+            } | null;
             /** @description The last good backup, by hand or by the schedule. */
             last?: {
                 /**
@@ -10856,6 +10872,8 @@ export interface components {
                  * @description The number of the member that took it.
                  */
                 member: number;
+                /** @description The public half of the recovery key that opens it. An older node leaves this out. */
+                recipient?: string | null;
                 /**
                  * Format: uint64
                  * @description Its start, in microseconds since the Unix epoch.
@@ -10864,6 +10882,8 @@ export interface components {
                 /** @description Its file, folder or bucket. */
                 to: string;
             } | null;
+            /** @description The public half of the realm's recovery key, if the realm has one. */
+            recovery_key?: string | null;
             /** @description The schedule, if a member has one. */
             schedule?: {
                 /**
@@ -10873,7 +10893,7 @@ export interface components {
                 interval_seconds: number;
                 /**
                  * Format: uint64
-                 * @description The start of its last good backup, in microseconds since the Unix epoch.
+                 * @description The start of its last backup, in microseconds since the Unix epoch.
                  */
                 last_us?: number | null;
                 /** @description Whether the fault may end without a person, as when a bucket is away. */
@@ -10883,6 +10903,8 @@ export interface components {
                  * @description The number of the member that ran the schedule last.
                  */
                 member: number;
+                /** @description The public half of the recovery key that opens its last backup. */
+                recipient?: string | null;
                 /**
                  * Format: uint64
                  * @description The beginning of the schedule, in microseconds since the Unix epoch.
@@ -12638,6 +12660,8 @@ export interface components {
                  * @description The number of the member that took it.
                  */
                 member: number;
+                /** @description The public half of the recovery key that opens it. An older node leaves this out. */
+                recipient?: string | null;
                 /**
                  * Format: uint64
                  * @description Its start, in microseconds since the Unix epoch.

@@ -14,7 +14,7 @@ pub(super) fn check(
     manifest: &Manifest,
     chosen: impl Fn(PackId) -> bool,
 ) -> Result<u64> {
-    let (stored, marked) = (pack::sizes(shelf)?, pack::marked(shelf)?);
+    let (stored, marked) = pack::list(shelf)?;
     let (mut faults, mut read_bytes) = (Vec::new(), 0);
     for (&id, pack) in manifest.packs.iter().filter(|(id, _)| chosen(**id)) {
         let fault = match stored.get(&id) {
@@ -27,8 +27,9 @@ pub(super) fn check(
             },
         };
         read_bytes += pack.bytes;
+        let needs_mark = stored.contains_key(&id) && !marked.contains(&id);
         match fault {
-            Some(fault) if stored.contains_key(&id) && pack::mark(shelf, id).is_err() => {
+            Some(fault) if needs_mark && pack::mark(shelf, id).is_err() => {
                 faults.push(format!("packs/{id} {fault} (move it away: it cannot be marked)"));
             }
             Some(fault) => faults.push(format!("packs/{id} {fault}")),

@@ -40,7 +40,7 @@ pub use write::{Content, Plan, Writer};
 use althing_protocol::{Error, Result, SecretKey};
 use manifest::Manifest;
 use shelf::{Group, Shelf};
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
 /// [`Archive::check_part`] divides the packs into parts of about this many or more, and into at most so many parts.
 const PART_PACKS_MIN: usize = 8;
@@ -148,19 +148,25 @@ impl Archive {
     /// `invalid` if a manifest is damaged. Nobody knows which packs that backup needs, so all packs stay.
     pub fn retain(&self, retention: &Retention) -> Result<Vec<String>> {
         let shelf = self.shelf()?;
-        let (sound, mut all, mut complete) = (pack::sound(&*shelf)?, Vec::new(), Vec::new());
+        let (sound, mut all, mut damaged) = (pack::sound(&*shelf)?, Vec::new(), HashSet::new());
         for object in manifest::list(&*shelf)? {
             let manifest = Manifest::load(&*shelf, &object)?;
-            if manifest.backup.gaps == 0 && manifest.has_packs(&sound) {
-                complete.push(manifest.backup.clone());
+            if !manifest.has_packs(&sound) {
+                damaged.insert(object.name);
             }
             all.push(manifest.backup);
         }
-        // A backup with gaps or damage pushes no complete one out.
-        let (mut expired, expired_complete) =
-            (retention.expired(&all), retention.expired(&complete));
-        expired
-            .retain(|id| expired_complete.contains(id) || complete.iter().all(|it| it.id != *id));
+        // A worse backup pushes no better one out. One bad pack is less of a loss than a missing disk, so backups
+        // without gaps keep their places even if they are damaged.
+        let mut expired = retention.expired(&all);
+        let mut spare = |class: &[Backup]| {
+            let gone = retention.expired(class);
+            expired.retain(|id| gone.contains(id) || class.iter().all(|it| it.id != *id));
+        };
+        all.retain(|backup| backup.gaps == 0);
+        spare(&all);
+        all.retain(|backup| !damaged.contains(&backup.id));
+        spare(&all);
         for id in &expired {
             shelf.remove(Group::Backups, id)?;
         }

@@ -168,33 +168,31 @@ fn refused(_: ring::error::Unspecified) -> Error {
     Error::internal("backup: the cipher refused its input")
 }
 
+/// The size of each pack on the shelf, and the packs in which a read has found damage.
+pub(super) fn list(shelf: &dyn Shelf) -> Result<(BTreeMap<PackId, u64>, BTreeSet<PackId>)> {
+    let (objects, id) =
+        (shelf.list(Group::Packs)?, |name: &str| PackId::try_from(name.to_owned()).ok());
+    let sizes = objects.iter().filter_map(|it| Some((id(&it.name)?, it.bytes)));
+    Ok((sizes.collect(), objects.iter().filter_map(|it| id(it.name.strip_suffix(MARK)?)).collect()))
+}
+
 /// The size of each pack on the shelf.
 pub(super) fn sizes(shelf: &dyn Shelf) -> Result<BTreeMap<PackId, u64>> {
-    let objects = shelf.list(Group::Packs)?.into_iter();
-    Ok(objects.filter_map(|it| Some((it.name.try_into().ok()?, it.bytes))).collect())
+    Ok(list(shelf)?.0)
 }
 
 /// As [`sizes`], without the packs that are marked as damaged.
 pub(super) fn sound(shelf: &dyn Shelf) -> Result<BTreeMap<PackId, u64>> {
-    let mut sizes = sizes(shelf)?;
-    marked(shelf)?.iter().for_each(|id| _ = sizes.remove(id));
+    let (mut sizes, marked) = list(shelf)?;
+    sizes.retain(|id, _| !marked.contains(id));
     Ok(sizes)
 }
 
-/// The packs in which a read has found damage.
-pub(super) fn marked(shelf: &dyn Shelf) -> Result<BTreeSet<PackId>> {
-    let objects = shelf.list(Group::Packs)?.into_iter();
-    Ok(objects
-        .filter_map(|it| PackId::try_from(it.name.strip_suffix(MARK)?.to_owned()).ok())
-        .collect())
-}
-
-/// Keeps later backups from building on the pack. A file has no later backups.
+/// Keeps later backups from building on the pack. A file has no later backups. A folder refuses a second mark.
 pub(super) fn mark(shelf: &dyn Shelf, id: PackId) -> Result<()> {
     match shelf.place() {
         Place::File(_) => Ok(()),
-        _ => unmark(shelf, id)
-            .and_then(|()| shelf.put(Group::Packs, &format!("{id}{MARK}"), Vec::new())),
+        _ => shelf.put(Group::Packs, &format!("{id}{MARK}"), Vec::new()),
     }
 }
 

@@ -12,7 +12,7 @@ use althing_protocol::Result;
 /// The order of the three listings makes a lock needless. A backup that has ended before the marks are listed has
 /// its manifest. A backup that begins later writes packs that are not listed, and shares only the packs of manifests.
 pub(super) fn sweep(shelf: &dyn Shelf) -> Result<()> {
-    let mut unneeded = pack::sizes(shelf)?;
+    let (mut unneeded, damaged) = pack::list(shelf)?;
     let mut marks = shelf.list(Group::Running)?;
     marks.retain(|mark| Run::try_from(mark.name.clone()).is_ok());
     for mark in &marks {
@@ -26,7 +26,7 @@ pub(super) fn sweep(shelf: &dyn Shelf) -> Result<()> {
         }
     }
     unneeded.keys().try_for_each(|id| shelf.remove(Group::Packs, &id.to_string()))?;
-    let mut healed = pack::marked(shelf)?.into_iter().filter(|id| unneeded.contains_key(id));
+    let mut healed = damaged.into_iter().filter(|id| unneeded.contains_key(id));
     healed.try_for_each(|id| pack::unmark(shelf, id))?;
     // A mark that looked dead may have been one that its writer had not locked yet.
     for mark in &marks {

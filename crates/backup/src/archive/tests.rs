@@ -255,6 +255,19 @@ fn a_backup_with_gaps_pushes_no_complete_one_out() {
 }
 
 #[test]
+fn a_backup_with_gaps_pushes_out_no_backup_that_has_only_a_damaged_pack() {
+    let store = Store::at("b/");
+    let damaged = store.take(&[&noise(1, 9_999)]);
+    flip(&store.files("b/packs")[0], 5);
+    assert!(store.check().is_err());
+    let mut writer = store.begin(store.plan(), &[b"state"]);
+    writer.set_gaps(1);
+    let with_gaps = writer.finish().unwrap();
+    store.archive.retain(&NEWEST_ONLY).unwrap();
+    assert_eq!(store.archive.list().unwrap(), [damaged.id, with_gaps.id]);
+}
+
+#[test]
 fn damage_costs_only_its_own_stream() {
     let streams = [noise(1, 999), noise(2, 999), noise(3, 999)];
     for (store, folder) in [(Store::at("b"), ""), (Store::at("b/"), "b/packs")] {

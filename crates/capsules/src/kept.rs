@@ -2,7 +2,7 @@
 
 use crate::{Attributes, Body, Capsules, Change, Received, UploadId, WHOLE};
 use althing_operations::Context;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Error, Kind, Result};
 use althing_realm::Freshness;
 use futures::{StreamExt, TryStreamExt, stream};
 use schemars::JsonSchema;
@@ -54,6 +54,25 @@ impl Capsules {
     ) -> Result<Received> {
         let id = UploadId::new(context, path, &upload.name)?;
         self.uploads.finish(&id, upload.size).await.inspect(|_| self.uploads.forget(&id))
+    }
+
+    /// Gives the bytes of an upload to `work`. After a fault that clients answer with another try, the upload stays.
+    ///
+    /// # Errors
+    /// Those of [`uploaded`](Self::uploaded), and of `work`.
+    pub async fn with_upload<T, F: Future<Output = Result<T>>>(
+        &self,
+        context: &Context,
+        path: &str,
+        upload: &Upload,
+        work: impl FnOnce(Received) -> F,
+    ) -> Result<T> {
+        let id = UploadId::new(context, path, &upload.name)?;
+        let done = work(self.uploads.finish(&id, upload.size).await?).await;
+        if !matches!(done, Err(Error { kind: Kind::Unavailable | Kind::Exhausted, .. })) {
+            self.uploads.forget(&id);
+        }
+        done
     }
 
     /// The bytes that were received. Their chunks stay for as long as `received` lives.

@@ -2,13 +2,13 @@
 
 use super::{on_sys, with};
 use crate::{
-    Attributes, Capsule, Capsules, Concluded, Selection, UploadId,
+    Attributes, Capsule, Capsules, Concluded, Selection, Upload, UploadId,
     access::{SEAL, need, write_need},
     limits::PATHS_SHOWN_MAX,
     path::rooted,
 };
 use althing_operations::{Context, Nothing, Operation};
-use althing_protocol::{Error, Kind, Result};
+use althing_protocol::Result;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -205,21 +205,14 @@ struct PutInput {
 }
 
 async fn put(capsules: Arc<Capsules>, context: Context, input: PutInput) -> Result<Concluded> {
-    let id = UploadId::new(&context, &input.path, &input.upload)?;
-    let attributes =
-        Attributes { content_type: input.content_type, metadata: input.metadata, etag: None };
-    let received = capsules.uploads.finish(&id, input.size).await?;
-    let write = async {
-        let change = capsules.seal(&context, &received, attributes).await?;
-        let change = change.expect(&rooted(&input.path), input.if_revision);
-        capsules.conclude(&context, change, input.sign).await
+    let PutInput { path, upload: name, size, content_type, metadata, if_revision, sign } = input;
+    let attributes = Attributes { content_type, metadata, etag: None };
+    let (capsules, context, path) = (&capsules, &context, &path);
+    let write = |received| async move {
+        let change = capsules.seal(context, &received, attributes).await?;
+        capsules.conclude(context, change.expect(&rooted(path), if_revision), sign).await
     };
-    let written = write.await;
-    // After an election, the client need not send the bytes again.
-    if !matches!(written, Err(Error { kind: Kind::Unavailable | Kind::Exhausted, .. })) {
-        capsules.uploads.forget(&id);
-    }
-    written
+    capsules.with_upload(context, path, &Upload { name, size }, write).await
 }
 
 /// A capsule, and its new path.

@@ -69,14 +69,15 @@ fn an_idle_worker_ends_and_the_next_file_starts_another() {
 }
 
 #[test]
-fn a_killed_worker_is_named_and_the_next_file_starts_another() {
+fn the_file_of_a_killed_worker_goes_to_another_worker() {
     let user = User::new();
     let node = user.up();
-    let (client, worker) = occupy(&user, &node);
+    let (mut client, worker) = occupy(&user, &node);
     kill_process(worker, Signal::KILL).unwrap();
-    let ran = Ran::from(client.wait_with_output().unwrap());
-    assert!(ran.err.contains("unavailable") && ran.err.contains("althing-models"), "{ran:?}");
-    assert_eq!(user.ocr(&Sample::of(RECEIPT).pdf())["text"], TEXT);
+    // The command tries again by itself, so the node starts another worker for the same upload.
+    until("another worker", || worker_of(&node).filter(|next| *next != worker));
+    client.kill().unwrap();
+    client.wait().unwrap();
 }
 
 #[test]

@@ -3,7 +3,6 @@
 use crate::{
     Ocr, OcrOutput, OcrPages,
     limits::FILE_BYTES_MAX,
-    queue::Place,
     service::{Question, need},
 };
 use althing_capsules::{Upload, collect, path::SCRATCH};
@@ -42,29 +41,24 @@ struct OcrInput {
 async fn read(ocr: Arc<Ocr>, context: Context, input: OcrInput) -> Result<OcrOutput> {
     let name = input.path.clone().unwrap_or_else(|| "file".into());
     let question = Question { name, pages: input.pages.unwrap_or_default(), read: context.read };
-    let (place, bytes) = load(&ocr, &context, &question.name, input).await?;
-    ocr.read(&question, place, bytes.into()).await
-}
-
-async fn load(
-    ocr: &Ocr,
-    context: &Context,
-    name: &str,
-    input: OcrInput,
-) -> Result<(Place, Vec<u8>)> {
-    let (capsules, queue) = (&ocr.runner.capsules, &ocr.reader.queue);
-    match (input.path, input.data_base64, input.upload) {
-        (Some(path), None, None) => ocr.load(context, &path).await,
+    let (ocr, question) = (&ocr, &question);
+    let (capsules, queue, name) = (&ocr.runner.capsules, &ocr.reader.queue, &question.name);
+    let (place, bytes) = match (input.path, input.data_base64, input.upload) {
+        (Some(path), None, None) => ocr.load(&context, &path).await?,
         (None, Some(data), None) => {
             let bytes = text::decode_base64("data", &data)?;
-            Ok((queue.enter(name, bytes.len() as u64)?, bytes))
+            (queue.enter(name, bytes.len() as u64)?, bytes)
         }
         (None, None, Some(upload)) => {
-            // If the queue is full, the upload stays for the next try.
             let place = queue.enter(name, upload.size)?;
-            let received = capsules.uploaded(context, SCRATCH, &upload).await?;
-            Ok((place, collect(name, capsules.received_bytes(&received), FILE_BYTES_MAX).await?))
+            let read = |received| async move {
+                let bytes =
+                    collect(name, capsules.received_bytes(&received), FILE_BYTES_MAX).await?;
+                ocr.read(question, place, bytes.into()).await
+            };
+            return capsules.with_upload(&context, SCRATCH, &upload, read).await;
         }
-        _ => Err(Error::invalid("input: give exactly one of path, data_base64 and upload")),
-    }
+        _ => return Err(Error::invalid("input: give exactly one of path, data_base64 and upload")),
+    };
+    ocr.read(question, place, bytes.into()).await
 }

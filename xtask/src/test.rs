@@ -3,6 +3,7 @@
 mod beside;
 mod clients;
 mod features;
+mod ignored;
 mod lints;
 pub(crate) mod mail;
 mod mcp;

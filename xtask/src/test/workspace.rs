@@ -1,7 +1,7 @@
 //! The steps for the main workspace and the page.
 
 use super::{
-    mail, neighbours, privileges,
+    ignored, mail, neighbours, privileges,
     runner::{has, tested, untested},
 };
 use crate::{
@@ -70,6 +70,7 @@ pub(super) fn quick() -> Result<Tested> {
 }
 
 pub(super) fn slow() -> Result<Tested> {
+    ignored::report()?;
     run(&slow_targets(), &privileges::excused()?)
 }
 

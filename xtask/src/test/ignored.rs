@@ -1,0 +1,39 @@
+//! The tests of the long tier that lie among the others. nextest counts them, but gives no reasons.
+
+use super::report;
+use crate::{Result, checkout::root};
+use std::{fs, io, path::Path};
+
+/// Reports each ignored test as not run.
+pub(super) fn report() -> Result<()> {
+    report_below(&root().join("crates")).map_err(|error| format!("sources of the tests: {error}"))
+}
+
+fn report_below(path: &Path) -> io::Result<()> {
+    if path.is_dir() {
+        return fs::read_dir(path)?.try_for_each(|entry| report_below(&entry?.path()));
+    }
+    if path.extension().is_some_and(|ending| ending == "rs") {
+        tests(&fs::read_to_string(path)?).for_each(|(name, reason)| report::not_run(name, reason));
+    }
+    Ok(())
+}
+
+/// Name and reason of each ignored test in `source`.
+fn tests(source: &str) -> impl Iterator<Item = (&str, &str)> {
+    source.split("[ignore").skip(1).filter_map(|rest| {
+        let (attribute, function) = rest.split_once("]\n")?;
+        let name = function.split_once("fn ")?.1.split_once('(')?.0;
+        Some((name, attribute.split('"').nth(1).unwrap_or("it is ignored without a reason")))
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_test_is_listed_with_or_without_its_reason() {
+        let source = "fn a() {}\n[ignore = \"slow\"]\nasync fn b() {}\n[ignore]\nfn c() {}";
+        let found = Vec::from_iter(super::tests(source));
+        assert_eq!(found, [("b", "slow"), ("c", "it is ignored without a reason")]);
+    }
+}

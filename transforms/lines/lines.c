@@ -1,4 +1,4 @@
-/* Ends every line with LF: CRLF becomes LF, and so does a CR without one.
+/* Ends every line with LF: CRLF becomes LF, and so does a CR without one. It refuses a file that is no text.
  *
  *   clang --target=wasm32 -std=c11 -O2 -nostdlib -Wl,--no-entry -o lines.wasm lines.c
  *
@@ -58,6 +58,8 @@ EXPORT(process) uint64_t process(uint32_t ptr, uint32_t len) {
     uint8_t *out = buffer;
 
     for (; in < end; in++) {
+        /* No text has the bytes 0 to 6. Changing the "lines" of a picture would destroy it. */
+        if (*in < 7) __builtin_trap();
         /* A CR writes nothing yet. The next byte writes the LF for it, and is that LF itself in a CRLF. */
         if (after_cr) {
             *out++ = '\n';
@@ -77,4 +79,10 @@ EXPORT(process) uint64_t process(uint32_t ptr, uint32_t len) {
 EXPORT(finish) uint64_t finish(void) {
     buffer[0] = '\n';
     return output(buffer, after_cr ? 1 : 0);
+}
+
+/* Optional: after a trap, the host asks for the reason. */
+EXPORT(refusal) uint64_t refusal(void) {
+    static const uint8_t reason[] = "it is binary or UTF-16; use this transform only for text in UTF-8";
+    return output(reason, sizeof reason - 1);
 }

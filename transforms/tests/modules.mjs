@@ -53,7 +53,7 @@ function run(name, input, { args, chunkBytes = CHUNK_BYTES_MAX } = {}) {
 }
 
 test("uppercase changes the letters of ASCII alone", () => {
-  const every = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+  const every = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte)).subarray(7);
   const expected = every.map((byte) => (byte >= 0x61 && byte <= 0x7a ? byte - 32 : byte));
   assert.deepEqual(run("uppercase", every), Buffer.from(expected));
   const long = Buffer.alloc(CHUNK_BYTES_MAX + 1, "a");
@@ -77,6 +77,14 @@ test("lines ends every line with LF, wherever a chunk ends", () => {
   const full = Buffer.concat([Buffer.alloc(CHUNK_BYTES_MAX, "\r"), Buffer.alloc(CHUNK_BYTES_MAX, "a")]);
   const expected = Buffer.concat([Buffer.alloc(CHUNK_BYTES_MAX, "\n"), Buffer.alloc(CHUNK_BYTES_MAX, "a")]);
   assert.deepEqual(run("lines", full), expected);
+});
+
+test("filters of text refuse a picture and UTF-16", () => {
+  for (const name of ["uppercase", "lines", "redact"]) {
+    for (const input of [png(1, [[1, 2, 3, 4]]), Buffer.from("\ufeffa\r\n", "utf16le")]) {
+      assert.throws(() => run(name, input), WebAssembly.RuntimeError, name);
+    }
+  }
 });
 
 test("gzip and gunzip agree with another implementation", () => {

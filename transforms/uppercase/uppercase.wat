@@ -1,4 +1,4 @@
-;; Makes the letters a to z large, and leaves every other byte as it is.
+;; Makes the letters a to z large, and leaves every other byte as it is. It refuses a file that is no text.
 ;;
 ;; This is the smallest transform, and it shows all that the host asks for. A transform is a WebAssembly
 ;; module that imports nothing. For each chunk of the input, 64 KiB at most, the host
@@ -15,7 +15,7 @@
 ;;
 ;; `wat2wasm uppercase.wat` makes the module.
 (module
-  ;; Two pages of 64 KiB. The first one stays empty, so that no buffer has the address 0. The second one
+  ;; Two pages of 64 KiB. The first one has no buffer, so that none has the address 0. The second one
   ;; holds a chunk.
   (memory (export "memory") 2 2)
 
@@ -29,6 +29,10 @@
   ;; The next chunk may have the buffer, whatever is in it.
   (func (export "dealloc") (param $ptr i32) (param $len i32))
 
+  ;; Optional: after `unreachable`, the host asks for the reason. This one has 65 bytes at the address 0.
+  (data (i32.const 0) "it is binary or UTF-16; use this transform only for text in UTF-8")
+  (func (export "refusal") (result i64) (i64.const 65))
+
   ;; The output takes the place of the input.
   (func (export "process") (param $ptr i32) (param $len i32) (result i64)
     (local $at i32)
@@ -41,6 +45,10 @@
       (loop $next
         (br_if $done (i32.eq (local.get $at) (local.get $end)))
         (local.set $byte (i32.load8_u (local.get $at)))
+
+        ;; No text has the bytes 0 to 6. Changing the "letters" of a picture would destroy it.
+        (if (i32.lt_u (local.get $byte) (i32.const 7))
+          (then unreachable))
 
         ;; `byte - 'a'` is below 26 for a letter. Without a sign, bytes before 'a' become large numbers, so
         ;; one comparison is enough.

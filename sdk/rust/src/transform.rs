@@ -33,8 +33,8 @@
 //! nothing: a transform knows its arguments and its input, and the same input gives the same output
 //! everywhere. Code that calls the host ([`db`](crate::db), [`context`](crate::context)) does not build.
 //!
-//! **When it fails.** An error or a panic ends the run. The module cannot say
-//! why: its text is for native tests, and the macros of [`log`](crate::log) write nowhere.
+//! **When it fails.** An error or a panic ends the run. The text of an error reaches the reader of the
+//! stream, so it should not quote the input. The macros of [`log`](crate::log) write nowhere.
 
 // A function of this module that is not generic says `#[inline]`. Its code would be compiled into the SDK
 // otherwise, and the linker would arrange every contract and actor anew: the same source, another hash.
@@ -107,6 +107,11 @@ macro_rules! transform {
             #[unsafe(no_mangle)]
             extern "C" fn finish() -> u64 {
                 RUN.with(|run| run.finish())
+            }
+
+            #[unsafe(no_mangle)]
+            extern "C" fn refusal() -> u64 {
+                RUN.with(|run| run.refusal())
             }
         };
     };

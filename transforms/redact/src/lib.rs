@@ -1,14 +1,19 @@
-//! Replaces e-mail addresses and card numbers in text by as many asterisks.
+//! Replaces e-mail addresses and card numbers in text by as many asterisks. Refuses input that it cannot read.
+//!
+//! The input passes the checks of `format` and `encoded` in windows that overlap, before any of it is masked. The
+//! windows lie at fixed places, so the verdict does not depend on the chunks.
 //!
 //! Both searches take one byte after another, so it does not matter where a chunk ends. They hold back no
 //! more than a candidate may have. Card numbers go first: an address may contain one, and asterisks are
 //! allowed in an address.
 
 mod card;
+mod encoded;
+mod format;
 mod mail;
 
 use althing_sdk::{
-    Result, transform,
+    Error, Result, ensure, transform,
     transform::{Args, Transform},
 };
 use card::Cards;
@@ -16,34 +21,122 @@ use mail::Addresses;
 
 /// A found byte becomes this.
 const MASK: u8 = b'*';
+/// The checks see so many bytes at once.
+const WINDOW_BYTES: usize = 3 << 10;
+/// Anything up to this length lies whole in one window.
+const OVERLAP_BYTES: usize = 1 << 10;
 
 /// The transform.
 #[derive(Debug, Default)]
 pub struct Redact {
+    /// The argument `other` is `pass`.
+    may_pass: bool,
+    /// The first window has shown a file that is no text, and the file may pass.
+    passes: bool,
+    has_begun: bool,
+    window: Vec<u8>,
+    /// Lines that have ended before the window.
+    lines: u64,
+    searches: Searches,
+}
+
+impl Transform for Redact {
+    fn new(args: &Args) -> Result<Self> {
+        let other = args.get("other").unwrap_or("refuse");
+        ensure!(
+            matches!(other, "refuse" | "pass"),
+            "argument `other`: is `{other}`; use `refuse` or `pass`"
+        );
+        Ok(Self { may_pass: other == "pass", ..Self::default() })
+    }
+
+    fn process(&mut self, mut input: &[u8], output: &mut Vec<u8>) -> Result<()> {
+        while let Some((part, rest)) = input.split_at_checked(WINDOW_BYTES - self.window.len()) {
+            self.window.extend(part);
+            self.advance(false, output)?;
+            input = rest;
+        }
+        self.window.extend(input);
+        Ok(())
+    }
+
+    fn finish(&mut self, output: &mut Vec<u8>) -> Result<()> {
+        self.advance(true, output)?;
+        self.searches.end(output);
+        Ok(())
+    }
+}
+
+impl Redact {
+    /// Checks the window, and masks the part that the next window will lack.
+    fn advance(&mut self, is_last: bool, output: &mut Vec<u8>) -> Result<()> {
+        if !std::mem::replace(&mut self.has_begun, true) {
+            ensure!(!format::is_wide(&self.window), "it is UTF-16 or UTF-32; save it as UTF-8");
+            self.passes = format::is_other(&self.window);
+            ensure!(
+                self.may_pass || !self.passes,
+                "it is no plain text, so nothing in it can be masked; the argument `other: pass` lets such files \
+                 through unchanged"
+            );
+        }
+        if self.passes {
+            output.append(&mut self.window);
+            return Ok(());
+        }
+        let text = format::text(&self.window, is_last).map_err(|at| {
+            let line = self.lines + line_ends(&self.window[..at]) + 1;
+            Error::new(format!("line {line} is no text in UTF-8; save the file as UTF-8"))
+        })?;
+        if let Some(encoding) = encoded::find(text) {
+            let (first, last) =
+                (self.lines + 1, self.lines + line_ends(text.trim_end().as_bytes()) + 1);
+            return Err(Error::new(format!(
+                "lines {first} to {last} have {encoding}, which cannot be masked; decode the text first"
+            )));
+        }
+        let end = if is_last {
+            text.len()
+        } else {
+            text.floor_char_boundary(WINDOW_BYTES - OVERLAP_BYTES)
+        };
+        self.lines += line_ends(&self.window[..end]);
+        self.searches.take(self.window.drain(..end).as_slice(), output);
+        Ok(())
+    }
+}
+
+fn line_ends(text: &[u8]) -> u64 {
+    text.iter().filter(|byte| **byte == b'\n').count() as u64
+}
+
+/// Both searches, one after the other.
+#[derive(Debug, Default)]
+struct Searches {
     cards: Cards,
     addresses: Addresses,
     /// A chunk without its card numbers.
     between: Vec<u8>,
 }
 
-impl Transform for Redact {
-    fn new(_: &Args) -> Result<Self> {
-        Ok(Self::default())
+impl Searches {
+    /// Masks a whole text.
+    fn mask(text: &[u8]) -> Vec<u8> {
+        let (mut searches, mut output) = (Self::default(), Vec::with_capacity(text.len()));
+        searches.take(text, &mut output);
+        searches.end(&mut output);
+        output
     }
 
-    fn process(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<()> {
+    fn take(&mut self, input: &[u8], output: &mut Vec<u8>) {
         self.cards.take(input, &mut self.between);
         self.addresses.take(&self.between, output);
         self.between.clear();
-        Ok(())
     }
 
-    fn finish(&mut self, output: &mut Vec<u8>) -> Result<()> {
+    fn end(&mut self, output: &mut Vec<u8>) {
         self.cards.end(&mut self.between);
-        self.addresses.take(&self.between, output);
-        self.between.clear();
+        self.take(&[], output);
         self.addresses.end(output);
-        Ok(())
     }
 }
 

@@ -35,6 +35,11 @@ impl Guest for Rotate {
     }
 
     fn process(mut chunk: Vec<u8>) -> Result<Vec<u8>, Error> {
+        // No text has the bytes 0 to 6.
+        if chunk.iter().any(|byte| *byte < 7) {
+            let reason = "it is binary or UTF-16; use this transform only for text in UTF-8";
+            return Err(Error::InvalidInput(reason.into()));
+        }
         let by = BY.load(Relaxed);
         for letter in chunk.iter_mut().filter(|byte| byte.is_ascii_alphabetic()) {
             let first = if letter.is_ascii_lowercase() { b'a' } else { b'A' };

@@ -22,6 +22,8 @@ pub(super) struct Bounds {
     output_bytes_left: u64,
     call_time: Duration,
     deadline: Instant,
+    /// Whether the last call ended by the guest's own decision.
+    pub(super) has_refused: bool,
     stop: Arc<Stop>,
     _ticking: Ticking,
 }
@@ -37,6 +39,7 @@ pub(super) fn store(engine: &Engine, program: &Program, stop: Arc<Stop>) -> Resu
         output_bytes_left: limits::OUTPUT_BASE_BYTES,
         call_time: program.call_time,
         deadline: Instant::now(),
+        has_refused: false,
         stop,
         _ticking: program.clock.start()?,
     };
@@ -60,6 +63,8 @@ pub(super) fn call<T>(
     bounds.deadline = Instant::now() + bounds.call_time;
     let fuel = bounds.fuel();
     let result = store.set_fuel(fuel).and_then(|()| call(store));
+    let bounds = store.data_mut();
+    bounds.has_refused = result.as_ref().is_err_and(|error| bounds.is_refusal(error));
     result
         .map_err(|error| Error::guest_failed(format!("{failure}: {}", store.data().reason(&error))))
 }
@@ -81,7 +86,7 @@ impl Bounds {
 
     /// Whether `error` is the guest's own decision, and no consequence of a limit. ABI v0 has no other way to
     /// refuse than the instruction `unreachable`.
-    pub(super) fn is_refusal(&self, error: &wasmtime::Error) -> bool {
+    fn is_refusal(&self, error: &wasmtime::Error) -> bool {
         error.downcast_ref::<Trap>() == Some(&Trap::UnreachableCodeReached)
             && !self.memory_bytes.was_short
             && !self.table_elements.was_short

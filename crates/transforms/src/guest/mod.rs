@@ -115,3 +115,9 @@ pub(crate) fn spawn<T: Send + 'static>(
 fn copy_out(output: &[u8], take: Take<'_>) -> Result<()> {
     output.chunks(CHUNK_BYTES).map(Bytes::copy_from_slice).try_for_each(take)
 }
+
+/// The text of a guest's error, fit for terminals and logs.
+fn printable(text: &str) -> String {
+    const CHARS_MAX: usize = 400;
+    text.chars().take(CHARS_MAX).map(|c| if c.is_control() { ' ' } else { c }).collect()
+}

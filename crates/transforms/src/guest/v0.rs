@@ -6,7 +6,7 @@
 use super::{
     Take,
     bounds::{Store, call},
-    copy_out,
+    copy_out, printable,
 };
 use crate::Transform;
 use althing_plugins::Engine;
@@ -36,6 +36,7 @@ pub(crate) struct Guest {
     dealloc: TypedFunc<(u32, u32), ()>,
     process: TypedFunc<(u32, u32), u64>,
     finish: Option<TypedFunc<(), u64>>,
+    refusal: Option<TypedFunc<(), u64>>,
 }
 
 impl Guest {
@@ -52,6 +53,8 @@ impl Guest {
             dealloc: exports.needed("dealloc", "(i32, i32) -> ()")?,
             process: exports.needed("process", "(i32, i32) -> (i64)")?,
             finish: exports.optional("finish", "() -> (i64)")?,
+            // An older module may use this name for something else.
+            refusal: instance.get_typed_func(&mut store, "refusal").ok(),
             store,
         };
         match configure {
@@ -64,24 +67,24 @@ impl Guest {
 
     fn configure(&mut self, configure: &TypedFunc<(u32, u32), ()>, args: &str) -> Result<()> {
         let buffer = self.give(args.as_bytes())?;
-        let is_accepted = call(&mut self.store, "does not start", |store| {
-            match configure.call(&mut *store, address(&buffer)) {
-                Err(error) if store.data().is_refusal(&error) => Ok(false),
-                result => result.map(|()| true),
-            }
-        })?;
-        if !is_accepted {
-            return Err(Error::invalid(format!(
-                "refuses its args {args}: one is missing, unknown or wrong; see the transform's documentation"
-            )));
+        let configured = call(&mut self.store, "does not start", |store| {
+            configure.call(store, address(&buffer))
+        });
+        if self.store.data().has_refused {
+            let reason = self.refusal().unwrap_or_else(|| {
+                "one is missing, unknown or wrong; see the transform's documentation".into()
+            });
+            return Err(Error::invalid(format!("refuses its args {args}: {reason}")));
         }
+        configured?;
         self.free(&buffer)
     }
 
     pub(super) fn process(&mut self, chunk: &[u8], take: Take<'_>) -> Result<()> {
         let input = self.give(chunk)?;
         let result =
-            call(&mut self.store, "failed", |store| self.process.call(store, address(&input)))?;
+            call(&mut self.store, "failed", |store| self.process.call(store, address(&input)));
+        let result = result.map_err(|error| self.explained(error))?;
         let output = self.pass_on(chunk.len(), result, take)?;
         self.free(&input)?;
         // An output that overlaps the input is no allocation of its own: freeing it would free bytes twice.
@@ -93,9 +96,22 @@ impl Guest {
 
     pub(super) fn finish(&mut self, take: Take<'_>) -> Result<()> {
         let Some(finish) = &self.finish else { return Ok(()) };
-        let result = call(&mut self.store, "failed at the end", |store| finish.call(store, ()))?;
+        let result = call(&mut self.store, "failed at the end", |store| finish.call(store, ()));
+        let result = result.map_err(|error| self.explained(error))?;
         let output = self.pass_on(0, result, take)?;
         self.free(&output)
+    }
+
+    /// The guest's own reason in place of `error`, if the guest gives one.
+    fn explained(&mut self, error: Error) -> Error {
+        self.refusal().map_or(error, |why| Error::guest_failed(format!("refuses its input: {why}")))
+    }
+
+    fn refusal(&mut self) -> Option<String> {
+        let refusal = self.refusal.as_ref().filter(|_| self.store.data().has_refused)?;
+        let result = call(&mut self.store, "failed", |store| refusal.call(store, ())).ok()?;
+        let text = self.buffer((result >> 32) as u32, result as u32).ok()?;
+        Some(printable(self.memory.data(&self.store)[text].utf8_chunks().next()?.valid()))
     }
 
     /// Copies a chunk or the arguments into a buffer that the guest provides.

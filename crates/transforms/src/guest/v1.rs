@@ -3,16 +3,13 @@
 use super::{
     Take,
     bounds::{Store, call},
-    copy_out,
+    copy_out, printable,
 };
 use crate::{Transform, limits::CHUNK_BYTES};
 use althing_plugins::Engine;
 use althing_protocol::{Error, Kind, Result};
 use bindings::exports::althing::transform::transformer::Error as Refusal;
 use wasmtime::component::{Component, Linker};
-
-/// Characters of a guest's error that reach the user.
-const REFUSAL_CHARS_MAX: usize = 400;
 
 mod bindings {
     wasmtime::component::bindgen!({ path: "../../wit/transform", world: "transform" });
@@ -90,8 +87,5 @@ fn refused(refusal: Refusal) -> Error {
         Refusal::Unsupported(text) => (Kind::GuestFailed, "does not support its input", text),
         Refusal::Failed(text) => (Kind::GuestFailed, "failed", text),
     };
-    // The text goes to terminals and logs.
-    let printable = |c: char| if c.is_control() { ' ' } else { c };
-    let text: String = text.chars().take(REFUSAL_CHARS_MAX).map(printable).collect();
-    Error::new(kind, format!("{lead}: {text}"))
+    Error::new(kind, format!("{lead}: {}", printable(&text)))
 }

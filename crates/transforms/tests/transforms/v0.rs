@@ -85,3 +85,20 @@ fn refused_args_fail_when_the_chain_is_made() {
     assert_eq!(error.kind, Kind::Invalid);
     says(&error, r#"transform t0: refuses its args {"by":"007"}"#);
 }
+
+#[test]
+fn a_refusal_has_the_text_of_the_guest_if_that_text_can_be_read() {
+    for (body, refusal, expected) in [
+        ("unreachable", "i64.const 7", "refuses its input: no text"),
+        ("unreachable", "i64.const 0", "it gave up"),
+        ("unreachable", "i64.const -1", "it gave up"),
+        ("unreachable", "unreachable", "it gave up"),
+        ("(i64.load (i32.const -1))", "i64.const 7", "out of bounds"),
+    ] {
+        let exports = format!(
+            r#"{} (data (i32.const 0) "no\ntext") (func (export "refusal") (result i64) {refusal})"#,
+            process(body)
+        );
+        says(&run(&[module(3, &exports)], "", b"a").result.unwrap_err(), expected);
+    }
+}

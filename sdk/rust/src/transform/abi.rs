@@ -7,7 +7,11 @@
 
 use super::{Args, Transform, start};
 use crate::Result;
-use core::{arch::wasm32, cell::RefCell, slice};
+use core::{
+    arch::wasm32,
+    cell::{Cell, RefCell},
+    slice,
+};
 use std::alloc::{self as heap, Layout};
 
 /// The address of an empty buffer, which is none of the heap's.
@@ -43,19 +47,23 @@ fn layout(len: u32) -> Option<Layout> {
 
 /// The transform of this instance, which [`configure`](Self::configure) or the first chunk begins.
 #[derive(Debug)]
-pub struct Run<T>(RefCell<Option<T>>);
+pub struct Run<T> {
+    transform: RefCell<Option<T>>,
+    refusal: Cell<u64>,
+}
 
 impl<T: Transform> Run<T> {
     /// Not begun yet.
     #[expect(clippy::new_without_default, reason = "a default is no constant")]
     pub const fn new() -> Self {
-        Self(RefCell::new(None))
+        Self { transform: RefCell::new(None), refusal: Cell::new(0) }
     }
 
     /// Begins the run with the arguments at `ptr`.
     pub fn configure(&self, ptr: u32, len: u32) {
-        let transform = or_trap(Args::from_json(bytes(ptr, len)).and_then(|args| start(&args)));
-        self.0.replace(Some(transform));
+        let transform =
+            self.or_trap(Args::from_json(bytes(ptr, len)).and_then(|args| start(&args)));
+        self.transform.replace(Some(transform));
     }
 
     /// The output for the chunk at `ptr`.
@@ -72,23 +80,36 @@ impl<T: Transform> Run<T> {
         self.output(Vec::new(), T::finish)
     }
 
+    /// After a trap: the text of the error, as an output. It is empty after a panic.
+    pub fn refusal(&self) -> u64 {
+        self.refusal.get()
+    }
+
     fn output(
         &self,
         mut output: Vec<u8>,
         work: impl FnOnce(&mut T, &mut Vec<u8>) -> Result<()>,
     ) -> u64 {
-        let mut run = self.0.borrow_mut();
-        let transform = run.get_or_insert_with(|| or_trap(start(&Args::default())));
-        or_trap(work(transform, &mut output));
-        // `dealloc` is told the length only, so the buffer must have no room beyond it.
-        let output = Box::leak(output.into_boxed_slice());
-        (u64::from(output.as_ptr() as u32) << 32) | output.len() as u64
+        let mut run = self.transform.borrow_mut();
+        let transform = run.get_or_insert_with(|| self.or_trap(start(&Args::default())));
+        self.or_trap(work(transform, &mut output));
+        hand_over(output)
+    }
+
+    /// The host has no other way to learn of an error than a trap.
+    fn or_trap<V>(&self, result: Result<V>) -> V {
+        result.unwrap_or_else(|error| {
+            self.refusal.set(hand_over(error.into_text().into_bytes()));
+            wasm32::unreachable()
+        })
     }
 }
 
-/// The host has no other way to learn of an error than a trap.
-fn or_trap<T>(result: Result<T>) -> T {
-    result.unwrap_or_else(|_| wasm32::unreachable())
+#[inline]
+fn hand_over(output: Vec<u8>) -> u64 {
+    // `dealloc` is told the length only, so the buffer must have no room beyond it.
+    let output = Box::leak(output.into_boxed_slice());
+    (u64::from(output.as_ptr() as u32) << 32) | output.len() as u64
 }
 
 /// The bytes that the host wrote into a buffer of [`alloc`].

@@ -1,0 +1,180 @@
+//! Finds encodings within a text that hide addresses and card numbers from the searches.
+//!
+//! Logs and pages are full of harmless escapes, hashes and tokens. So an encoding that the text does not declare counts
+//! only if the decoded text has something to mask, or if the encoded part is a whole file.
+
+use crate::Searches;
+
+/// Declarations of MIME, vCard and URLs, in small letters, without spaces and quotes.
+const DECLARATIONS: [(&str, &str); 8] = [
+    ("encoding:base64", "base64"),
+    ("encoding=base64", "base64"),
+    (";base64,", "base64"),
+    ("encoding:quoted-printable", "quoted-printable"),
+    ("encoding=quoted-printable", "quoted-printable"),
+    ("encoding:x-uue", "uuencode"),
+    ("encoding:uue", "uuencode"),
+    ("charset=utf-7", "UTF-7"),
+];
+/// Longer base64 is a file. It fits into the overlap of two windows.
+const TOKEN_BYTES_MAX: usize = 800;
+/// The beginnings of gzip, ZIP and PDF in base64.
+const FILES: [&str; 3] = ["H4sI", "UEsDB", "JVBERi"];
+/// An encoder breaks no shorter lines.
+const LINE_BYTES_MIN: usize = 60;
+
+/// Names the first such encoding in `text`.
+pub(crate) fn find(text: &str) -> Option<&'static str> {
+    declared(text).or_else(|| has_token(text).then_some("base64 or hexadecimal")).or_else(|| {
+        has_escape(text).then_some("an address or a card number with escapes or special characters")
+    })
+}
+
+fn declared(text: &str) -> Option<&'static str> {
+    let mut bare = text.to_ascii_lowercase();
+    bare.retain(|c| !c.is_ascii_whitespace() && c != '"');
+    let is_word = |rest: &str| matches!(rest.split('?').nth(1), Some("b" | "q"));
+    let begins_file = |line: &str| {
+        let rest = line.strip_prefix("begin ").map(str::as_bytes);
+        matches!(rest, Some([b'4'..=b'7', b'0'..=b'7', b'0'..=b'7', b' ', ..]))
+    };
+    let declared = DECLARATIONS.iter().find(|(mark, _)| bare.contains(mark)).map(|(_, name)| *name);
+    declared
+        .or_else(|| bare.split("=?").skip(1).any(is_word).then_some("an encoded header of mail"))
+        .or_else(|| text.lines().any(begins_file).then_some("uuencode"))
+}
+
+fn has_token(text: &str) -> bool {
+    let mut token = Vec::new();
+    for part in text.as_bytes().split_inclusive(|byte| sextet(*byte).is_none()) {
+        let is_joined = !token.is_empty();
+        let digits = &part[..part.iter().take_while(|byte| sextet(**byte).is_some()).count()];
+        token.extend(digits);
+        // The lines may also be a list of tokens.
+        if is_joined && hides(digits) {
+            return true;
+        }
+        let is_full =
+            digits.is_empty() || (digits.len() >= LINE_BYTES_MIN && digits.len() % 4 == 0);
+        if !(is_full && part.last().is_some_and(u8::is_ascii_whitespace)) {
+            if hides(&token) {
+                return true;
+            }
+            token.clear();
+        }
+    }
+    hides(&token)
+}
+
+fn hides(token: &[u8]) -> bool {
+    // The shortest address has six bytes.
+    if token.len() < 8 {
+        return false;
+    }
+    let kinds = [u8::is_ascii_uppercase, u8::is_ascii_lowercase, u8::is_ascii_digit];
+    let reveals = |text: Vec<u8>| text.len() >= 6 && Searches::mask(&text) != text;
+    (token.len() > TOKEN_BYTES_MAX && kinds.iter().all(|is| token.iter().any(is)))
+        || FILES.iter().any(|mark| token.starts_with(mark.as_bytes()))
+        || reveals(decoded(token, 6, sextet))
+        || reveals(decoded(token, 4, |digit| char::from(digit).to_digit(16)))
+}
+
+/// The text in `token`, whose digits have `width` bits each. Empty for random bytes, which may look like an address.
+fn decoded(token: &[u8], width: u32, value: fn(u8) -> Option<u32>) -> Vec<u8> {
+    let (mut bytes, mut bits, mut count) = (Vec::new(), 0, 0);
+    for digit in token.iter().map_while(|digit| value(*digit)) {
+        (bits, count) = (bits << width | digit, count + width);
+        if count >= 8 {
+            count -= 8;
+            bytes.push((bits >> count) as u8);
+        }
+    }
+    let printable =
+        bytes.iter().filter(|byte| matches!(byte, 0 | b'\t'..=b'\r' | b' '..=b'~')).count();
+    if printable * 10 >= bytes.len() * 9 || str::from_utf8(&bytes).is_ok() {
+        // Without its zeros, UTF-16 can be searched too.
+        bytes.retain(|byte| *byte != 0);
+        return bytes;
+    }
+    Vec::new()
+}
+
+/// A digit of base64, also of its form for URLs.
+fn sextet(byte: u8) -> Option<u32> {
+    Some(u32::from(match byte {
+        b'A'..=b'Z' => byte - b'A',
+        b'a'..=b'z' => byte - b'a' + 26,
+        b'0'..=b'9' => byte - b'0' + 52,
+        b'+' | b'-' => 62,
+        b'/' | b'_' => 63,
+        _ => return None,
+    }))
+}
+
+/// Whether the masked text has more to mask once its escapes are decoded.
+fn has_escape(text: &str) -> bool {
+    if unescaped(text) == text {
+        return false;
+    }
+    let masked = Searches::mask(text.as_bytes());
+    // A URL within a URL is escaped twice.
+    let plain = unescaped(&unescaped(&String::from_utf8_lossy(&masked)));
+    let finds = |text: &[u8]| Searches::mask(text).iter().zip(text).filter(|(a, b)| a != b).count();
+    finds(plain.as_bytes()) > finds(&masked)
+}
+
+fn unescaped(mut rest: &str) -> String {
+    let mut plain = String::with_capacity(rest.len());
+    while let Some(first) = rest.chars().next() {
+        let (meant, bytes) = escape(&plain, rest).unwrap_or((first, first.len_utf8()));
+        rest = &rest[bytes..];
+        plain.extend(match meant {
+            NOTHING | '\u{AD}' | '\u{200C}'..='\u{200F}' | '\u{2060}' | '\u{FEFF}' => None,
+            '\u{A0}' | '\u{2000}'..='\u{200A}' | '\u{202F}' | '\u{3000}' => Some(' '),
+            '\u{2010}'..='\u{2013}' | '\u{2212}' => Some('-'),
+            // The wide forms of ASCII.
+            '\u{FF01}'..='\u{FF5E}' => char::from_u32(u32::from(meant) - 0xFEE0),
+            _ => Some(meant),
+        });
+    }
+    plain
+}
+
+/// The space without width stands for the break of a line that goes on.
+const NOTHING: char = '\u{200B}';
+
+/// If `rest` begins with an escape: the character that it means, and its length.
+fn escape(before: &str, rest: &str) -> Option<(char, usize)> {
+    let code = |digits: &str, radix| char::from_u32(u32::from_str_radix(digits, radix).ok()?);
+    let hex = |from, to| Some((code(rest.get(from..to)?, 16)?, to));
+    let digits_before = || before.bytes().rev().take_while(u8::is_ascii_digit).count();
+    // vCard and iCalendar fold long lines. A short line before a space may be a row of a table.
+    let is_long =
+        || before.bytes().rev().take_while(|byte| *byte != b'\n').nth(LINE_BYTES_MIN).is_some();
+    match rest.as_bytes() {
+        [b'%', ..] | [b'=', b'4', b'0', b'a'..=b'z' | b'A'..=b'Z', ..] => hex(1, 3),
+        [b'\\', b'u', ..] => hex(2, 6),
+        [b'\\', b'x', ..] => hex(2, 4),
+        [b'\\', sign @ (b'@' | b'.' | b'-'), ..] => Some((char::from(*sign), 2)),
+        [b'=', b'\n', ..] => Some((NOTHING, 2)),
+        [b'=', b'\r', b'\n', ..] => Some((NOTHING, 3)),
+        [b'\n', b' ', ..] if is_long() => Some((NOTHING, 2)),
+        [b'\r', b'\n', b' ', ..] if is_long() => Some((NOTHING, 3)),
+        // A form sends the spaces of a card number so.
+        [b'+', b'0'..=b'9', ..] if matches!(digits_before(), 4 | 6) => Some((' ', 1)),
+        [b'&', ..] => {
+            let name = &rest[1..rest.bytes().take(12).position(|byte| byte == b';')?];
+            let meant = match name.as_bytes() {
+                [b'#', b'x' | b'X', ..] => code(&name[2..], 16)?,
+                [b'#', ..] => code(&name[1..], 10)?,
+                b"commat" => '@',
+                b"period" => '.',
+                b"amp" => '&',
+                b"nbsp" | b"thinsp" | b"ndash" => ' ',
+                _ => return None,
+            };
+            Some((meant, name.len() + 2))
+        }
+        _ => None,
+    }
+}

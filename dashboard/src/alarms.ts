@@ -11,6 +11,7 @@ export interface Delivery {
 
 export interface Alarm {
   name: string;
+  needs: boolean;
   series: string;
   unit: string;
   above: number | null;
@@ -46,6 +47,7 @@ export function useAlarms() {
 /** A rule while a person edits it. The limits stay text, because the node reads commas and signs. */
 export interface Draft {
   name: string;
+  needs: boolean;
   series: string;
   above: string;
   below: string;
@@ -60,6 +62,7 @@ export function newDraft(series: string): Draft {
   const times = { for_seconds: 600, calm_seconds: 60 };
   return {
     name: "",
+    needs: false,
     series,
     above: "",
     below: "",
@@ -71,17 +74,21 @@ export function newDraft(series: string): Draft {
 }
 
 export function draftOf(alarm: Alarm): Draft {
-  const { name, series, silent, for_seconds, calm_seconds, webhooks, mqtt } = alarm;
+  const { name, needs, series, silent, for_seconds, calm_seconds, webhooks, mqtt } = alarm;
   const [above, below] = [String(alarm.above ?? ""), String(alarm.below ?? "")];
-  return { name, series, above, below, silent, for_seconds, calm_seconds, webhooks, mqtt };
+  return { name, needs, series, above, below, silent, for_seconds, calm_seconds, webhooks, mqtt };
 }
 
 export function inputOf(draft: Draft): JsonObject {
+  const { series, above, below, silent, ...common } = draft;
+  if (draft.needs) return { ...common, name: nameOf(draft) };
   return {
-    ...draft,
+    ...common,
+    series,
+    silent,
     name: nameOf(draft),
-    above: draft.above.trim() || null,
-    below: draft.below.trim() || null,
+    above: above.trim() || null,
+    below: below.trim() || null,
   };
 }
 

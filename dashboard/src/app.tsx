@@ -39,6 +39,7 @@ import { SensorsPage } from "./pages/sensors.tsx";
 import { SeriesPage } from "./pages/series.tsx";
 import { SignInPage } from "./pages/sign-in.tsx";
 import { StorePage } from "./pages/store.tsx";
+import { TrashPage } from "./pages/trash.tsx";
 import { forgetReceipts } from "./receipts/store.ts";
 import { type Route, route } from "./route.ts";
 import { signOut, token } from "./session.ts";
@@ -125,6 +126,8 @@ function Page({ here }: { here: Route }) {
       return <CapsulePage path={here.path} />;
     case "policies":
       return <PoliciesPage />;
+    case "trash":
+      return <TrashPage key={here.path} folder={here.path} />;
     case "store":
       return <StorePage />;
     case "datasets":

@@ -8,7 +8,7 @@ export type Route =
       page: "house" | "sensors" | "devices" | "programs" | "policies" | "store" | "log" | "missing";
     }
   | { page: "folder"; folder: string; after: string | null }
-  | { page: "capsule" | "receipt"; path: string }
+  | { page: "capsule" | "receipt" | "trash"; path: string }
   | { page: "receipts" | "extensions" | "jobs" | "alarms" | "datasets" | "accounts" | "care" }
   | { page: "job"; id: number }
   | { page: "extension" | "job-group" | "alarm" | "dataset"; name: string }
@@ -45,6 +45,7 @@ export const to = {
   extension: (name: string) => `#/extensions/${encodeURIComponent(name)}`,
   /** If `path` ends with a slash, the page shows a folder. */
   capsule: (path: string) => `#/capsules${pathOf(path)}`,
+  trash: (folder: string) => `#/trash${pathOf(folder)}`,
   folderAfter: (folder: string, after: string) =>
     `#/capsules${pathOf(folder)}?after=${pathOf(after)}`,
   series: (series: string) => `#/sensors/${pathOf(series)}`,
@@ -105,6 +106,7 @@ export function parse(hash: string): Route {
   if (page === "receipts")
     return name === "" ? { page } : { page: "receipt", path: `/${page}/${name}` };
   if (page === "actors" && name !== "") return { page: "actor", actor: name };
+  if (page === "trash") return { page, path: `/${name}` };
   if (page === "jobs") return inJobs(name);
   if (page === "capsules") return inCapsules(rest.join("/"));
   if ((page === "log" || page === "policies" || page === "store") && name === "") return { page };

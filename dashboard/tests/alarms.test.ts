@@ -115,6 +115,21 @@ for (const size of Object.keys(SIZES) as Size[]) {
   });
 }
 
+test("a person sets and changes an alarm on the needs, which has no sensor", async () => {
+  const page = await openIn(await visitor(browser, "phone"), node, "#/alarms");
+  await page.getByRole("link", { name: "Set an alarm" }).click();
+  await page.getByLabel("Name", { exact: true }).fill("house");
+  await page.getByLabel("each thing that needs me").check();
+  await click(page, "Set the alarm");
+  await click(page, "Change…");
+  await page.getByLabel("It must last for").selectOption("60");
+  await click(page, "Set the alarm");
+  await page.getByRole("link", { name: "something needs you for 1m" }).waitFor();
+  await page.getByRole("main").getByRole("link", { name: "Alarms" }).click();
+  await page.getByText("When something needs you for 1m.").waitFor();
+  await page.context().close();
+});
+
 test("no page asked anybody but its node, or broke its policy", () => {
   // The history may be asked for once more while its alarm goes.
   assert.deepEqual(

@@ -78,7 +78,7 @@ class Queries:
         return self._call("query:ai.providers.v1", input, read)
 
     def alarm_list(self, input: types.QueryAlarmListV1Input | None = None, read: Read = "linearizable") -> types.QueryAlarmListV1Output:
-        """Lists the alarms on the series that the caller may see. Needs the grant sys/status."""
+        """Lists the alarms on needs, and those on the series that the caller may see. Needs the grant sys/status."""
         return self._call("query:alarm.list.v1", input, read)
 
     def alarm_show(self, input: types.QueryAlarmShowV1Input, read: Read = "linearizable") -> types.QueryAlarmShowV1Output:
@@ -164,6 +164,10 @@ class Queries:
     def extension_logs(self, input: types.QueryExtensionLogsV1Input, read: Read = "linearizable") -> types.QueryExtensionLogsV1Output:
         """Gives the last lines that an extension logged on the node that runs it. Needs the grant sys/log_read."""
         return self._call("query:extension.logs.v1", input, read)
+
+    def folder_snapshots(self, input: types.QueryFolderSnapshotsV1Input | None = None, read: Read = "linearizable") -> types.QueryFolderSnapshotsV1Output:
+        """Lists the snapshots and schedules of the folders at, above and below a path. Needs the grant sys/list at the path in path."""
+        return self._call("query:folder.snapshots.v1", input, read)
 
     def genesis_show(self, input: types.QueryGenesisShowV1Input | None = None, read: Read = "linearizable") -> types.QueryGenesisShowV1Output:
         """Shows the genesis of the realm. The hash chains of the log begin with its hash. Needs the grant sys/status."""
@@ -357,6 +361,10 @@ class Queries:
         """Lists the tokens that this node takes. Needs the grant node/token_list."""
         return self._call("query:token.list.v1", input, read)
 
+    def trash_list(self, input: types.QueryTrashListV1Input | None = None, read: Read = "linearizable") -> types.QueryTrashListV1Output:
+        """Lists the deleted and replaced versions of a file or a folder, a page at a time. Needs the grant sys/list at the path in path."""
+        return self._call("query:trash.list.v1", input, read)
+
     def trust_list(self, input: types.QueryTrustListV1Input | None = None, read: Read = "linearizable") -> types.QueryTrustListV1Output:
         """Lists the trusted publishers. Needs the grant sys/list at /.althing/publishers."""
         return self._call("query:trust.list.v1", input, read)
@@ -445,7 +453,7 @@ class Actions:
         return self._call("action:alarm.remove.v1", input)
 
     def alarm_set(self, input: types.ActionAlarmSetV1Input) -> types.ActionAlarmSetV1Output:
-        """Sets an alarm on a series, or replaces its rule. Also needs the grant to see the series. Needs the grant sys/alarm at the path in name."""
+        """Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those. Needs the grant sys/alarm at the path in name."""
         return self._call("action:alarm.set.v1", input)
 
     def alarm_try(self, input: types.ActionAlarmTryV1Input) -> types.ActionAlarmTryV1Output:
@@ -575,6 +583,18 @@ class Actions:
     def extension_stage(self, input: types.ActionExtensionStageV1Input) -> types.ActionExtensionStageV1Output:
         """Checks and keeps a package. It waits for action:extension.activate.v1. Needs the grant sys/put at /.althing."""
         return self._call("action:extension.stage.v1", input)
+
+    def folder_remove_snapshot(self, input: types.ActionFolderRemoveSnapshotV1Input) -> types.ActionFolderRemoveSnapshotV1Output:
+        """Removes a snapshot of a folder, and the old versions that only this snapshot keeps. Needs the grant sys/put at /.althing."""
+        return self._call("action:folder.remove_snapshot.v1", input)
+
+    def folder_schedule_snapshots(self, input: types.ActionFolderScheduleSnapshotsV1Input) -> types.ActionFolderScheduleSnapshotsV1Output:
+        """Sets or ends the schedule for the snapshots of a folder. Needs the grant sys/put at /.althing."""
+        return self._call("action:folder.schedule_snapshots.v1", input)
+
+    def folder_snapshot(self, input: types.ActionFolderSnapshotV1Input) -> types.ActionFolderSnapshotV1Output:
+        """Keeps the present files of a folder under a name. The folder stays where it is. Needs the grant sys/put at /.althing."""
+        return self._call("action:folder.snapshot.v1", input)
 
     def grant_add(self, input: types.ActionGrantAddV1Input) -> types.ActionGrantAddV1Output:
         """Lets a subject use a method of a program, at a path and below it. Needs the grant sys/grant."""
@@ -827,6 +847,14 @@ class Actions:
     def token_seal(self, input: types.ActionTokenSealV1Input) -> types.ActionTokenSealV1Output:
         """Keeps the secret of a token in the realm, sealed, so that every node takes it as credentials for S3. Needs the grant sys/put at /.althing."""
         return self._call("action:token.seal.v1", input)
+
+    def trash_empty(self, input: types.ActionTrashEmptyV1Input) -> types.ActionTrashEmptyV1Output:
+        """Destroys the versions of a file or a folder that lie in the trash. Needs the grant sys/put at /.althing."""
+        return self._call("action:trash.empty.v1", input)
+
+    def trash_undelete(self, input: types.ActionTrashUndeleteV1Input) -> types.ActionTrashUndeleteV1Output:
+        """Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get. Needs the grant sys/put at the path in path."""
+        return self._call("action:trash.undelete.v1", input)
 
     def trust_add(self, input: types.ActionTrustAddV1Input) -> types.ActionTrustAddV1Output:
         """Trusts a publisher of transforms. Needs the grant sys/put at /.althing."""

@@ -361,15 +361,17 @@ class ActionAlarmSetV1Input(TypedDict):
     below: NotRequired[float | str | None]
     """A smaller value is trouble."""
     calm_seconds: NotRequired[int | None]
-    """The series must be back for so long before the alarm ends. Default: 60."""
-    for_seconds: NotRequired[int]
-    """Trouble must last so long before the alarm comes on. Default: 0."""
+    """The series must be back for so long before the alarm ends. Default: 60, and 20 for needs."""
+    for_seconds: NotRequired[int | None]
+    """Trouble must last so long before the alarm comes on. Default: 0, and 20 for needs."""
     mqtt: NotRequired[bool]
     """Whether to publish the alarm at the realm's MQTT broker."""
     name: str
     """The alarm's name: 1 to 64 of `a-z 0-9 - _`."""
-    series: str
-    """The series to watch, `NODE/PLUGIN/NAME`. It must have a reading."""
+    needs: NotRequired[bool]
+    """Whether to send each need of the house. Such an alarm has no series and no limits."""
+    series: NotRequired[str]
+    """The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`."""
     silent: NotRequired[bool]
     """Whether a series without values is trouble."""
     webhooks: NotRequired[list[str]]
@@ -404,10 +406,12 @@ class ActionAlarmSetV1Output(TypedDict):
     """Whether the MQTT broker gets its notices."""
     name: str
     """Its name."""
+    needs: bool
+    """Whether it sends each need of the house."""
     rule: str
     """The rule in words."""
     series: str
-    """The series that it watches."""
+    """The series that it watches. Empty for an alarm on needs."""
     set_by: str
     """The caller that set the rule."""
     silent: bool
@@ -4142,6 +4146,101 @@ class ActionExtensionStageV1Output(TypedDict):
     """The things to which the owner must agree before the staged version runs, a sentence each."""
 
 
+class ActionFolderRemoveSnapshotV1Input(TypedDict):
+    """The snapshot to remove."""
+
+    folder: str
+    """The folder."""
+    name: str
+    """The name."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionFolderRemoveSnapshotV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionFolderRemoveSnapshotV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionFolderRemoveSnapshotV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionFolderScheduleSnapshotsV1Input(TypedDict):
+    """The schedule of a folder."""
+
+    every_seconds: NotRequired[int | None]
+    """The time between two snapshots. Without it, the schedule ends, and its snapshots stay."""
+    folder: str
+    """The folder."""
+    keep: NotRequired[int | None]
+    """The number of its own snapshots that the schedule keeps. Default: as before, or 30."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionFolderScheduleSnapshotsV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionFolderScheduleSnapshotsV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionFolderScheduleSnapshotsV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionFolderSnapshotV1Input(TypedDict):
+    """A snapshot to take."""
+
+    folder: str
+    """The folder."""
+    name: NotRequired[str | None]
+    """The name. Default: the time."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+
+
+class ActionFolderSnapshotV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionFolderSnapshotV1Output(TypedDict):
+    """The fate of a change. One field is present, or none if there was nothing to change."""
+
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    unsigned: NotRequired[ActionFolderSnapshotV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
 class ActionGrantAddV1Input(TypedDict):
     """A grant: a subject, the method that it may use, and the path at which it may."""
 
@@ -5777,6 +5876,8 @@ class ActionPolicySetV1InputPolicy(TypedDict):
     """Whether each transform needs the signature of a trusted publisher."""
     transform: NotRequired[list[ActionPolicySetV1InputPolicyTransformItem]]
     """The programs in their order: each gets the output of the one before it."""
+    trash: NotRequired[str | None]
+    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
 
 class ActionPolicySetV1Input(TypedDict):
@@ -5871,6 +5972,8 @@ class ActionPolicyTestV1InputPolicy(TypedDict):
     """Whether each transform needs the signature of a trusted publisher."""
     transform: NotRequired[list[ActionPolicyTestV1InputPolicyTransformItem]]
     """The programs in their order: each gets the output of the one before it."""
+    trash: NotRequired[str | None]
+    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
 
 class ActionPolicyTestV1Input(TypedDict):
@@ -5945,6 +6048,8 @@ class ActionPolicyTestV1OutputAfterPolicy(TypedDict):
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[ActionPolicyTestV1OutputAfterPolicyTransformItem]
     """The programs in their order: each gets the output of the one before it."""
+    trash: NotRequired[str | None]
+    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
 
 class ActionPolicyTestV1OutputAfter(TypedDict):
@@ -6019,6 +6124,8 @@ class ActionPolicyTestV1OutputBeforePolicy(TypedDict):
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[ActionPolicyTestV1OutputBeforePolicyTransformItem]
     """The programs in their order: each gets the output of the one before it."""
+    trash: NotRequired[str | None]
+    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
 
 class ActionPolicyTestV1OutputBefore(TypedDict):
@@ -6448,6 +6555,98 @@ class ActionTokenSealV1Output(TypedDict):
     index: NotRequired[int | None]
     """Index of the entry that made the change."""
     unsigned: NotRequired[ActionTokenSealV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionTrashEmptyV1Input(TypedDict):
+    """The versions to destroy."""
+
+    after: NotRequired[str | None]
+    """The `next` of the call before."""
+    dry_run: NotRequired[bool]
+    """Only count all these versions."""
+    exact: NotRequired[bool]
+    """Leave out the paths below `path`."""
+    path: str
+    """A file or a folder; `/` for the whole trash."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    snapshots: NotRequired[bool]
+    """Destroy the versions that snapshots of folders have, too."""
+
+
+class ActionTrashEmptyV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionTrashEmptyV1Output(TypedDict):
+    """One transaction on the trash."""
+
+    bytes: int
+    """The sum of their sizes."""
+    capsules: int
+    """Capsules that came back, or that were destroyed."""
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    next: NotRequired[str | None]
+    """If work may be left, call again with this as `after`."""
+    skipped: int
+    """Capsules that stay: their paths are taken, or a snapshot has them."""
+    unsigned: NotRequired[ActionTrashEmptyV1OutputUnsigned | None]
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+
+class ActionTrashUndeleteV1Input(TypedDict):
+    """The versions to bring back. By default, the newest one of each free path."""
+
+    after: NotRequired[str | None]
+    """The `next` of the call before."""
+    path: str
+    """A file or a folder."""
+    replace: NotRequired[bool]
+    """Replace the present values too. Capsules among them go to the trash."""
+    sign: NotRequired[bool]
+    """Return the transaction for the client's own signature."""
+    since_us: NotRequired[int | None]
+    """Of each path, the first version that was deleted or replaced at this time or later."""
+    snapshot: NotRequired[str | None]
+    """The versions of this snapshot."""
+    version: NotRequired[str | None]
+    """Only the version of the file `path` whose UUID begins so."""
+
+
+class ActionTrashUndeleteV1OutputUnsigned(TypedDict):
+    """Present if the input said `sign`. Nothing has changed yet."""
+
+    action: NotRequired[str | None]
+    """Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`."""
+    ticket: str
+    """The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node."""
+    txn: Any
+    """The input for `action:kv.txn.v1`."""
+
+
+class ActionTrashUndeleteV1Output(TypedDict):
+    """One transaction on the trash."""
+
+    bytes: int
+    """The sum of their sizes."""
+    capsules: int
+    """Capsules that came back, or that were destroyed."""
+    index: NotRequired[int | None]
+    """Index of the entry that made the change."""
+    next: NotRequired[str | None]
+    """If work may be left, call again with this as `after`."""
+    skipped: int
+    """Capsules that stay: their paths are taken, or a snapshot has them."""
+    unsigned: NotRequired[ActionTrashUndeleteV1OutputUnsigned | None]
     """Present if the input said `sign`. Nothing has changed yet."""
 
 
@@ -7953,10 +8152,12 @@ class QueryAlarmListV1OutputAlarm(TypedDict):
     """Whether the MQTT broker gets its notices."""
     name: str
     """Its name."""
+    needs: bool
+    """Whether it sends each need of the house."""
     rule: str
     """The rule in words."""
     series: str
-    """The series that it watches."""
+    """The series that it watches. Empty for an alarm on needs."""
     set_by: str
     """The caller that set the rule."""
     silent: bool
@@ -7974,7 +8175,7 @@ class QueryAlarmListV1OutputAlarm(TypedDict):
 
 
 class QueryAlarmListV1OutputHindrance(TypedDict):
-    """Present while no alarm can be set or can fire."""
+    """Present while no alarm on a series can be set or can fire."""
 
     command: str
     """The command that mends it."""
@@ -7988,7 +8189,7 @@ class QueryAlarmListV1Output(TypedDict):
     alarms: list[QueryAlarmListV1OutputAlarm]
     """The alarms, by name."""
     hindrance: NotRequired[QueryAlarmListV1OutputHindrance | None]
-    """Present while no alarm can be set or can fire."""
+    """Present while no alarm on a series can be set or can fire."""
     stalled: int
     """The number of alarms that the hindrance stops."""
 
@@ -8028,10 +8229,12 @@ class QueryAlarmShowV1OutputAlarm(TypedDict):
     """Whether the MQTT broker gets its notices."""
     name: str
     """Its name."""
+    needs: bool
+    """Whether it sends each need of the house."""
     rule: str
     """The rule in words."""
     series: str
-    """The series that it watches."""
+    """The series that it watches. Empty for an alarm on needs."""
     set_by: str
     """The caller that set the rule."""
     silent: bool
@@ -8870,6 +9073,8 @@ class QueryCapsuleStatusV1OutputMemberAnswer(TypedDict):
     """Free bytes of the disk. Null if the system does not say."""
     full: bool
     """Whether the disk is too full for new chunks."""
+    is_other_disk: bool
+    """Whether the folder of capsules is not the one that this node had, as when its disk is not mounted."""
     keeps: bool
     """Whether this node is a keeper: it has a copy of each capsule that no placement program has placed."""
     keys: int
@@ -8894,6 +9099,12 @@ class QueryCapsuleStatusV1OutputMemberAnswer(TypedDict):
     """Capsules whose chunks this node has yet to look for, and to fetch. At 0, its copy is complete."""
     to_measure: int
     """Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes."""
+    trash_bytes: int
+    """The sum of their sizes, before compression and dedupe."""
+    trash_cut_us: NotRequired[int | None]
+    """If versions had to leave the trash early in the last day: the time, in microseconds since the Unix epoch."""
+    trash_versions: int
+    """Versions that the trash and the snapshots of folders keep."""
     uploads: int
     """Uploads that run, or wait to be resumed."""
 
@@ -9659,6 +9870,48 @@ class QueryExtensionLogsV1Output(TypedDict):
 
     lines: list[QueryExtensionLogsV1OutputLine]
     """The lines, the oldest first."""
+
+
+class QueryFolderSnapshotsV1Input(TypedDict):
+    """A place in the tree."""
+
+    path: NotRequired[str]
+    """A file or a folder. Default: `/`."""
+
+
+class QueryFolderSnapshotsV1OutputSchedule(TypedDict):
+    """Takes snapshots of a folder."""
+
+    every_seconds: int
+    """The time between two snapshots."""
+    folder: str
+    """The folder."""
+    keep: int
+    """The number of its own snapshots that the schedule keeps."""
+
+
+class QueryFolderSnapshotsV1OutputSnapshot(TypedDict):
+    """The files that a folder had at one moment."""
+
+    folder: str
+    """The folder."""
+    index: int
+    """The moment, as an entry of the log."""
+    name: str
+    """The name."""
+    scheduled: bool
+    """Whether a schedule took the snapshot, and will remove it."""
+    time_us: int
+    """The moment, in microseconds since the Unix epoch."""
+
+
+class QueryFolderSnapshotsV1Output(TypedDict):
+    """Snapshots and schedules, in the order of their folders."""
+
+    schedules: list[QueryFolderSnapshotsV1OutputSchedule]
+    """The schedules."""
+    snapshots: list[QueryFolderSnapshotsV1OutputSnapshot]
+    """The snapshots, the oldest of a folder first."""
 
 
 class QueryGenesisShowV1Input(TypedDict):
@@ -12080,6 +12333,8 @@ class QueryPolicyGetV1OutputPolicy(TypedDict):
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[QueryPolicyGetV1OutputPolicyTransformItem]
     """The programs in their order: each gets the output of the one before it."""
+    trash: NotRequired[str | None]
+    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
 
 class QueryPolicyGetV1Output(TypedDict):
@@ -12158,6 +12413,8 @@ class QueryPolicyListV1OutputPolicyPolicy(TypedDict):
     """Whether each transform needs the signature of a trusted publisher."""
     transform: list[QueryPolicyListV1OutputPolicyPolicyTransformItem]
     """The programs in their order: each gets the output of the one before it."""
+    trash: NotRequired[str | None]
+    """How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`."""
 
 
 class QueryPolicyListV1OutputPolicy(TypedDict):
@@ -12923,6 +13180,49 @@ class QueryTokenListV1Output(TypedDict):
 
     tokens: list[QueryTokenListV1OutputToken]
     """All callers, by name."""
+
+
+class QueryTrashListV1Input(TypedDict):
+    """A page of the trash."""
+
+    after: NotRequired[str | None]
+    """The `next` of the page before."""
+    exact: NotRequired[bool]
+    """Leave out the paths below `path`."""
+    limit: NotRequired[int | None]
+    """Most versions to return, up to 1,000. Default: 100."""
+    path: NotRequired[str]
+    """A file or a folder. Default: `/`."""
+    snapshot: NotRequired[str | None]
+    """List the files of this snapshot that have lost their paths since."""
+
+
+class QueryTrashListV1OutputVersion(TypedDict):
+    """A capsule that has lost its path. Times are microseconds since the Unix epoch."""
+
+    deleted_us: int
+    """The time at which the version was deleted or replaced."""
+    id: str
+    """The UUID, which names the version."""
+    modified_us: int
+    """The time of the put."""
+    path: str
+    """The old path."""
+    replaced: bool
+    """Whether the path has another value now."""
+    size: int
+    """Bytes of the original."""
+    until_us: int
+    """The end of its time in the trash. A snapshot may keep it for longer."""
+
+
+class QueryTrashListV1Output(TypedDict):
+    """Versions in the order of their paths, the newest first."""
+
+    next: NotRequired[str | None]
+    """If there is another page, its `after`."""
+    versions: list[QueryTrashListV1OutputVersion]
+    """The versions whose paths the caller may list."""
 
 
 class QueryTrustListV1Input(TypedDict):

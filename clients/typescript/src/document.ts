@@ -67,7 +67,7 @@ export interface Operations {
     input: components["schemas"]["ActionAlarmRemoveV1Input"];
     output: components["schemas"]["ActionAlarmRemoveV1Output"];
   };
-  /** Sets an alarm on a series, or replaces its rule. Also needs the grant to see the series. Needs the grant sys/alarm at the path in name. */
+  /** Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those. Needs the grant sys/alarm at the path in name. */
   "action:alarm.set.v1": {
     input: components["schemas"]["ActionAlarmSetV1Input"];
     output: components["schemas"]["ActionAlarmSetV1Output"];
@@ -231,6 +231,21 @@ export interface Operations {
   "action:extension.stage.v1": {
     input: components["schemas"]["ActionExtensionStageV1Input"];
     output: components["schemas"]["ActionExtensionStageV1Output"];
+  };
+  /** Removes a snapshot of a folder, and the old versions that only this snapshot keeps. Needs the grant sys/put at /.althing. */
+  "action:folder.remove_snapshot.v1": {
+    input: components["schemas"]["ActionFolderRemoveSnapshotV1Input"];
+    output: components["schemas"]["ActionFolderRemoveSnapshotV1Output"];
+  };
+  /** Sets or ends the schedule for the snapshots of a folder. Needs the grant sys/put at /.althing. */
+  "action:folder.schedule_snapshots.v1": {
+    input: components["schemas"]["ActionFolderScheduleSnapshotsV1Input"];
+    output: components["schemas"]["ActionFolderScheduleSnapshotsV1Output"];
+  };
+  /** Keeps the present files of a folder under a name. The folder stays where it is. Needs the grant sys/put at /.althing. */
+  "action:folder.snapshot.v1": {
+    input: components["schemas"]["ActionFolderSnapshotV1Input"];
+    output: components["schemas"]["ActionFolderSnapshotV1Output"];
   };
   /** Lets a subject use a method of a program, at a path and below it. Needs the grant sys/grant. */
   "action:grant.add.v1": {
@@ -547,6 +562,16 @@ export interface Operations {
     input: components["schemas"]["ActionTokenSealV1Input"];
     output: components["schemas"]["ActionTokenSealV1Output"];
   };
+  /** Destroys the versions of a file or a folder that lie in the trash. Needs the grant sys/put at /.althing. */
+  "action:trash.empty.v1": {
+    input: components["schemas"]["ActionTrashEmptyV1Input"];
+    output: components["schemas"]["ActionTrashEmptyV1Output"];
+  };
+  /** Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get. Needs the grant sys/put at the path in path. */
+  "action:trash.undelete.v1": {
+    input: components["schemas"]["ActionTrashUndeleteV1Input"];
+    output: components["schemas"]["ActionTrashUndeleteV1Output"];
+  };
   /** Trusts a publisher of transforms. Needs the grant sys/put at /.althing. */
   "action:trust.add.v1": {
     input: components["schemas"]["ActionTrustAddV1Input"];
@@ -662,7 +687,7 @@ export interface Operations {
     input: components["schemas"]["QueryAiProvidersV1Input"];
     output: components["schemas"]["QueryAiProvidersV1Output"];
   };
-  /** Lists the alarms on the series that the caller may see. Needs the grant sys/status. */
+  /** Lists the alarms on needs, and those on the series that the caller may see. Needs the grant sys/status. */
   "query:alarm.list.v1": {
     input: components["schemas"]["QueryAlarmListV1Input"];
     output: components["schemas"]["QueryAlarmListV1Output"];
@@ -771,6 +796,11 @@ export interface Operations {
   "query:extension.logs.v1": {
     input: components["schemas"]["QueryExtensionLogsV1Input"];
     output: components["schemas"]["QueryExtensionLogsV1Output"];
+  };
+  /** Lists the snapshots and schedules of the folders at, above and below a path. Needs the grant sys/list at the path in path. */
+  "query:folder.snapshots.v1": {
+    input: components["schemas"]["QueryFolderSnapshotsV1Input"];
+    output: components["schemas"]["QueryFolderSnapshotsV1Output"];
   };
   /** Shows the genesis of the realm. The hash chains of the log begin with its hash. Needs the grant sys/status. */
   "query:genesis.show.v1": {
@@ -1011,6 +1041,11 @@ export interface Operations {
   "query:token.list.v1": {
     input: components["schemas"]["QueryTokenListV1Input"];
     output: components["schemas"]["QueryTokenListV1Output"];
+  };
+  /** Lists the deleted and replaced versions of a file or a folder, a page at a time. Needs the grant sys/list at the path in path. */
+  "query:trash.list.v1": {
+    input: components["schemas"]["QueryTrashListV1Input"];
+    output: components["schemas"]["QueryTrashListV1Output"];
   };
   /** Lists the trusted publishers. Needs the grant sys/list at /.althing/publishers. */
   "query:trust.list.v1": {
@@ -1564,15 +1599,14 @@ export interface components {
             below?: (number | string) | null;
             /**
              * Format: uint64
-             * @description The series must be back for so long before the alarm ends. Default: 60.
+             * @description The series must be back for so long before the alarm ends. Default: 60, and 20 for needs.
              */
             calm_seconds?: number | null;
             /**
              * Format: uint64
-             * @description Trouble must last so long before the alarm comes on. Default: 0.
-             * @default 0
+             * @description Trouble must last so long before the alarm comes on. Default: 0, and 20 for needs.
              */
-            for_seconds?: number;
+            for_seconds?: number | null;
             /**
              * @description Whether to publish the alarm at the realm's MQTT broker.
              * @default false
@@ -1580,8 +1614,16 @@ export interface components {
             mqtt?: boolean;
             /** @description The alarm's name: 1 to 64 of `a-z 0-9 - _`. */
             name: string;
-            /** @description The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. */
-            series: string;
+            /**
+             * @description Whether to send each need of the house. Such an alarm has no series and no limits.
+             * @default false
+             */
+            needs?: boolean;
+            /**
+             * @description The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`.
+             * @default
+             */
+            series?: string;
             /**
              * @description Whether a series without values is trouble.
              * @default false
@@ -1631,9 +1673,14 @@ export interface components {
             mqtt: boolean;
             /** @description Its name. */
             name: string;
+            /**
+             * @description Whether it sends each need of the house.
+             * @default false
+             */
+            needs: boolean;
             /** @description The rule in words. */
             rule: string;
-            /** @description The series that it watches. */
+            /** @description The series that it watches. Empty for an alarm on needs. */
             series: string;
             /** @description The caller that set the rule. */
             set_by: string;
@@ -6044,6 +6091,119 @@ export interface components {
             waits_for: string[];
         };
         /**
+         * RemoveInput
+         * @description The snapshot to remove.
+         */
+        ActionFolderRemoveSnapshotV1Input: {
+            /** @description The folder. */
+            folder: string;
+            /** @description The name. */
+            name: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionFolderRemoveSnapshotV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * ScheduleInput
+         * @description The schedule of a folder.
+         */
+        ActionFolderScheduleSnapshotsV1Input: {
+            /**
+             * Format: uint64
+             * @description The time between two snapshots. Without it, the schedule ends, and its snapshots stay.
+             */
+            every_seconds?: number | null;
+            /** @description The folder. */
+            folder: string;
+            /**
+             * Format: uint
+             * @description The number of its own snapshots that the schedule keeps. Default: as before, or 30.
+             */
+            keep?: number | null;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionFolderScheduleSnapshotsV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * TakeInput
+         * @description A snapshot to take.
+         */
+        ActionFolderSnapshotV1Input: {
+            /** @description The folder. */
+            folder: string;
+            /** @description The name. Default: the time. */
+            name?: string | null;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign?: boolean;
+        };
+        /**
+         * Concluded
+         * @description The fate of a change. One field is present, or none if there was nothing to change.
+         */
+        ActionFolderSnapshotV1Output: {
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
          * AddInput
          * @description A grant: a subject, the method that it may use, and the path at which it may.
          */
@@ -8103,6 +8263,8 @@ export interface components {
                         signature?: string | null;
                     };
                 }[];
+                /** @description How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`. */
+                trash?: string | null;
             };
             /** @description The policy holds at this path and below it, unless a longer prefix has a policy. */
             prefix: string;
@@ -8229,6 +8391,8 @@ export interface components {
                         signature?: string | null;
                     };
                 }[];
+                /** @description How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`. */
+                trash?: string | null;
             };
             /** @description The policy holds at this path and below it, unless a longer prefix has a policy. */
             prefix: string;
@@ -8337,6 +8501,8 @@ export interface components {
                             signature?: string | null;
                         };
                     }[];
+                    /** @description How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`. */
+                    trash?: string | null;
                 };
                 /** @description The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set. */
                 prefix: string;
@@ -8432,6 +8598,8 @@ export interface components {
                             signature?: string | null;
                         };
                     }[];
+                    /** @description How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`. */
+                    trash?: string | null;
                 };
                 /** @description The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set. */
                 prefix: string;
@@ -8965,6 +9133,139 @@ export interface components {
              * @description Index of the entry that made the change.
              */
             index?: number | null;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * EmptyInput
+         * @description The versions to destroy.
+         */
+        ActionTrashEmptyV1Input: {
+            /** @description The `next` of the call before. */
+            after?: string | null;
+            /**
+             * @description Only count all these versions.
+             * @default false
+             */
+            dry_run?: boolean;
+            /**
+             * @description Leave out the paths below `path`.
+             * @default false
+             */
+            exact?: boolean;
+            /** @description A file or a folder; `/` for the whole trash. */
+            path: string;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign?: boolean;
+            /**
+             * @description Destroy the versions that snapshots of folders have, too.
+             * @default false
+             */
+            snapshots?: boolean;
+        };
+        /**
+         * TrashStep
+         * @description One transaction on the trash.
+         */
+        ActionTrashEmptyV1Output: {
+            /**
+             * Format: uint64
+             * @description The sum of their sizes.
+             */
+            bytes: number;
+            /**
+             * Format: uint64
+             * @description Capsules that came back, or that were destroyed.
+             */
+            capsules: number;
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description If work may be left, call again with this as `after`. */
+            next?: string | null;
+            /**
+             * Format: uint64
+             * @description Capsules that stay: their paths are taken, or a snapshot has them.
+             */
+            skipped: number;
+            /** @description Present if the input said `sign`. Nothing has changed yet. */
+            unsigned?: {
+                /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
+                action?: string | null;
+                /** @description The input for `action:capsule.confirm.v1`, which comes after the transaction, at the same node. */
+                ticket: string;
+                /** @description The input for `action:kv.txn.v1`. */
+                txn: unknown;
+            } | null;
+        };
+        /**
+         * UndeleteInput
+         * @description The versions to bring back. By default, the newest one of each free path.
+         */
+        ActionTrashUndeleteV1Input: {
+            /** @description The `next` of the call before. */
+            after?: string | null;
+            /** @description A file or a folder. */
+            path: string;
+            /**
+             * @description Replace the present values too. Capsules among them go to the trash.
+             * @default false
+             */
+            replace?: boolean;
+            /**
+             * @description Return the transaction for the client's own signature.
+             * @default false
+             */
+            sign?: boolean;
+            /**
+             * Format: uint64
+             * @description Of each path, the first version that was deleted or replaced at this time or later.
+             */
+            since_us?: number | null;
+            /** @description The versions of this snapshot. */
+            snapshot?: string | null;
+            /** @description Only the version of the file `path` whose UUID begins so. */
+            version?: string | null;
+        };
+        /**
+         * TrashStep
+         * @description One transaction on the trash.
+         */
+        ActionTrashUndeleteV1Output: {
+            /**
+             * Format: uint64
+             * @description The sum of their sizes.
+             */
+            bytes: number;
+            /**
+             * Format: uint64
+             * @description Capsules that came back, or that were destroyed.
+             */
+            capsules: number;
+            /**
+             * Format: uint64
+             * @description Index of the entry that made the change.
+             */
+            index?: number | null;
+            /** @description If work may be left, call again with this as `after`. */
+            next?: string | null;
+            /**
+             * Format: uint64
+             * @description Capsules that stay: their paths are taken, or a snapshot has them.
+             */
+            skipped: number;
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
                 /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
@@ -10565,9 +10866,14 @@ export interface components {
                 mqtt: boolean;
                 /** @description Its name. */
                 name: string;
+                /**
+                 * @description Whether it sends each need of the house.
+                 * @default false
+                 */
+                needs: boolean;
                 /** @description The rule in words. */
                 rule: string;
-                /** @description The series that it watches. */
+                /** @description The series that it watches. Empty for an alarm on needs. */
                 series: string;
                 /** @description The caller that set the rule. */
                 set_by: string;
@@ -10587,7 +10893,7 @@ export interface components {
                 /** @description The credentials of the webhooks that get its notices. */
                 webhooks: string[];
             }[];
-            /** @description Present while no alarm can be set or can fire. */
+            /** @description Present while no alarm on a series can be set or can fire. */
             hindrance?: {
                 /** @description The command that mends it. */
                 command: string;
@@ -10648,9 +10954,14 @@ export interface components {
                 mqtt: boolean;
                 /** @description Its name. */
                 name: string;
+                /**
+                 * @description Whether it sends each need of the house.
+                 * @default false
+                 */
+                needs: boolean;
                 /** @description The rule in words. */
                 rule: string;
-                /** @description The series that it watches. */
+                /** @description The series that it watches. Empty for an alarm on needs. */
                 series: string;
                 /** @description The caller that set the rule. */
                 set_by: string;
@@ -11605,6 +11916,11 @@ export interface components {
                     free_bytes: number | null;
                     /** @description Whether the disk is too full for new chunks. */
                     full: boolean;
+                    /**
+                     * @description Whether the folder of capsules is not the one that this node had, as when its disk is not mounted.
+                     * @default false
+                     */
+                    is_other_disk: boolean;
                     /** @description Whether this node is a keeper: it has a copy of each capsule that no placement program has placed. */
                     keeps: boolean;
                     /**
@@ -11661,6 +11977,23 @@ export interface components {
                      * @description Capsules whose transforms the leader has yet to run for size and ETag. 0 on other nodes.
                      */
                     to_measure: number;
+                    /**
+                     * Format: uint64
+                     * @description The sum of their sizes, before compression and dedupe.
+                     * @default 0
+                     */
+                    trash_bytes: number;
+                    /**
+                     * Format: uint64
+                     * @description If versions had to leave the trash early in the last day: the time, in microseconds since the Unix epoch.
+                     */
+                    trash_cut_us?: number | null;
+                    /**
+                     * Format: uint64
+                     * @description Versions that the trash and the snapshots of folders keep.
+                     * @default 0
+                     */
+                    trash_versions: number;
                     /**
                      * Format: uint64
                      * @description Uploads that run, or wait to be resumed.
@@ -12563,6 +12896,57 @@ export interface components {
                 /**
                  * Format: uint64
                  * @description The time, in microseconds since the Unix epoch.
+                 */
+                time_us: number;
+            }[];
+        };
+        /**
+         * ListInput
+         * @description A place in the tree.
+         */
+        QueryFolderSnapshotsV1Input: {
+            /**
+             * @description A file or a folder. Default: `/`.
+             * @default
+             */
+            path?: string;
+        };
+        /**
+         * FolderSnapshots
+         * @description Snapshots and schedules, in the order of their folders.
+         */
+        QueryFolderSnapshotsV1Output: {
+            /** @description The schedules. */
+            schedules: {
+                /**
+                 * Format: uint64
+                 * @description The time between two snapshots.
+                 */
+                every_seconds: number;
+                /** @description The folder. */
+                folder: string;
+                /**
+                 * Format: uint
+                 * @description The number of its own snapshots that the schedule keeps.
+                 */
+                keep: number;
+            }[];
+            /** @description The snapshots, the oldest of a folder first. */
+            snapshots: {
+                /** @description The folder. */
+                folder: string;
+                /**
+                 * Format: uint64
+                 * @description The moment, as an entry of the log.
+                 */
+                index: number;
+                /** @description The name. */
+                name: string;
+                /** @description Whether a schedule took the snapshot, and will remove it. */
+                scheduled: boolean;
+                /**
+                 * Format: uint64
+                 * @description The moment, in microseconds since the Unix epoch.
                  */
                 time_us: number;
             }[];
@@ -15400,6 +15784,8 @@ export interface components {
                         signature?: string | null;
                     };
                 }[];
+                /** @description How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`. */
+                trash?: string | null;
             };
             /** @description The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set. */
             prefix: string;
@@ -15502,6 +15888,8 @@ export interface components {
                             signature?: string | null;
                         };
                     }[];
+                    /** @description How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`. */
+                    trash?: string | null;
                 };
                 /** @description The policy holds at this path and below it. Empty for the defaults, which hold where no policy is set. */
                 prefix: string;
@@ -16550,6 +16938,68 @@ export interface components {
                 key: string;
                 /** @description The caller's name. */
                 name: string;
+            }[];
+        };
+        /**
+         * TrashListInput
+         * @description A page of the trash.
+         */
+        QueryTrashListV1Input: {
+            /** @description The `next` of the page before. */
+            after?: string | null;
+            /**
+             * @description Leave out the paths below `path`.
+             * @default false
+             */
+            exact?: boolean;
+            /**
+             * Format: uint
+             * @description Most versions to return, up to 1,000. Default: 100.
+             */
+            limit?: number | null;
+            /**
+             * @description A file or a folder. Default: `/`.
+             * @default
+             */
+            path?: string;
+            /** @description List the files of this snapshot that have lost their paths since. */
+            snapshot?: string | null;
+        };
+        /**
+         * TrashPage
+         * @description Versions in the order of their paths, the newest first.
+         */
+        QueryTrashListV1Output: {
+            /** @description If there is another page, its `after`. */
+            next?: string | null;
+            /** @description The versions whose paths the caller may list. */
+            versions: {
+                /**
+                 * Format: uint64
+                 * @description The time at which the version was deleted or replaced.
+                 */
+                deleted_us: number;
+                /** @description The UUID, which names the version. */
+                id: string;
+                /**
+                 * Format: uint64
+                 * @description The time of the put.
+                 */
+                modified_us: number;
+                /** @description The old path. */
+                path: string;
+                /** @description Whether the path has another value now. */
+                replaced: boolean;
+                /**
+                 * Format: uint64
+                 * @description Bytes of the original.
+                 */
+                size: number;
+                /**
+                 * Format: uint64
+                 * @description The end of its time in the trash. A snapshot may keep it for longer.
+                 */
+                until_us: number;
             }[];
         };
         /** Nothing */

@@ -3,12 +3,13 @@
 
 use crate::Alarms;
 use crate::actors::Roster;
-use crate::data::{Delivery, Fate, Firing, Message, Notice, State};
+use crate::data::{Delivery, Fate, Firing, Message, Notice, Rule, State};
 use crate::lookout::REASON_CHARS_MAX;
 use crate::{receivers, words};
 use althing_operations::{task::spawn, text::on_one_line};
 use althing_protocol::{Kind, Result};
 use althing_realm::Freshness;
+use serde_json::Value;
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 use tokio::{task::JoinHandle, time::sleep};
 
@@ -20,6 +21,13 @@ const FAILURES_TOLD: u32 = 3;
 /// If the rule no longer names a receiver, a notice for that receiver is tried for so long.
 const ORPHAN_MS: u64 = 3_600_000;
 
+/// The place where an alarm keeps its notices.
+#[derive(Clone, Copy)]
+pub(crate) enum Outbox {
+    Actor,
+    Key,
+}
+
 /// The tasks, by alarm and receiver.
 #[derive(Default)]
 pub(crate) struct Couriers(BTreeMap<(String, String), JoinHandle<()>>);
@@ -27,20 +35,26 @@ pub(crate) struct Couriers(BTreeMap<(String, String), JoinHandle<()>>);
 impl Couriers {
     /// Starts a courier for each receiver that is owed a notice and has no courier.
     pub(crate) fn dispatch(&mut self, alarms: &Arc<Alarms>, roster: &Roster) {
-        self.0.retain(|_, courier| !courier.is_finished());
         for (name, state) in roster.states() {
-            for (_, _, owed) in owed(state) {
-                self.0.entry((name.clone(), owed.to.clone())).or_insert_with_key(|(name, to)| {
-                    let courier =
-                        Courier { alarms: Arc::clone(alarms), name: name.clone(), to: to.clone() };
-                    spawn(async move {
-                        if let Err(error) = courier.run().await {
-                            tracing::debug!(%error, "a notice of an alarm waits for the realm");
-                        }
-                    })
-                });
-            }
+            owed(state).for_each(|(_, _, owed)| self.start(alarms, name, &owed.to, Outbox::Actor));
         }
+    }
+
+    /// Starts a courier from the alarm `name` to the receiver `to`, unless one runs.
+    pub(crate) fn start(&mut self, alarms: &Arc<Alarms>, name: &str, to: &str, outbox: Outbox) {
+        let key = (name.to_owned(), to.to_owned());
+        if self.0.get(&key).is_some_and(|courier| !courier.is_finished()) {
+            return;
+        }
+        self.0.retain(|_, courier| !courier.is_finished());
+        let courier =
+            Courier { alarms: Arc::clone(alarms), name: name.into(), to: to.into(), outbox };
+        let task = spawn(async move {
+            if let Err(error) = courier.run().await {
+                tracing::debug!(%error, "a notice of an alarm waits for the realm");
+            }
+        });
+        self.0.insert(key, task);
     }
 
     pub(crate) async fn dismiss(&mut self) {
@@ -63,23 +77,25 @@ struct Courier {
     alarms: Arc<Alarms>,
     name: String,
     to: String,
+    outbox: Outbox,
+}
+
+/// The oldest notice that a receiver is owed.
+struct Pending {
+    notice: Notice,
+    body: Value,
+    /// None if the alarm is removed.
+    rule: Option<Rule>,
 }
 
 impl Courier {
     /// Ends when the receiver is owed nothing.
     async fn run(&self) -> Result<()> {
-        let Self { alarms, name, to } = self;
+        let Self { alarms, name, to, .. } = self;
         let mut failures = 0;
         loop {
-            // A deposed leader with an old state would send a beginning after the next leader sent the end.
-            let roster = alarms.actors.roster(Freshness::Linearizable).await?;
-            let Some(state) = roster.state(name) else { return Ok(()) };
-            let Some((firing, notice, owed)) = owed(state).find(|(_, _, owed)| owed.to == *to)
-            else {
-                return Ok(());
-            };
-            let body = words::body(name, firing, notice);
-            let Err(error) = receivers::send(&*alarms.receivers, to, name, &notice.id, &body).await
+            let Some(Pending { notice, body, rule }) = &self.next().await? else { return Ok(()) };
+            let Err(error) = receivers::send(&*alarms.receivers, to, name, &notice.id, body).await
             else {
                 self.record(notice, Fate::Sent, None).await;
                 failures = 0;
@@ -87,12 +103,14 @@ impl Courier {
             };
             failures += 1;
             let reason = on_one_line(&error.message, REASON_CHARS_MAX);
-            if is_given_up(state, notice, to, alarms.actors.now_ms()?) {
+            if is_given_up(rule.as_ref(), notice, to, alarms.actors.now_ms()?) {
                 self.record(notice, Fate::Dropped, Some(reason)).await;
                 continue;
             }
             // Once for a notice: a receiver that is down for a month must not fill the history.
-            if failures >= FAILURES_TOLD && owed.reason.is_none() {
+            if failures >= FAILURES_TOLD
+                && notice.owed().any(|it| it.to == *to && it.reason.is_none())
+            {
                 tracing::warn!(
                     alarm = name,
                     to,
@@ -105,12 +123,41 @@ impl Courier {
         }
     }
 
-    /// Tries until the actor knows, or is gone. Giving up would send the notice again.
+    async fn next(&self) -> Result<Option<Pending>> {
+        let Self { alarms, name, to, outbox } = self;
+        // A deposed leader with an old state would send a beginning after the next leader sent the end.
+        let read = Freshness::Linearizable;
+        Ok(match outbox {
+            Outbox::Actor => alarms.actors.roster(read).await?.state(name).and_then(|state| {
+                let (firing, notice, _) = owed(state).find(|(_, _, owed)| owed.to == *to)?;
+                let rule = state.rule.clone().filter(|_| !state.removed);
+                Some(Pending {
+                    notice: notice.clone(),
+                    body: words::body(name, firing, notice),
+                    rule,
+                })
+            }),
+            Outbox::Key => alarms.needs.all(read).await?.get(name).and_then(|record| {
+                let (event, _) = record.owed().find(|(_, owed)| owed.to == *to)?;
+                let rule = (!record.removed).then(|| record.rule.clone());
+                Some(Pending { notice: event.notice.clone(), body: event.body(name), rule })
+            }),
+        })
+    }
+
+    /// Tries until the alarm knows, or is gone. Giving up would send the notice again.
     async fn record(&self, notice: &Notice, fate: Fate, reason: Option<String>) {
         let delivery = Delivery { to: self.to.clone(), fate, reason };
-        let tried = Message::Tried { id: notice.id.clone(), delivery };
+        let tried = Message::Tried { id: notice.id.clone(), delivery: delivery.clone() };
+        let Self { alarms, name, .. } = self;
         for failures in 1.. {
-            match self.alarms.actors.tell(&self.name, &tried).await {
+            let recorded = match self.outbox {
+                Outbox::Actor => alarms.actors.tell(name, &tried).await,
+                Outbox::Key => {
+                    alarms.needs.update(name, |it| it.tried(&notice.id, &delivery)).await
+                }
+            };
+            match recorded {
                 Err(error) if error.kind != Kind::NotFound => sleep(pause(failures)).await,
                 _ => return,
             }
@@ -118,9 +165,8 @@ impl Courier {
     }
 }
 
-fn is_given_up(state: &State, notice: &Notice, to: &String, now_ms: u64) -> bool {
-    let is_named =
-        !state.removed && state.rule.as_ref().is_some_and(|it| it.receivers.contains(to));
+fn is_given_up(rule: Option<&Rule>, notice: &Notice, to: &String, now_ms: u64) -> bool {
+    let is_named = rule.is_some_and(|it| it.receivers.contains(to));
     !is_named && now_ms.saturating_sub(notice.at_ms) >= ORPHAN_MS
 }
 
@@ -143,13 +189,12 @@ mod tests {
 
     #[test]
     fn only_a_receiver_that_the_rule_no_longer_names_is_given_up() {
-        let mut state = State { rule: Some(rule(0)), ..State::default() };
+        let rule = rule(0);
         let notice = Notice { id: String::new(), at_ms: 0, deliveries: Vec::new() };
         let (named, former) = ("mqtt".to_owned(), "webhook:old".to_owned());
-        assert!(!is_given_up(&state, &notice, &named, u64::MAX));
-        assert!(!is_given_up(&state, &notice, &former, ORPHAN_MS - 1));
-        assert!(is_given_up(&state, &notice, &former, ORPHAN_MS));
-        state.removed = true;
-        assert!(is_given_up(&state, &notice, &named, ORPHAN_MS));
+        assert!(!is_given_up(Some(&rule), &notice, &named, u64::MAX));
+        assert!(!is_given_up(Some(&rule), &notice, &former, ORPHAN_MS - 1));
+        assert!(is_given_up(Some(&rule), &notice, &former, ORPHAN_MS));
+        assert!(is_given_up(None, &notice, &named, ORPHAN_MS));
     }
 }

@@ -4,7 +4,6 @@ use crate::data::{Condition, Rule};
 use crate::receivers;
 use althing_operations::text::on_one_line;
 use althing_protocol::{Error, Result};
-use althing_readings::Series;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -13,6 +12,8 @@ pub(crate) const WEBHOOKS_MAX: usize = 4;
 /// The longest wait, and the longest calm: 31 days.
 pub(crate) const SECONDS_MAX: u64 = 31 * 86_400;
 const CALM_SECONDS: u64 = 60;
+/// The wait and the calm for needs. A node restarts within this time, and a notice still comes within a minute.
+const NEEDS_SECONDS: u64 = 20;
 /// Anybody with a grant may write a reading with any unit.
 pub(crate) const UNIT_CHARS_MAX: usize = 32;
 
@@ -22,8 +23,12 @@ pub(crate) const UNIT_CHARS_MAX: usize = 32;
 pub(crate) struct SetInput {
     /// The alarm's name: 1 to 64 of `a-z 0-9 - _`.
     pub(crate) name: String,
-    /// The series to watch, `NODE/PLUGIN/NAME`. It must have a reading.
+    /// The series to watch, `NODE/PLUGIN/NAME`. It must have a reading. Required without `needs`.
+    #[serde(default)]
     series: String,
+    /// Whether to send each need of the house. Such an alarm has no series and no limits.
+    #[serde(default)]
+    needs: bool,
     /// A greater value is trouble. The unit is the present unit of the series.
     above: Option<Limit>,
     /// A smaller value is trouble.
@@ -31,10 +36,9 @@ pub(crate) struct SetInput {
     /// Whether a series without values is trouble.
     #[serde(default)]
     silent: bool,
-    /// Trouble must last so long before the alarm comes on. Default: 0.
-    #[serde(default)]
-    for_seconds: u64,
-    /// The series must be back for so long before the alarm ends. Default: 60.
+    /// Trouble must last so long before the alarm comes on. Default: 0, and 20 for needs.
+    for_seconds: Option<u64>,
+    /// The series must be back for so long before the alarm ends. Default: 60, and 20 for needs.
     calm_seconds: Option<u64>,
     /// Names of up to four credentials, each with the address of a webhook.
     #[serde(default)]
@@ -52,17 +56,24 @@ enum Limit {
     Text(String),
 }
 
-impl SetInput {
-    pub(crate) fn series(&self) -> Result<Series> {
-        self.series.parse()
+impl Rule {
+    /// Only an alarm on needs has no series.
+    pub(crate) fn is_on_needs(&self) -> bool {
+        self.condition.series.is_empty()
     }
+}
 
+impl SetInput {
     /// The rule, still without the unit of its series.
     pub(crate) fn rule(self, by: &str) -> Result<Rule> {
         let Self { name, series, silent, for_seconds, calm_seconds, mut webhooks, mqtt, .. } = self;
         let refused = |why: String| Err(Error::invalid(format!("alarm {name}: {why}")));
         let (above, below) = (limit("above", self.above)?, limit("below", self.below)?);
-        if above.is_none() && below.is_none() && !silent {
+        let (needs, has_condition) = (self.needs, above.is_some() || below.is_some() || silent);
+        if needs != series.is_empty() || (needs && has_condition) {
+            return refused("wants either needs, or a series with its condition".into());
+        }
+        if !needs && !has_condition {
             return refused("has no condition; give above, below or silent".into());
         }
         if let Some((above, below)) = above.zip(below).filter(|(above, below)| above < below) {
@@ -70,7 +81,8 @@ impl SetInput {
                 "each value is above {above} or below {below}; swap the limits"
             ));
         }
-        let calm_seconds = calm_seconds.unwrap_or(CALM_SECONDS);
+        let for_seconds = for_seconds.unwrap_or(if needs { NEEDS_SECONDS } else { 0 });
+        let calm_seconds = calm_seconds.unwrap_or(if needs { NEEDS_SECONDS } else { CALM_SECONDS });
         if for_seconds > SECONDS_MAX {
             return refused(format!("a wait of {for_seconds} s is too long; the limit is 31 days"));
         }

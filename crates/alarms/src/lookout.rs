@@ -4,7 +4,7 @@
 //! flutters, and a silence that a start of the realm explains. It forgets everything when another node leads. That
 //! delays news a little, and never repeats news.
 
-use crate::data::{Cause, Condition, Message, Rule, State, Trouble};
+use crate::data::{Cause, Condition, Message, Notice, Rule, State, Trouble};
 use althing_operations::text::on_one_line;
 use althing_readings::{QualityShown, Reading};
 
@@ -196,7 +196,16 @@ impl Lookout {
 /// For how long the series must be back before the alarm ends.
 fn calm_ms(state: &State, rule: &Rule, now: Now) -> u64 {
     let ended = state.firings.iter().filter_map(|firing| firing.off.as_ref());
-    let recent = ended.filter(|off| now.log_ms.saturating_sub(off.notice.at_ms) < RECENT_MS);
+    doubled_calm_ms(ended.map(|off| &off.notice), rule, now)
+}
+
+/// The calm of `rule`, doubled for each recent one of `ends`.
+pub(crate) fn doubled_calm_ms<'a>(
+    ends: impl Iterator<Item = &'a Notice>,
+    rule: &Rule,
+    now: Now,
+) -> u64 {
+    let recent = ends.filter(|end| now.log_ms.saturating_sub(end.at_ms) < RECENT_MS);
     let doubled_ms = recent.fold(rule.calm_ms, |calm_ms, _| calm_ms.saturating_mul(2));
     doubled_ms.min(CALM_DOUBLED_MS_MAX).max(rule.calm_ms)
 }

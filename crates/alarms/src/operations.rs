@@ -2,8 +2,9 @@
 
 use crate::access::MANAGE;
 use crate::actors::{ALARMS_MAX, Roster};
-use crate::data::{Message, State};
+use crate::data::{Message, Rule, State};
 use crate::input::{SetInput, UNIT_CHARS_MAX, check_name};
+use crate::needs::{record::Record, store::RECORDS_MAX};
 use crate::shown::{
     AlarmDetails, AlarmList, AlarmNotice, AlarmRemoved, AlarmShown, AlarmTrial, DeliveryShown,
     DeliveryState, is_finished,
@@ -42,7 +43,7 @@ pub fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
     vec![
         Operation::local_action(
             "action:alarm.set.v1",
-            "Sets an alarm on a series, or replaces its rule. Also needs the grant to see the series.",
+            "Sets an alarm on a series or on the needs of the house, or replaces its rule. Also needs the grant to see those.",
             managing(),
             move |input: &SetInput| manage(&input.name),
             with(alarms, set),
@@ -69,7 +70,7 @@ pub fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
         .example(freezer.clone()),
         Operation::query(
             "query:alarm.list.v1",
-            "Lists the alarms on the series that the caller may see.",
+            "Lists the alarms on needs, and those on the series that the caller may see.",
             GrantNeeded::new(SYS, SEE),
             |_: &Nothing| Ok(Need::new(SYS, SEE)),
             with(alarms, list),
@@ -87,20 +88,46 @@ pub fn operations(alarms: &Arc<Alarms>) -> Vec<Operation> {
 }
 
 async fn set(alarms: Arc<Alarms>, context: Context, input: SetInput) -> Result<AlarmShown> {
-    let (actors, series) = (&alarms.actors, input.series()?);
     check_is_member(&alarms)?;
     let mut rule = input.rule(&context.caller.name)?;
-    context.allow(&althing_readings::need(&rule.condition.series)).await?;
-    rule.condition.unit = unit(&alarms, context, series).await?;
+    if rule.is_on_needs() {
+        context.allow(&Need::new(SYS, SEE)).await?;
+    } else {
+        let series = rule.condition.series.parse()?;
+        context.allow(&althing_readings::need(&rule.condition.series)).await?;
+        rule.condition.unit = unit(&alarms, context, series).await?;
+    }
     for to in &rule.receivers {
         receivers::check(&*alarms.receivers, to).await?;
     }
     let _changing = alarms.changing.lock().await;
+    let (all, name) = (alarms.list(Freshness::Linearizable).await?.alarms, &rule.name);
+    if let Some(other) = all.iter().find(|it| it.name == *name && it.needs != rule.is_on_needs()) {
+        let kind = if other.needs { "the needs" } else { "a series" };
+        return Err(Error::invalid(format!(
+            "alarm {name}: watches {kind}; choose another name, or run `althing alarm remove {name}`"
+        )));
+    }
+    if !rule.is_on_needs() {
+        return set_on_series(&alarms, rule).await;
+    }
+    if all.iter().filter(|it| it.needs && it.name != *name).count() >= RECORDS_MAX {
+        return Err(Error::exhausted(format!(
+            "alarm {name}: the realm has {RECORDS_MAX} alarms on needs, which is the limit; `althing alarm remove` \
+             makes room"
+        )));
+    }
+    let mut plan = |old| Some(Record::with_rule(old, rule.clone()));
+    Ok(alarms.needs.replace(name, &mut plan).await?.ok_or_else(|| unknown(name))?.shown())
+}
+
+async fn set_on_series(alarms: &Alarms, rule: Rule) -> Result<AlarmShown> {
+    let actors = &alarms.actors;
     let roster = actors.roster(Freshness::Linearizable).await?;
     if let Some(hindrance) = actors.hindrance(&roster) {
         return Err(hindrance.refusal());
     }
-    let (roster, name) = (sweep(&alarms, &roster).await?, rule.name.clone());
+    let (roster, name) = (sweep(alarms, &roster).await?, rule.name.clone());
     let message = Message::Set { rule, at_ms: actors.now_ms()? };
     if roster.alarms.contains_key(&name) {
         actors.tell(&name, &message).await?;
@@ -154,6 +181,15 @@ async fn remove(
     let actors = &alarms.actors;
     check_is_member(&alarms)?;
     let _changing = alarms.changing.lock().await;
+    if alarms.needs.all(Freshness::Linearizable).await?.contains_key(&name) {
+        let at_ms = actors.now_ms()?;
+        let mut plan = |old: Option<Record>| {
+            let mut record = old.filter(|old| !old.removed)?;
+            record.remove(at_ms);
+            Some(record)
+        };
+        return Ok(AlarmRemoved { owes: alarms.needs.replace(&name, &mut plan).await?.is_some() });
+    }
     let roster = actors.roster(Freshness::Linearizable).await?;
     let kept = roster.alarms.get(&name).ok_or_else(|| unknown(&name))?;
     // A program that is not ours gets no message.
@@ -185,7 +221,11 @@ async fn send_trial(
 ) -> Result<AlarmTrial> {
     check_is_member(&alarms)?;
     let roster = alarms.actors.roster(context.read).await?;
-    let rule = find(&roster, &name)?.0.rule.as_ref().ok_or_else(|| unknown(&name))?;
+    let records = alarms.needs.all(context.read).await?;
+    let rule = match records.get(&name) {
+        Some(record) => &record.rule,
+        None => find(&roster, &name)?.0.rule.as_ref().ok_or_else(|| unknown(&name))?,
+    };
     let (id, body) = words::trial(rule, alarms.actors.now_ms()?);
     let sends =
         rule.receivers.iter().map(|to| receivers::send(&*alarms.receivers, to, &name, &id, &body));
@@ -200,7 +240,7 @@ async fn send_trial(
 
 async fn list(alarms: Arc<Alarms>, context: Context, _: Nothing) -> Result<AlarmList> {
     let mut list = alarms.list(context.read).await?;
-    list.alarms.retain(|alarm| may_see(&context, &alarm.series));
+    list.alarms.retain(|alarm| alarm.needs || may_see(&context, &alarm.series));
     Ok(list)
 }
 
@@ -209,13 +249,17 @@ async fn show(
     context: Context,
     Named { name }: Named,
 ) -> Result<AlarmDetails> {
+    if let Some(record) = alarms.needs.all(context.read).await?.get(&name) {
+        return Ok(record.details());
+    }
     let roster = alarms.actors.roster(context.read).await?;
     let (state, alarm) = find(&roster, check_name(&name)?)?;
     context.allow(&althing_readings::need(&alarm.series)).await?;
     let mut history = Vec::new();
     // An earlier rule may have watched another series.
     for firing in state.firings.iter().filter(|it| may_see(&context, &it.condition.series)) {
-        history.extend(firing.notices().map(|notice| AlarmNotice::of(&name, firing, notice)));
+        history
+            .extend(firing.notices().map(|it| AlarmNotice::of(it, words::text(&name, firing, it))));
     }
     history.reverse();
     Ok(AlarmDetails { alarm, history, lost: state.lost })

@@ -1,7 +1,7 @@
 //! The outputs of the operations.
 
 use crate::actors::Roster;
-use crate::data::{Delivery, Fate, Firing, Notice, State};
+use crate::data::{Delivery, Fate, Notice, Rule, State};
 use crate::{courier, receivers, words};
 use althing_protocol::Error;
 use schemars::JsonSchema;
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 pub struct AlarmList {
     /// The alarms, by name.
     pub alarms: Vec<AlarmShown>,
-    /// Present while no alarm can be set or can fire.
+    /// Present while no alarm on a series can be set or can fire.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hindrance: Option<Hindrance>,
     /// The number of alarms that the hindrance stops.
@@ -33,7 +33,10 @@ pub struct Hindrance {
 pub struct AlarmShown {
     /// Its name.
     pub name: String,
-    /// The series that it watches.
+    /// Whether it sends each need of the house.
+    #[serde(default)]
+    pub needs: bool,
+    /// The series that it watches. Empty for an alarm on needs.
     pub series: String,
     /// The unit of both limits.
     pub unit: String,
@@ -177,8 +180,20 @@ impl AlarmShown {
             (None, None) => (AlarmState::Quiet, None),
         };
         let failing = courier::owed(state).filter(|(_, _, owed)| owed.reason.is_some());
-        let webhooks = rule.receivers.iter().filter_map(|to| receivers::credential(to));
         Some(Self {
+            state: now,
+            trouble: trouble.map(|trouble| words::cause(condition, trouble.cause)),
+            since_us: trouble.map(|trouble| trouble.since_ms.saturating_mul(1_000)),
+            failing: failing.map(|(_, _, owed)| owed.into()).collect(),
+            ..Self::quiet(rule)
+        })
+    }
+
+    pub(crate) fn quiet(rule: &Rule) -> Self {
+        let condition = &rule.condition;
+        let webhooks = rule.receivers.iter().filter_map(|to| receivers::credential(to));
+        Self {
+            needs: rule.is_on_needs(),
             name: rule.name.clone(),
             series: condition.series.clone(),
             unit: condition.unit.clone(),
@@ -191,20 +206,20 @@ impl AlarmShown {
             mqtt: rule.receivers.iter().any(|to| to == receivers::MQTT),
             rule: words::rule(rule),
             set_by: rule.by.clone(),
-            state: now,
-            trouble: trouble.map(|trouble| words::cause(condition, trouble.cause)),
-            since_us: trouble.map(|trouble| trouble.since_ms.saturating_mul(1_000)),
-            failing: failing.map(|(_, _, owed)| owed.into()).collect(),
-        })
+            state: AlarmState::Quiet,
+            trouble: None,
+            since_us: None,
+            failing: Vec::new(),
+        }
     }
 }
 
 impl AlarmNotice {
-    pub(crate) fn of(name: &str, firing: &Firing, notice: &Notice) -> Self {
+    pub(crate) fn of(notice: &Notice, text: String) -> Self {
         Self {
             id: notice.id.clone(),
             time_us: notice.at_ms.saturating_mul(1_000),
-            text: words::text(name, firing, notice),
+            text,
             deliveries: notice.deliveries.iter().map(DeliveryShown::from).collect(),
         }
     }

@@ -8,7 +8,8 @@ use std::time::{Duration, UNIX_EPOCH};
 const TIME_MS_MAX: u64 = 253_402_300_799_000;
 
 /// `kitchen/dht22/temperature is above -15 °C or silent for 10m`.
-pub(crate) fn rule(Rule { condition, for_ms, .. }: &Rule) -> String {
+pub(crate) fn rule(rule: &Rule) -> String {
+    let Rule { condition, for_ms, .. } = rule;
     let Condition { series, above, below, silent, .. } = condition;
     let causes = [
         (above.is_some(), Cause::Above),
@@ -17,12 +18,13 @@ pub(crate) fn rule(Rule { condition, for_ms, .. }: &Rule) -> String {
     ];
     let causes = causes.iter().filter(|(counts, _)| *counts).map(|(_, it)| cause(condition, *it));
     let causes = causes.collect::<Vec<_>>().join(" or ");
+    let trouble = match rule.is_on_needs() {
+        true => "something needs you".to_owned(),
+        false => format!("{series} is {causes}"),
+    };
     match for_ms {
-        0 => format!("{series} is {causes}"),
-        ms => format!(
-            "{series} is {causes} for {}",
-            humantime::format_duration(Duration::from_millis(*ms))
-        ),
+        0 => trouble,
+        ms => format!("{trouble} for {}", humantime::format_duration(Duration::from_millis(*ms))),
     }
 }
 
@@ -107,7 +109,7 @@ pub(crate) fn trial(tried: &Rule, at_ms: u64) -> (String, Value) {
     (id, body)
 }
 
-fn time(ms: u64) -> String {
+pub(crate) fn time(ms: u64) -> String {
     humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_millis(ms.min(TIME_MS_MAX)))
         .to_string()
 }

@@ -37,13 +37,12 @@ impl Extraction {
     ) -> Result<Self> {
         let picker = Archive::open(place)?.pick(backup, key)?;
         let state = Source::open(place, backup.clone(), key, true)?.state(scratch)?;
-        let keys = Stream::Keys.to_string();
-        // A realm that never had a capsule has no keys.
-        let mut capsules = match picker.locate(|name| name == keys)?.get(&keys) {
-            Some(keys) => {
-                let keys = Zeroizing::new(picker.bytes(keys, LIST_BYTES_MAX)?);
-                Archived::below(&state.view(), &keys, top)?
+        let mut capsules = match realm_keys(&picker)? {
+            Some(keys) => Archived::below(&state.view(), &Zeroizing::new(keys), top)?,
+            None if backup.gaps > 0 => {
+                return Err(no_keys(&format!("backup {}: has gaps", backup.id)));
             }
+            // A realm that never had a capsule has no keys.
             None => Vec::new(),
         };
         let lists = locate(&picker, &capsules)?;
@@ -62,6 +61,21 @@ impl Extraction {
     pub fn read(&self, capsule: &Archived) -> impl Iterator<Item = Result<Bytes>> {
         capsule.read(|name| stored(&self.picker, &self.chunks, name))
     }
+}
+
+fn realm_keys(picker: &Picker) -> Result<Option<Vec<u8>>> {
+    let found = picker.find(&Stream::Keys.to_string());
+    let read = found.and_then(|it| it.map(|keys| picker.bytes(&keys, LIST_BYTES_MAX)).transpose());
+    read.map_err(|error| match error.message.split_once("; ") {
+        Some((fault, _)) if error.kind == Kind::Invalid => no_keys(fault),
+        _ => error,
+    })
+}
+
+fn no_keys(fault: &str) -> Error {
+    Error::invalid(format!(
+        "{fault}; it gives no realm keys, so none of its capsules opens. Name another backup with --id"
+    ))
 }
 
 fn locate(picker: &Picker, capsules: &[Archived]) -> Result<HashMap<String, Located>> {

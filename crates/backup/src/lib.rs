@@ -5,7 +5,7 @@
 //!   streams    the names and the order of the streams             files      the machine's settings and secrets
 //!   archive/   where streams lie: a file, a folder, a bucket      schedule/  backups by the clock, retention
 //!   recovery   the key that opens backups                         operation  `action:backup.take.v1`
-//!   extract    single capsules come back as bytes
+//!   extract    single capsules come back as bytes                 heartbeat  a webhook hears of good backups
 //! ```
 //!
 //! Does not know: HTTP, tokens, the settings of a node.
@@ -13,6 +13,7 @@
 pub mod archive;
 mod extract;
 pub mod files;
+mod heartbeat;
 mod operation;
 pub mod recovery;
 pub mod schedule;

@@ -2,7 +2,7 @@
 
 use crate::{
     Backups, Request, Taken,
-    archive::{Place, S3},
+    archive::{Place, RETRY_TIME, S3},
 };
 use althing_operations::{Context, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
@@ -48,7 +48,10 @@ pub fn operation(backups: &Arc<Backups>, operator: &'static str, to: String, s3:
 }
 
 async fn take(backups: Arc<Backups>, request: Result<Request>) -> Result<Taken> {
-    backups.take(request?).await
+    let mut taken = backups.take(request?).await?;
+    let sent = backups.heartbeat.send(&taken.backup).await;
+    taken.warnings.extend(sent.err().map(|error| error.message));
+    Ok(taken)
 }
 
 impl TakeInput {
@@ -72,6 +75,12 @@ impl TakeInput {
             ));
         }
         let place = Place::parse(to, self.s3.as_ref().unwrap_or(s3))?;
-        Ok(Request { place, capsules: !self.no_capsules, secrets: self.secrets, scheduled: false })
+        Ok(Request {
+            place,
+            capsules: !self.no_capsules,
+            secrets: self.secrets,
+            scheduled: false,
+            retry_time: RETRY_TIME,
+        })
     }
 }

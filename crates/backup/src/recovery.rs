@@ -4,9 +4,11 @@
 //! a good mark: only a key that may grant can set it, a genesis can hold it, and every released node takes it.
 
 use althing_capsules::path::RESERVED;
+use althing_neighbours::Site;
 use althing_protocol::{PublicKey, Result, SYS, v1};
-use althing_realm::{Realm, View};
-use std::collections::BTreeSet;
+use althing_realm::{Freshness, GrantTable, Realm, View};
+use parking_lot::Mutex;
+use std::{collections::BTreeSet, sync::Arc};
 
 /// The method of the grant that marks the recovery key.
 const MARK: &str = "recovery";
@@ -17,6 +19,23 @@ const MARK: &str = "recovery";
 /// When this node's disk fails.
 pub fn of(realm: &Realm, view: &View) -> Result<Option<PublicKey>> {
     Ok(among(&realm.grant_list(view)?))
+}
+
+/// The present recovery key. An open page asks each second, so the grants are decoded only after a change.
+#[derive(Default)]
+pub(crate) struct Cache(Mutex<Option<(Arc<GrantTable>, Option<PublicKey>)>>);
+
+impl Cache {
+    pub(crate) async fn get(&self, site: &Site) -> Result<Option<PublicKey>> {
+        // The table comes before the view, so the key is never older than its table.
+        let ((table, _), known) = (site.realm.grants()?, self.0.lock().clone());
+        if let Some((_, key)) = known.filter(|(then, _)| Arc::ptr_eq(then, &table)) {
+            return Ok(key);
+        }
+        let key = site.capsules.look(Freshness::Local, |it, view| of(it.realm(), view)).await?;
+        *self.0.lock() = Some((table, key));
+        Ok(key)
+    }
 }
 
 /// The recovery key that these grants name: of the marked keys that may do everything, the newest one.

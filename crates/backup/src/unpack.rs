@@ -154,12 +154,18 @@ impl Source {
         };
         let gaps = gaps.map(|list| serde_json::from_slice::<Vec<String>>(&list)).transpose();
         let mut gaps = gaps.map_err(|_| damaged("its end is no list"))?.unwrap_or_default();
-        gaps.extend(self.skipped.iter().flatten().filter_map(left_out));
         refill.as_mut().map_or(Ok(()), Refill::flush)?;
         let lost = match capsules.filter(|_| self.skipped.is_some()) {
             Some(dir) => althing_capsules::inventory(dir, &rebuild.view())?.incomplete,
             None => Vec::new(),
         };
+        let mut skipped = self.skipped.unwrap_or_default();
+        // A damaged block of the catalog hides even the names of its streams.
+        let lacks_keys = keys.is_none() && (chunks > 0 || !lost.is_empty());
+        if lacks_keys && !skipped.is_empty() && !skipped.contains(&Stream::Keys) {
+            skipped.push(Stream::Keys);
+        }
+        gaps.extend(skipped.iter().filter_map(left_out));
         let recovered = rebuild.finish(owner)?;
         if let Some((refill, keys)) = refill.zip(keys) {
             refill.keys(&keys, &id, &owner.node)?;

@@ -5,6 +5,7 @@ use crate::{
     care::each_record,
     chunk::{Link, STORED_BYTES_MAX},
     keys::Keys,
+    record::Record,
     store::{Disk, Hold, Part, write_whole},
 };
 use althing_protocol::{Error, Hash, PublicKey, RealmId, Result};
@@ -90,10 +91,14 @@ impl Capsules {
     /// # Errors
     /// When the state cannot be read.
     pub fn paths_with(&self, view: &View, roots: &BTreeSet<Root>) -> Result<Vec<String>> {
-        let mut paths = Vec::new();
-        each_record(view, |path, _, links| {
+        let (mut paths, keys) = (Vec::new(), self.keyring.get(view).ok().flatten());
+        each_record(view, |path, value, links| {
             if links.iter().any(|link| roots.contains(&root(link))) {
-                paths.push(String::from_utf8_lossy(path).into());
+                let open = |keys| Record::open_any(keys, path, value).ok()??.details.origin;
+                paths.push(match keys.as_deref().and_then(open) {
+                    Some(origin) => format!("{} (in the trash)", origin.path),
+                    None => String::from_utf8_lossy(path).into(),
+                });
             }
             Ok(())
         })?;

@@ -59,6 +59,10 @@ pub struct Capsules {
     pub(crate) pending: Pending,
     /// One collection runs on a node at a time.
     pub(crate) collecting: tokio::sync::Mutex<()>,
+    /// One task of a node fills the trash at a time.
+    pub(crate) filling_trash: tokio::sync::Mutex<()>,
+    /// Two tasks that lack the same room must not both take it from the trash.
+    pub(crate) making_room: tokio::sync::Mutex<()>,
 }
 
 impl Capsules {
@@ -81,6 +85,8 @@ impl Capsules {
             uploads: Uploads::default(),
             pending: Pending::default(),
             collecting: tokio::sync::Mutex::default(),
+            filling_trash: tokio::sync::Mutex::default(),
+            making_room: tokio::sync::Mutex::default(),
             node,
             options,
             tasks,

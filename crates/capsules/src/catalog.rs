@@ -4,11 +4,12 @@
 
 use crate::{
     Capsules,
-    care::{Census, Name, Row, each_held},
+    care::{Census, Name, Place, Row, each_held},
     halted,
     keys::Keys,
     path,
     record::Record,
+    trash::{Position, Version, Versions},
 };
 use althing_machine::capsules as holds;
 use althing_protocol::{Hash, Kind, Result, is_prefix};
@@ -52,6 +53,7 @@ pub(crate) struct Index {
     holds: HashMap<Hash, (Uuid, Name)>,
     /// The count of changes of holds that `holds` includes.
     hold_changes: u64,
+    pub(crate) trash: Versions,
     pub(crate) census: Census,
 }
 
@@ -66,25 +68,46 @@ impl Index {
             let row = value.and_then(|value| Row::open(keys, path, value));
             return self.census.set_row(id, row.as_ref());
         }
+        if let Some(position) = Position::of_key(key) {
+            let record = value.and_then(|value| Record::open_any(keys, key, value).ok()?);
+            return self.note_trash(position, record);
+        }
         let weight = u64::from(!path::is_reserved(path));
         if let Some((id, size)) = self.paths.remove(path) {
             self.totals = (self.totals.0 - weight, self.totals.1 - weight * size);
             self.to_measure.remove(path);
-            self.census.remove(id, Name { path: path.into(), held: None });
+            self.census.remove(id, Name { path: path.into(), place: Place::Path });
         }
         // A record under a lost key is left out here. A read of its path names the key.
         if let Some(Ok(Some(record))) = value.map(|value| Record::open(keys, key, value)) {
             let path = Path::from(path);
             self.totals = (self.totals.0 + weight, self.totals.1 + weight * record.size());
-            self.census.add(Name { path: Arc::clone(&path), held: None }, &record);
+            self.census.add(Name { path: Arc::clone(&path), place: Place::Path }, &record);
             self.to_measure.extend(path::has_policy(&path).then(|| Arc::clone(&path)));
             self.paths.insert(path, (record.details.id, record.size()));
         }
     }
 
+    fn note_trash(&mut self, position: Position, record: Option<Record>) {
+        let name = |version: &Version| Name {
+            path: Arc::clone(&version.path),
+            place: Place::Trash(position),
+        };
+        if let Some(old) = self.trash.remove(position) {
+            self.census.remove(old.id, name(&old));
+        }
+        if let Some(record) = record
+            && let Some(version) = Version::of(position, &record)
+        {
+            self.census.add(name(&version), &record);
+            self.trash.insert(version);
+        }
+    }
+
     fn note_hold(&mut self, keys: &Keys, held: &holds::Capsule) {
         if let Ok(Some(record)) = Record::open(keys, held.path.as_bytes(), &held.record) {
-            let name = Name { path: held.path.as_str().into(), held: Some(Arc::new(held.id)) };
+            let name =
+                Name { path: held.path.as_str().into(), place: Place::Hold(Arc::new(held.id)) };
             self.census.add(name.clone(), &record);
             self.holds.insert(held.id, (record.details.id, name));
         }

@@ -1,13 +1,17 @@
 //! The second step of a write: a transaction that a node has prepared, and that the caller's key signs.
 
 use crate::{
-    Capsules,
+    Capsules, attached,
     limits::{IDLE_MAX, UNSIGNED_MAX},
     mount,
     store::Hold,
 };
 use althing_operations::{Context, text::encode_base64};
-use althing_protocol::{Error, Hash, Kind, Result, SecretKey, capsules, decode, sys, v1};
+use althing_protocol::{
+    Error, Hash, Kind, Result, SecretKey, capsules, decode,
+    limits::{ENVELOPE_BYTES_MAX, TXN_OPS_MAX},
+    sys, v1,
+};
 use althing_realm::{Freshness, Realm};
 use parking_lot::Mutex;
 use schemars::JsonSchema;
@@ -60,6 +64,17 @@ impl Change {
     pub(crate) fn holding(mut self, hold: Arc<Hold>) -> Self {
         self.holds.push(hold);
         self
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.writes.is_empty()
+    }
+
+    /// Whether one more capsule with all its attached keys might not fit into the transaction.
+    pub(crate) fn is_full(&self) -> bool {
+        let bytes: usize = self.writes.values().flatten().map(Vec::len).sum();
+        self.writes.len() + 2 * attached::KEYS_MAX + 2 > TXN_OPS_MAX
+            || bytes > ENVELOPE_BYTES_MAX / 4
     }
 
     fn instructions(&self, is_mounted: bool) -> Vec<v1::Instruction> {

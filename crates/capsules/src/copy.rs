@@ -83,7 +83,7 @@ impl Capsules {
         Ok(moved.and(attached.await?))
     }
 
-    /// The change that removes one path of a capsule, with its attached keys. The chunks go with the next collection.
+    /// The change that removes one path of a capsule, with its attached keys. They go to the trash.
     ///
     /// # Errors
     /// `denied`; `not-found` when the path holds no capsule.

@@ -10,6 +10,7 @@
 //!   rule, pin                     policies        keys, secrets         the realm keys
 //!   record, chunk                 stored bytes    wire, serve           messages between nodes
 //!   store/                        chunks          care/                 repair, moves, scrub, gc
+//!   trash/                        deleted and replaced versions, snapshots of folders
 //!   decide/                       placement programs
 //!   contents/                     the bytes that contracts read and write
 //!   attached                      sidecars        kept                  capsules of other features
@@ -50,6 +51,7 @@ mod secrets;
 mod serve;
 mod store;
 mod tasks;
+mod trash;
 mod uploads;
 mod wire;
 
@@ -73,7 +75,7 @@ pub use list::{Listing, Selection};
 pub use put::{Attributes, Received};
 pub use record::claimed_size;
 pub use rule::Rule;
-pub use store::{BucketOptions, Content, KEEPS, LABEL, PASSES};
+pub use store::{BucketOptions, Content, KEEPS, LABEL, PASSES, accept_disk, is_other_disk};
 pub use uploads::UploadId;
 
 /// The error for holds and mounts that this node's state cannot give.

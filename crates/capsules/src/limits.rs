@@ -33,6 +33,10 @@ pub const IDLE_MAX: Duration = Duration::from_secs(30 * 60);
 pub const STALL_MAX: Duration = Duration::from_secs(60);
 /// Results of transforms in the cache of a node.
 pub(crate) const CACHED_RESULTS_MAX: usize = 16_384;
+/// Versions in the trash, without those of snapshots. Beyond this number, the oldest ones go.
+pub(crate) const TRASH_VERSIONS_MAX: usize = 1_000_000;
+/// Snapshots of folders that people have taken. All schedules together keep as many again.
+pub(crate) const SNAPSHOTS_MAX: usize = 1_000;
 /// Paths that one answer names as damaged, or as the paths of one capsule.
 pub const PATHS_SHOWN_MAX: usize = 100;
 

@@ -3,7 +3,7 @@
 //! The rule gets its own record of each module. So a module that is later replaced or removed changes no policy.
 
 use crate::{
-    Attributes, Capsules, Change, Rule, UploadId, json,
+    Attributes, Capsules, Change, Rule, UploadId,
     path::{self, IMAGES, PUBLISHERS},
     record::Record,
 };
@@ -69,7 +69,7 @@ impl Capsules {
         self.compile(rule.transforms(Trigger::OnWrite), Arc::clone(&modules)).await?;
         let on_read = self.compile(rule.transforms(Trigger::OnRead), modules).await?;
         rule.seekable = on_read.is_seekable();
-        let change = change.put(&Rule::key(&rule.prefix), json::encode(&rule));
+        let change = change.put(&Rule::key(&rule.prefix), rule.encode());
         Ok(Pinned { rule, change, on_read })
     }
 

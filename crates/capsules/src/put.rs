@@ -136,6 +136,7 @@ impl Received {
             written_by: self.target.rule.writer(),
             sent,
             placed: plan.map(|plan| plan.placed.clone()),
+            origin: None,
         };
         Record { links: self.content.links.clone(), details }
     }

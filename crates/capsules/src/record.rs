@@ -2,7 +2,13 @@
 //!
 //! The links lie in the clear. The details are encrypted, and bound to the path and the links: that is the seal.
 
-use crate::{chunk::Link, decide::Placed, json, keys::Keys};
+use crate::{
+    chunk::Link,
+    decide::Placed,
+    json,
+    keys::Keys,
+    trash::{self, Origin},
+};
 use althing_protocol::{
     Result,
     capsules::{clear_part, split},
@@ -37,6 +43,9 @@ pub(crate) struct Details {
     /// The decision of a placement program at the put. None stands for the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) placed: Option<Placed>,
+    /// Present while the capsule lies in the trash.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) origin: Option<Origin>,
 }
 
 impl Record {
@@ -58,6 +67,14 @@ impl Record {
         let clear = &value[..value.len() - sealed.len()];
         let Some(details) = keys.unseal(&[clear, path].concat(), sealed)? else { return Ok(None) };
         Ok(Some(Self { links, details: json::decode("record of a capsule", &details)? }))
+    }
+
+    /// As [`open`](Self::open), but also at a key of the trash. No reader may get a record in this way.
+    pub(crate) fn open_any(keys: &Keys, key: &[u8], value: &[u8]) -> Result<Option<Self>> {
+        match trash::Position::of_key(key) {
+            Some(position) => Self::open(keys, position.seal().as_bytes(), value),
+            None => Self::open(keys, key, value),
+        }
     }
 
     /// The links of a value that looks like a record. The seal is not checked.

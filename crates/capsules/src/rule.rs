@@ -23,7 +23,27 @@ pub struct Rule {
     pub seekable: bool,
 }
 
+/// A rule as its key has it. Older nodes refuse an unknown field in the policy, and ignore one beside it.
+#[derive(Serialize, Deserialize)]
+struct StoredRule {
+    #[serde(flatten)]
+    rule: Rule,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trash: Option<String>,
+}
+
 impl Rule {
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut rule = self.clone();
+        json::encode(&StoredRule { trash: rule.policy.trash.take(), rule })
+    }
+
+    pub(crate) fn decode(key: &str, value: &[u8]) -> Result<Self> {
+        let StoredRule { mut rule, trash } = json::decode(key, value)?;
+        rule.policy.trash = trash;
+        Ok(rule)
+    }
+
     pub(crate) fn key(prefix: &str) -> String {
         format!("{POLICIES}{prefix}")
     }
@@ -32,7 +52,7 @@ impl Rule {
     pub(crate) fn nearest(view: &View, path: &str) -> Result<Self> {
         for key in path::prefixes(path).map(Self::key) {
             if let Some(stored) = kv::get(view, &key)? {
-                return json::decode(&key, &stored.value);
+                return Self::decode(&key, &stored.value);
             }
         }
         Ok(Self::default())

@@ -368,7 +368,14 @@ impl Remote {
     /// The operation's; `conflict` when another writer came between preparation and signature.
     pub(crate) async fn change(&self, operation: &str, mut input: Value) -> Result<Option<u64>> {
         input["sign"] = self.signs().into();
-        let Concluded { index, unsigned } = self.ask(operation, input).await?;
+        self.conclude(self.ask(operation, input).await?).await
+    }
+
+    /// The second half of [`change`](Self::change), for an action whose output has more fields.
+    pub(crate) async fn conclude(
+        &self,
+        Concluded { index, unsigned }: Concluded,
+    ) -> Result<Option<u64>> {
         let Some(Unsigned { txn, action, ticket }) = unsigned else { return Ok(index) };
         let action = action.as_deref().unwrap_or("action:kv.txn.v1");
         let done = match self.ask::<TxnOutput>(action, txn).await {

@@ -210,6 +210,10 @@ fn check_running(data_dir: &Path) -> Result<()> {
 fn read(data_dir: &Path, path: PathBuf) -> Result<Zeroizing<String>> {
     let shown = path.display();
     fs::read_to_string(&path).map(Zeroizing::new).map_err(|error| match error.kind() {
+        io::ErrorKind::NotFound if path.with_extension("toml").exists() => Error::not_found(format!(
+            "{shown}: is missing; put it back. For a new token, remove {} and start the node again",
+            path.with_extension("toml").display()
+        )),
         io::ErrorKind::NotFound => Error::unavailable(format!(
             "node of {}: {shown} is missing; start the node with `{}`, or name another data directory \
              with --data",

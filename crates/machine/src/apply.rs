@@ -2,6 +2,7 @@
 
 use crate::{
     Context, Fault, Halt, Machine,
+    capsules::Dropped,
     context::{Events, digest},
     contract::Work,
     explain::Notes,
@@ -41,6 +42,8 @@ pub struct Applied {
     pub logs: Vec<LogLine>,
     /// The grants under which instructions ran, in order: on this node only, in no digest.
     pub granted: Vec<Granted>,
+    /// The capsules that lost their paths: on this node only, in no digest.
+    pub dropped: Option<Dropped>,
 }
 
 /// A grant that let an instruction run.
@@ -138,11 +141,12 @@ impl<'a> EntryRun<'a> {
             // What a checkpoint says is compared by the realm.
             Some(v1::entry::Kind::Checkpoint(_)) | None => {}
         }
+        let dropped = Dropped::of(&scope, self.timestamp_us);
         let mut writes = scope.into_writes();
         writes.merge(mem::take(&mut self.books));
         let result = v1::Result { outcomes, writes: writes.digest().0.to_vec() };
         let Self { timestamp_us, logs, granted, notes, .. } = self;
-        Ok((Applied { writes, result, timestamp_us, logs, granted }, notes))
+        Ok((Applied { writes, result, timestamp_us, logs, granted, dropped }, notes))
     }
 
     /// The batch of an entry, unless the whole envelope is refused.

@@ -94,7 +94,32 @@ impl Callers {
         }
         // A key without its record was left behind by a creation that was cut off.
         data_dir::remove(&self.path(name, "key"))?;
-        let secret = self.keys.create(name)?;
+        self.record(&mut kept, name, self.keys.create(name)?)
+    }
+
+    /// If the record of the caller `local` is missing, gives that caller a new token. Its key stays, if it has one.
+    pub(crate) fn renew_local(&self) -> Result<()> {
+        let mut kept = self.write();
+        if kept.contains_key(LOCAL) {
+            return Ok(());
+        }
+        if !self.path(LOCAL, "key").exists() {
+            let key = self.keys.create(LOCAL)?.public();
+            tracing::warn!(
+                "the key of the caller {LOCAL} was missing, and its new key has no grants; run `althing --key \
+                 founder grant key:{key} '*/*'`"
+            );
+        }
+        self.write_token(&self.record(&mut kept, LOCAL, self.keys.load(LOCAL)?)?)
+    }
+
+    /// Gives the key `secret` a new token.
+    fn record(
+        &self,
+        kept: &mut BTreeMap<Arc<str>, Kept>,
+        name: &str,
+        secret: SecretKey,
+    ) -> Result<Created> {
         let token = new_token();
         let fresh = Kept { secret, token: blake3::hash(token.as_bytes()), created_us: now_us() };
         let record = Record {
@@ -200,6 +225,8 @@ impl Callers {
         }
         let token = blake3::Hash::from_hex(&record.token_blake3)
             .map_err(|error| refused(format!("token_blake3: {error}")))?;
+        let remedy = format!("put it back, or give the caller up by removing {}", path.display());
+        data_dir::require(&self.path(name, "key"), &remedy)?;
         let secret = self.keys.load(name)?;
         if secret.public().to_string() != record.key {
             return Err(refused(format!("is for key {}, not the one kept", record.key)));

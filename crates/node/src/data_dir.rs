@@ -1,6 +1,7 @@
 //! The data directory: where what lies, who may read it, and that one process holds it.
 
-use althing_protocol::{Error, Result};
+use althing_client::Keystore;
+use althing_protocol::{Error, Result, SecretKey};
 use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
@@ -116,6 +117,29 @@ impl Lock {
              directory",
             dir.display()
         )))
+    }
+}
+
+/// The node's own key. A new key would be no member, and would open no capsule.
+pub(crate) fn node_key(dir: &Path) -> Result<SecretKey> {
+    let remedy = "put it back from a copy. Otherwise keep this directory, and use an empty one: with `althing join` if \
+                  the realm has other members, or with `althing restore` and a backup";
+    require(&dir.join(NODE_KEY).with_extension("key"), remedy)?;
+    Keystore::open(dir)?.load(NODE_KEY)
+}
+
+/// Refuses a realm that has run, and has lost the file with its id.
+pub(crate) fn require_realm_id(dir: &Path) -> Result<()> {
+    let remedy = "copy it from another member, or write it again: the line `althing realm 1`, and a line with the \
+                  realm's id. Otherwise run `althing restore` with a backup";
+    if realm(dir).join("log").exists() { require(&realm(dir).join("id"), remedy) } else { Ok(()) }
+}
+
+/// Refuses a missing file with a `remedy` that keeps the other data.
+pub(crate) fn require(file: &Path, remedy: &str) -> Result<()> {
+    match file.try_exists() {
+        Ok(false) => Err(Error::not_found(format!("{}: is missing; {remedy}", file.display()))),
+        _ => Ok(()),
     }
 }
 

@@ -68,7 +68,8 @@ impl Features {
         let alarms =
             Alarms::start(Arc::clone(realm), secret, Arc::<Neighbours>::clone(&neighbours));
         let reserve_bytes = settings.data.disk_low_water_bytes.saturating_mul(2);
-        let backups = Backups::new(neighbours.site(), dir.to_owned(), reserve_bytes);
+        let backups =
+            Backups::new(&neighbours, dir.to_owned(), reserve_bytes, &settings.backup.heartbeat);
         let schedule = Schedule::start(neighbours.site(), &backups, settings.backup.schedule()?);
         let own_pages = dir.join("pages");
         Ok(Self {

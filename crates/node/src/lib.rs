@@ -55,7 +55,7 @@ pub use config::{
     Listen, Log, Machine, Name, Names, Observe, Overrides, Peers, Plugin, Polling, S3, Sandbox,
     Settings,
 };
-pub use doctor::{accept_clock, diagnose};
+pub use doctor::{accept_clock, accept_disk, diagnose};
 pub use init::{InitOptions, Initialised, init, init_at};
 pub use join::{JoinOptions, Joined, join};
 pub use labels::{machine_labels, machine_name};

@@ -67,10 +67,12 @@ impl Node {
         settings.check()?;
         allow_many_files();
         let lock = Lock::take(&dir)?;
+        data_dir::require_realm_id(&dir)?;
         let _last_run = LastRun::begin(&dir)?;
-        let secret = Keystore::open(&dir)?.load(data_dir::NODE_KEY)?;
+        let secret = data_dir::node_key(&dir)?;
         let key = secret.public();
         let callers = Callers::open(data_dir::callers(&dir))?;
+        callers.renew_local()?;
         // Before the realm is opened: a port that is taken should not cost a replay.
         let (listener, address) = bind(settings.http.listen, "http.listen").await?;
         let s3 = OptionFuture::from(settings.s3.listen.0.map(|listen| bind(listen, "s3.listen")));
@@ -286,7 +288,7 @@ pub(crate) fn realm_options(
     let worker = settings.worker.as_ref().map(|_| worker::key(dir)).transpose()?;
     let keys = [(labels::LOCAL, local), (labels::WORKER_KEY, worker.map(|key| key.public()))];
     let identity = Identity {
-        key: Keystore::open(dir)?.load(data_dir::NODE_KEY)?,
+        key: data_dir::node_key(dir)?,
         listen: settings.peers.listen.0,
         address: settings.peers.address()?,
         labels: labels::all(&settings.node.labels, &keys, https, settings.capsules.keep),

@@ -7,7 +7,7 @@ use wasmparser::{BinaryReaderError, ExportSectionReader, ExternalKind, Parser, P
 /// What every transform exports.
 const EXPORTS: [&str; 4] = ["memory", "alloc", "dealloc", "process"];
 /// What a transform may export as well, for the host to call.
-const OPTIONAL_EXPORTS: [&str; 2] = ["configure", "finish"];
+const OPTIONAL_EXPORTS: [&str; 3] = ["configure", "finish", "refusal"];
 /// What the custom sections begin with in which the SDK describes the worlds of components.
 const WORLDS: &str = "component-type";
 

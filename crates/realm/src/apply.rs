@@ -246,6 +246,9 @@ impl Applier {
         let note = has_note.then(|| audit::note::encode(&ran.granted));
         self.tip.merge(ran.writes);
         self.tip.record_noted(committed.index, result, note);
+        // An observer writes nothing into the trash, so it would keep these for ever.
+        let dropped = ran.dropped.filter(|_| !self.core.observes());
+        self.tip.record_dropped(dropped.map(|dropped| dropped.encode_to_vec()));
         self.tip.add_instructions((ran.result.outcomes.len() as u64).saturating_sub(1));
         self.tip.set_applied(applied);
         self.core.logs.extend(ran.logs);

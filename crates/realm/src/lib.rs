@@ -24,6 +24,7 @@ mod compaction;
 mod disk;
 mod divergence;
 mod door;
+mod dropped;
 mod examine;
 mod explain;
 mod fingerprint;

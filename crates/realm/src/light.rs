@@ -114,7 +114,14 @@ impl Light {
             }
         }
         let timestamp_us = at.entry.timestamp_us.max(view.applied().timestamp_us);
-        Ok(Applied { writes, result, timestamp_us, logs: Vec::new(), granted: Vec::new() })
+        Ok(Applied {
+            writes,
+            result,
+            timestamp_us,
+            logs: Vec::new(),
+            granted: Vec::new(),
+            dropped: None,
+        })
     }
 
     /// Results come before their entries. They are missing after a crash, and when the observer has just gone light.

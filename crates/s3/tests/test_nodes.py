@@ -110,5 +110,6 @@ class Nodes(Case):
         with self.assertRaisesRegex(AssertionError, "/files/a"):
             node.althing("capsule", "verify")
         s3.delete_object(**place)
+        node.althing("capsule", "empty-trash", "--yes")
         node.althing("capsule", "gc")
         self.assertEqual(self.keys(), [])

@@ -6,7 +6,7 @@ use crate::{
     error::guarded,
     range::Span,
     store::open_file,
-    tables::{CHECKPOINTS, META, RESULTS, open_notes, unseal},
+    tables::{CHECKPOINTS, DROPPED, META, NOTES, RESULTS, open_optional, unseal},
 };
 use althing_protocol::Hash;
 use redb::{ReadTransaction, ReadableTable};
@@ -82,10 +82,11 @@ fn check_rows(txn: &ReadTransaction) -> Result<(u64, u64), StateError> {
             *count += 1;
         }
     }
-    if let Some(notes) = open_notes(txn)? {
-        for row in notes.iter()? {
+    for (name, table) in [("notes", NOTES), ("dropped", DROPPED)] {
+        let Some(table) = open_optional(txn, table)? else { continue };
+        for row in table.iter()? {
             let (index, row) = row?;
-            unseal("notes", &index.value().to_le_bytes(), row.value())?;
+            unseal(name, &index.value().to_le_bytes(), row.value())?;
         }
     }
     for row in txn.open_table(META)?.iter()? {

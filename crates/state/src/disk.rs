@@ -7,7 +7,7 @@ use crate::{
     error::guarded,
     key::shown,
     range::{Order, Span},
-    tables::{ByIndex, RESULTS, STATE, open_notes, read_head, unseal},
+    tables::{ByIndex, DROPPED, NOTES, RESULTS, STATE, open_optional, read_head, unseal},
 };
 use arc_swap::ArcSwapOption;
 use redb::{ReadOnlyTable, ReadableDatabase, ReadableTableMetadata};
@@ -27,6 +27,7 @@ struct Tables {
     state: StateTable,
     results: ByIndex,
     notes: Option<ByIndex>,
+    dropped: Option<ByIndex>,
     /// Never stale, because the tables of one transaction never change.
     remembered: RwLock<BTreeMap<Key, Option<Value>>>,
 }
@@ -56,7 +57,8 @@ impl Disk {
         let tables = Tables {
             state: txn.open_table(STATE)?,
             results: txn.open_table(RESULTS)?,
-            notes: open_notes(&txn)?,
+            notes: open_optional(&txn, NOTES)?,
+            dropped: open_optional(&txn, DROPPED)?,
             remembered: RwLock::default(),
         };
         Ok(Self {
@@ -121,6 +123,17 @@ impl Disk {
             let Some(notes) = &tables.notes else { return Ok(None) };
             let Some(row) = notes.get(index)? else { return Ok(None) };
             Ok(Some(unseal("notes", &index.to_le_bytes(), row.value())?.to_vec()))
+        })
+    }
+
+    pub(crate) fn dropped_from(&self, index: u64) -> Result<Option<(u64, Vec<u8>)>, StateError> {
+        self.read(|tables| {
+            let Some(dropped) = &tables.dropped else { return Ok(None) };
+            let Some((at, row)) = dropped.range(index..)?.next().transpose()? else {
+                return Ok(None);
+            };
+            let bytes = unseal("dropped", &at.value().to_le_bytes(), row.value())?;
+            Ok(Some((at.value(), bytes.to_vec())))
         })
     }
 

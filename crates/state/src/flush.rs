@@ -6,7 +6,7 @@ use crate::{
     disk::Disk,
     error::guarded,
     store::{Shared, Store},
-    tables::{NOTES, RESULTS, STATE, seal, unseal, write, write_position},
+    tables::{DROPPED, NOTES, RESULTS, STATE, seal, unseal, write, write_position},
     view::{Base, Frozen},
     writes::Writes,
 };
@@ -138,6 +138,15 @@ impl Flusher {
         }
         table.retain_in(..floor, |_, _| false)?;
         notes.retain_in(..floor, |_, _| false)?;
+
+        let floor = self.shared.dropped_floor.load(Ordering::Relaxed);
+        let mut table = txn.open_table(DROPPED)?;
+        for (index, kept) in frozen.results.range(floor..) {
+            if let Some(dropped) = &kept.dropped {
+                table.insert(index, seal(&mut row, &index.to_le_bytes(), dropped))?;
+            }
+        }
+        table.retain_in(..floor, |_, _| false)?;
         Ok(())
     }
 

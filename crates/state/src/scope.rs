@@ -7,6 +7,9 @@ use crate::{
 use althing_protocol::{Error, limits};
 use std::{cell::RefCell, collections::BTreeMap, fmt, ops::Bound};
 
+/// Old values that one scope sets aside, in bytes. Deletions are short, so no other limit bounds them.
+const ASIDE_BYTES_MAX: usize = 64 << 20;
+
 /// A view with an instruction's own writes over it. Reads see the writes first.
 ///
 /// It is owned, so it can travel into a guest's store and back. Dropping it undoes everything;
@@ -19,6 +22,8 @@ pub struct Scope {
     /// Learned by scans.
     gaps: RefCell<Gaps>,
     bytes_max: usize,
+    /// Each old value that was set aside, with the sum of the bytes up to it.
+    aside: Vec<(Key, Value, usize)>,
 }
 
 /// A moment to go back to. Savepoints nest: the last one taken ends first.
@@ -26,6 +31,7 @@ pub struct Scope {
 #[must_use = "a savepoint ends with `rollback` or `release`"]
 pub struct Savepoint {
     depth: usize,
+    aside: usize,
 }
 
 /// A key that was written, with its value before and after.
@@ -43,7 +49,8 @@ impl Scope {
     /// A scope over `view` without writes.
     pub fn new(view: View) -> Self {
         let bytes_max = limits::SCOPE_WRITES_BYTES_MAX;
-        Self { view, writes: Writes::new(), undo: Vec::new(), gaps: RefCell::default(), bytes_max }
+        let (undo, aside) = (Vec::new(), Vec::new());
+        Self { view, writes: Writes::new(), undo, gaps: RefCell::default(), bytes_max, aside }
     }
 
     /// Lets all of it be `bytes` longer than [`limits::SCOPE_WRITES_BYTES_MAX`] from now on: for what
@@ -147,10 +154,23 @@ impl Scope {
         Ok(())
     }
 
+    /// Remembers the value that `key` is about to lose. No read sees it, no hash covers it, and a rollback forgets it.
+    pub fn set_aside(&mut self, key: &Key, old: Value) {
+        let bytes = self.aside.last().map_or(0, |(.., bytes)| *bytes) + weight(key, Some(&old));
+        if bytes <= ASIDE_BYTES_MAX {
+            self.aside.push((key.clone(), old, bytes));
+        }
+    }
+
+    /// The values that were [set aside](Self::set_aside), in that order.
+    pub fn aside(&self) -> impl Iterator<Item = (&Key, &Value)> {
+        self.aside.iter().map(|(key, old, _)| (key, old))
+    }
+
     /// Starts a part that can be undone alone. It costs one more map entry per key written in it.
     pub fn savepoint(&mut self) -> Savepoint {
         self.undo.push(BTreeMap::new());
-        Savepoint { depth: self.undo.len() }
+        Savepoint { depth: self.undo.len(), aside: self.aside.len() }
     }
 
     /// Undoes all since `savepoint`.
@@ -158,6 +178,7 @@ impl Scope {
     /// # Panics
     /// When a savepoint taken later is still open.
     pub fn rollback(&mut self, savepoint: Savepoint) {
+        self.aside.truncate(savepoint.aside);
         for (key, old) in self.close(savepoint) {
             self.gaps.get_mut().split(key.as_bytes());
             match old {

@@ -49,6 +49,8 @@ pub(crate) struct Shared {
     pub(crate) policy: FlushPolicy,
     /// Results below it are dropped with the next flush.
     pub(crate) results_floor: AtomicU64,
+    /// The same for dropped values.
+    pub(crate) dropped_floor: AtomicU64,
     /// Held whenever a view is published, by the tip or by the flusher.
     base: Mutex<Base>,
     /// Every generation that something may still hold.
@@ -161,6 +163,7 @@ impl Store {
             published: ArcSwap::from_pointee(Layers::of(base.clone())),
             policy: options.flush,
             results_floor: AtomicU64::new(0),
+            dropped_floor: AtomicU64::new(0),
             disks: Mutex::new(vec![Arc::downgrade(&base.disk)]),
             base: Mutex::new(base),
             tip_taken: AtomicBool::new(false),
@@ -218,6 +221,11 @@ impl Store {
     /// When the disk fails.
     pub fn result(&self, index: u64) -> Result<Option<Vec<u8>>, StateError> {
         self.view().result(index)
+    }
+
+    /// Has the next flush forget the values that entries before `below` dropped.
+    pub fn prune_dropped(&self, below: u64) {
+        self.shared.dropped_floor.fetch_max(below, Ordering::Relaxed);
     }
 
     /// Has the next flush drop the results of entries before `below`.

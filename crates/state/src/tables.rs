@@ -10,6 +10,7 @@
 //! | `state` | keyspace ‖ 0 ‖ key | value | the replicated pairs: all that the state hash covers |
 //! | `results` | index (u64) | entry chain ‖ result chain ‖ encoded `Result` | outcomes of the entries kept, and the chains after each; local to the node |
 //! | `notes` | index (u64) | any bytes | the realm's note beside a result; local to the node. A file may lack the table, and older programs ignore it |
+//! | `dropped` | index (u64) | any bytes | the values that an entry dropped, until the realm has dealt with them; local and optional, as `notes` |
 //! | `checkpoints` | index (u64) | entry chain ‖ result chain ‖ state hash | written by the realm, each in a transaction of its own |
 //! | `meta` | name (string) | any bytes | small things of the node, each in a transaction of its own |
 //!
@@ -48,6 +49,7 @@ pub(crate) const HEAD: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("
 pub(crate) const STATE: TableDefinition<'_, &[u8], &[u8]> = TableDefinition::new("state");
 pub(crate) const RESULTS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("results");
 pub(crate) const NOTES: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("notes");
+pub(crate) const DROPPED: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("dropped");
 pub(crate) const CHECKPOINTS: TableDefinition<'_, u64, &[u8]> = TableDefinition::new("checkpoints");
 pub(crate) const META: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("meta");
 
@@ -201,9 +203,12 @@ fn create_tables(txn: &WriteTransaction, genesis: &[u8]) -> Result<(), StateErro
 /// A table of rows by index, open for reading.
 pub(crate) type ByIndex = ReadOnlyTable<u64, &'static [u8]>;
 
-/// The table `notes`, which the first flush makes.
-pub(crate) fn open_notes(txn: &ReadTransaction) -> Result<Option<ByIndex>, StateError> {
-    match txn.open_table(NOTES) {
+/// A table that only the first flush makes.
+pub(crate) fn open_optional(
+    txn: &ReadTransaction,
+    table: TableDefinition<'_, u64, &'static [u8]>,
+) -> Result<Option<ByIndex>, StateError> {
+    match txn.open_table(table) {
         Err(redb::TableError::TableDoesNotExist(_)) => Ok(None),
         opened => Ok(Some(opened?)),
     }

@@ -29,6 +29,8 @@ pub struct Tip {
     load: Load,
     /// Result and note of the entry that has no position yet.
     recorded: Option<(u64, Vec<u8>, Option<Vec<u8>>)>,
+    /// The values that this entry dropped.
+    dropped: Option<Vec<u8>>,
     /// Something was merged or recorded that `applied` does not cover yet.
     unplaced: bool,
 }
@@ -49,7 +51,7 @@ impl Tip {
         };
         let applied = Arc::clone(&published.applied);
         let (recorded, unplaced) = (None, false);
-        Self { shared, base, fresh, results, applied, load, recorded, unplaced }
+        Self { shared, base, fresh, results, applied, load, recorded, dropped: None, unplaced }
     }
 
     /// The head itself, published or not.
@@ -105,6 +107,12 @@ impl Tip {
         self.unplaced = true;
     }
 
+    /// Keeps the values that the recorded entry dropped. They are local, as its note, but stay until
+    /// [`Store::prune_dropped`](crate::Store::prune_dropped).
+    pub fn record_dropped(&mut self, dropped: Option<Vec<u8>>) {
+        self.dropped = dropped;
+    }
+
     /// Tells the flush policy that an entry held more than one instruction.
     pub fn add_instructions(&mut self, more: u64) {
         self.load.instructions += more;
@@ -119,7 +127,11 @@ impl Tip {
         assert!(to >= from, "applied index goes back from {from} to {to}");
         if let Some((index, result, note)) = self.recorded.take() {
             assert!(index == to, "entry {to} ends with the result of entry {index}");
-            let kept = Kept { row: Fingerprint::before(&applied, &result), note };
+            let kept = Kept {
+                row: Fingerprint::before(&applied, &result),
+                note,
+                dropped: self.dropped.take(),
+            };
             self.load.bytes += kept.bytes();
             self.load.instructions += 1;
             self.results.insert(index, Arc::new(kept));

@@ -20,11 +20,12 @@ pub(crate) struct Kept {
     /// The chains, then the result.
     pub(crate) row: Vec<u8>,
     pub(crate) note: Option<Vec<u8>>,
+    pub(crate) dropped: Option<Vec<u8>>,
 }
 
 impl Kept {
     pub(crate) fn bytes(&self) -> usize {
-        self.row.len() + self.note.as_ref().map_or(0, Vec::len)
+        self.row.len() + self.note.iter().chain(&self.dropped).map(Vec::len).sum::<usize>()
     }
 }
 
@@ -237,6 +238,18 @@ impl View {
             Some(kept) => Ok(kept.note.clone()),
             None => self.0.base.disk.note(index),
         }
+    }
+
+    /// The first entry from `index` on that has [dropped values](crate::Tip::record_dropped), and these.
+    ///
+    /// # Errors
+    /// When the disk fails, or the store closed this view.
+    pub fn dropped_from(&self, index: u64) -> Result<Option<(u64, Vec<u8>)>, StateError> {
+        let Layers { base, results, .. } = &*self.0;
+        let layers = base.frozen.iter().map(|frozen| &frozen.results).chain([results]);
+        let mut in_memory = layers.flat_map(|results| results.range(index..));
+        let on_disk = base.disk.dropped_from(index)?;
+        Ok(on_disk.or_else(|| in_memory.find_map(|(at, kept)| Some((*at, kept.dropped.clone()?)))))
     }
 
     fn kept_in_memory(&self, index: u64) -> Option<&Arc<Kept>> {

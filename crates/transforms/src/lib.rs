@@ -20,7 +20,9 @@ mod verification;
 pub use chain::{Body, Chain};
 pub use compile::Transforms;
 pub use placement::Placement;
-pub use policy::{Compression, Encryption, Policy, Resources, Transform, Trigger};
+pub use policy::{
+    Compression, Encryption, Policy, Resources, TRASH_TIME_DEFAULT, Transform, Trigger,
+};
 pub use verification::{Verification, sha256};
 
 /// Transforms that change nothing, in WebAssembly text, for tests and measurements.

@@ -7,12 +7,14 @@ use crate::{
 use althing_protocol::{Error, Result};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, path::Path};
+use std::{collections::BTreeMap, path::Path, time::Duration};
 
 /// Bytes of a transform's name.
 const NAME_BYTES_MAX: usize = 64;
 /// Bytes of the address of an image.
 const ADDRESS_BYTES_MAX: usize = 8 << 10;
+/// The time in the trash, unless a policy names another.
+pub const TRASH_TIME_DEFAULT: Duration = Duration::from_secs(30 * 24 * 60 * 60);
 
 /// How files are stored, and which programs change them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -31,6 +33,9 @@ pub struct Policy {
     /// The program that decides where capsules lie. Without one, up to 3 nodes have copies.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub placement: Option<Placement>,
+    /// How long a deleted or replaced capsule stays in the trash, like `7d`, or `off`. Default: `30d`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trash: Option<String>,
 }
 
 impl Default for Policy {
@@ -42,6 +47,7 @@ impl Default for Policy {
             dedupe: true,
             require_signature: false,
             placement: None,
+            trash: None,
         }
     }
 }
@@ -162,7 +168,24 @@ impl Policy {
                 )));
             }
         }
+        self.trash_time()?;
         self.placement.as_ref().map_or(Ok(()), Placement::check)
+    }
+
+    /// How long a capsule stays in the trash.
+    ///
+    /// # Errors
+    /// `invalid` when the field `trash` is no time.
+    pub fn trash_time(&self) -> Result<Duration> {
+        match self.trash.as_deref() {
+            None => Ok(TRASH_TIME_DEFAULT),
+            Some(text) if ["off", "no", "false"].contains(&text.to_lowercase().as_str()) => {
+                Ok(Duration::ZERO)
+            }
+            Some(text) => humantime::parse_duration(text).map_err(|error| {
+                Error::invalid(format!("trash: {error}; write a time like 12h or 30d, or off"))
+            }),
+        }
     }
 }
 

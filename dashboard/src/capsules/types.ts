@@ -43,6 +43,7 @@ export interface Policy {
   encryption: string;
   dedupe: boolean;
   require_signature: boolean;
+  trash?: string;
   placement?: { program: string; args: Record<string, string> };
 }
 
@@ -71,6 +72,7 @@ export interface Report {
   keeps: boolean;
   /** Capsules of which a placement program has given this member copies or shards. */
   placed: number;
+  trash_bytes: number;
   to_fill: number;
   to_measure: number;
   damaged: number;
@@ -91,4 +93,21 @@ export interface Checked {
 export interface Collected {
   freed_bytes: number;
   kept_bytes: number;
+}
+
+/** An item of `query:trash.list.v1`. */
+export interface Version {
+  path: string;
+  id: string;
+  size: number;
+  deleted_us: number;
+  until_us: number;
+  replaced: boolean;
+}
+
+/** The answer of an action on the trash. */
+export interface TrashStep {
+  capsules: number;
+  skipped: number;
+  next?: string;
 }

@@ -9,6 +9,7 @@ export const OF_CAPSULES: Route["page"][] = [
   "capsule",
   "policies",
   "store",
+  "trash",
   "datasets",
   "dataset",
 ];

@@ -26,7 +26,7 @@ export function AlarmPage({ name }: { name: string }) {
       </p>
       <Title tab={plain(name)}>{plain(name)}</Title>
       <Problem error={error} />
-      <Hindered list={value} />
+      {!alarm?.needs && <Hindered list={value} />}
       {value && !alarm && <p class="lead">No alarm that you may see has this name.</p>}
       {alarm && <Facts alarm={alarm} />}
       {alarm && (
@@ -51,7 +51,7 @@ function Facts({ alarm }: { alarm: Alarm }) {
       <dl class="facts">
         <dt>Comes when</dt>
         <dd>
-          <a href={to.series(alarm.series)}>{plain(alarm.rule)}</a>
+          <a href={alarm.needs ? to.house : to.series(alarm.series)}>{plain(alarm.rule)}</a>
         </dd>
         <dt>Told by</dt>
         <dd>{plain(receivers.join(", "))}</dd>
@@ -119,7 +119,7 @@ function History({ name }: { name: string }) {
       {value?.history.length === 0 && <p class="soft">This alarm has never been on.</p>}
       <ul class="list padded">
         {value?.history.map(({ id, time_us, text, deliveries }) => (
-          <li key={id}>
+          <li key={`${id} ${time_us}`}>
             <small>
               <Time ms={time_us / 1_000} />
             </small>

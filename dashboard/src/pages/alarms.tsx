@@ -15,8 +15,8 @@ export function AlarmsPage() {
     <div class="alarms">
       <Title tab="Alarms">Alarms</Title>
       <p class="lead">
-        An alarm tells you once when a sensor leaves its limits or stops, and once when that is
-        over.
+        An alarm tells you once when a sensor leaves its limits or stops, or when the house needs
+        you, and once when that is over.
       </p>
       <Problem error={error} />
       <Hindered list={value} />

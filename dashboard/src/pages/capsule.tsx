@@ -10,6 +10,7 @@ import { Frame, Paths } from "../components/capsules/frame.tsx";
 import { Place } from "../components/capsules/place.tsx";
 import { PolicyWords } from "../components/capsules/policy.tsx";
 import { Side } from "../components/capsules/preview.tsx";
+import { Versions } from "../components/capsules/versions.tsx";
 import { Problem } from "../components/problem.tsx";
 import { Time } from "../components/time.tsx";
 import { type Json, write } from "../json.ts";
@@ -43,6 +44,9 @@ export function CapsulePage({ path }: { path: string }) {
           <PolicyWords policy={rule.policy} />
         </>
       )}
+      <Versions key={path} path={path} exact>
+        <h2>Earlier versions</h2>
+      </Versions>
     </Frame>
   );
 }

@@ -32,6 +32,9 @@ export function FolderPage({ folder, after }: Props) {
       <AddFiles folder={folder} />
       <UploadList />
       <Contents folder={folder} after={after} />
+      <p>
+        <a href={to.trash(folder)}>Trash</a>
+      </p>
     </Frame>
   );
 }

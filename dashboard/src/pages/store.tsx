@@ -8,6 +8,7 @@ import { HealthCard } from "../components/capsules/health.tsx";
 import { Name } from "../components/capsules/member.tsx";
 import { Failure } from "../components/failure.tsx";
 import { Problem } from "../components/problem.tsx";
+import { to } from "../route.ts";
 import { Unanswered, useSender } from "../send.ts";
 import { count, plain, size } from "../words.ts";
 
@@ -41,6 +42,10 @@ export function StorePage() {
               ))}
             </tbody>
           </table>
+          <p>
+            <a href={to.trash("/")}>The trash</a> and the snapshots of folders hold{" "}
+            {size(Math.max(0, ...value.members.map(({ answer }) => answer?.trash_bytes ?? 0)))}.
+          </p>
         </>
       )}
       <h2>Care</h2>
@@ -48,7 +53,7 @@ export function StorePage() {
         Each machine reads its copies and shards, and rebuilds damaged ones from other machines.
       </Care>
       <Care operation="action:capsule.gc.v1" label="Free unused space" tell={collected}>
-        Each machine deletes the chunks that no capsule and no saved snapshot needs.
+        Each machine deletes the chunks that neither a capsule, nor the trash, nor a snapshot needs.
       </Care>
     </Frame>
   );

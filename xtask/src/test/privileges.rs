@@ -24,6 +24,7 @@ const NEEDS: [Need; 4] = [
             "care::backup::a_cut_log_settings_and_secrets_survive_a_full_disk_and_a_killed_restore",
             "care::schedule::without_leases_the_leader_backs_up_and_a_full_disk_costs_no_backup",
             "disks::a_leader_whose_disk_fills_hands_over_and_goes_on_when_there_is_room",
+            "disks::a_short_disk_costs_the_oldest_versions_of_the_trash_and_the_house_says_so",
             "disks::capsules_stop_before_the_log_does_and_gc_frees_the_disk",
             "jobs::disks::a_full_node_refuses_new_jobs_and_loses_none",
             "jobs::disks::a_full_worker_fails_the_attempt_and_stores_no_part_of_a_result",

@@ -34,6 +34,8 @@ async fn bad_input_is_named_and_sets_nothing() {
         (json!({"name": "x".repeat(65)}), "is no name"),
         (json!({"series": "freezer"}), "is no NODE/PLUGIN/NAME"),
         (json!({"series": "kitchen/dht22/temprature"}), "did you mean kitchen/dht22/temperature?"),
+        (json!({"needs": true}), "either needs, or a series"),
+        (json!({"series": ""}), "either needs, or a series"),
         (json!({"above": null}), "has no condition"),
         (json!({"above": "cold"}), "above \"cold\": is no number"),
         (json!({"above": true}), "a limit wants a number"),
@@ -114,4 +116,28 @@ async fn all_alarms_that_a_realm_may_have_fire_at_once() {
     world.set(json!({"above": -14})).await.unwrap();
     world.measure(0.0).await;
     assert_eq!(world.inbox.events("phone", ALARMS_MAX).await.len(), ALARMS_MAX);
+}
+
+#[tokio::test]
+async fn alarms_on_needs_take_the_right_to_see_the_house_a_free_name_and_room() {
+    let world = World::new().await;
+    let (subject, program, method) = ("role:node".into(), "sys".into(), "get|put|delete".into());
+    let prefix = "/.althing/nodes".into();
+    world
+        .run(sys::grant(&v1::Grant { subject, program, method, prefix, ..v1::Grant::default() }))
+        .await;
+    let set = async |name: &str| {
+        world.call_as(2, "action:alarm.set.v1", json!({"name": name, "needs": true})).await
+    };
+    world.run(grant(2, "alarm", "")).await;
+    refused(set("0").await, "sys/status");
+    world.run(grant(2, "status", "")).await;
+    world.set(json!({})).await.unwrap();
+    refused(set("freezer").await, "watches a series");
+    for n in 0..crate::needs::store::RECORDS_MAX {
+        set(&n.to_string()).await.unwrap();
+    }
+    refused(world.set(json!({"name": "0"})).await, "watches the needs");
+    refused(set("more").await, "which is the limit");
+    set("0").await.unwrap();
 }

@@ -14,7 +14,7 @@ pub(super) fn check(
     manifest: &Manifest,
     chosen: impl Fn(PackId) -> bool,
 ) -> Result<u64> {
-    let (stored, marked) = pack::list(shelf)?;
+    let pack::Listing { sizes: stored, damaged: marked, .. } = pack::list(shelf)?;
     let (mut faults, mut read_bytes) = (Vec::new(), 0);
     for (&id, pack) in manifest.packs.iter().filter(|(id, _)| chosen(**id)) {
         let fault = match stored.get(&id) {

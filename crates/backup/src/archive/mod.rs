@@ -8,6 +8,7 @@
 //!   known, table   the pieces of earlier backups        read        pieces ─> streams
 //!   check          damage in the packs                  pick        single streams
 //!   retention      the backups that stay                sweep       the packs that no backup needs
+//!   index          the packs of unfinished runs
 //! ```
 //!
 //! Start at [`Archive`]. All calls block. `docs/internals/backups.md` has the bytes and the reasons.
@@ -16,6 +17,7 @@
 
 mod catalog;
 mod check;
+mod index;
 mod known;
 mod manifest;
 mod pack;
@@ -40,15 +42,28 @@ pub use write::{Content, Plan, Writer};
 use althing_protocol::{Error, Result, SecretKey};
 use manifest::Manifest;
 use shelf::{Group, Shelf};
-use std::{collections::HashSet, sync::Arc};
+use std::{collections::HashSet, sync::Arc, time::Duration};
+use tokio_util::sync::CancellationToken;
 
 /// [`Archive::check_part`] divides the packs into parts of about this many or more, and into at most so many parts.
 const PART_PACKS_MIN: usize = 8;
 const PARTS_MAX: usize = 30;
 
+/// A request to a bucket is repeated for this long, unless the caller sets another time.
+pub(crate) const RETRY_TIME: Duration = Duration::from_mins(15);
+
+/// The bounds for repeating a request to a bucket.
+#[derive(Clone)]
+struct Retry {
+    time: Duration,
+    stop: CancellationToken,
+}
+
 /// The backups of one realm at one place.
+#[derive(Clone)]
 pub struct Archive {
     place: Place,
+    retry: Retry,
 }
 
 impl Archive {
@@ -58,7 +73,13 @@ impl Archive {
     /// `invalid` if a bucket lacks its endpoint or its credentials.
     pub fn open(place: &Place) -> Result<Self> {
         place.check()?;
-        Ok(Self { place: place.clone() })
+        let retry = Retry { time: RETRY_TIME, stop: CancellationToken::new() };
+        Ok(Self { place: place.clone(), retry })
+    }
+
+    /// Repeats a request to a bucket for `time` at most, and not after `stop`.
+    pub(crate) fn retrying(self, time: Duration, stop: &CancellationToken) -> Self {
+        Self { retry: Retry { time, stop: stop.clone() }, ..self }
     }
 
     /// The ids of the backups, the oldest first.
@@ -89,7 +110,7 @@ impl Archive {
                 self.place
             )));
         }
-        Writer::begin(shelf::for_writing(&self.place, &plan)?, plan)
+        Writer::begin(shelf::for_writing(&self.place, &self.retry, &plan)?, plan)
     }
 
     /// Reads each pack of `backup` back, and compares it with its hash. Needs no secret. Gives the bytes read.
@@ -163,10 +184,14 @@ impl Archive {
             let gone = retention.expired(class);
             expired.retain(|id| gone.contains(id) || class.iter().all(|it| it.id != *id));
         };
-        all.retain(|backup| backup.gaps == 0);
-        spare(&all);
-        all.retain(|backup| !damaged.contains(&backup.id));
-        spare(&all);
+        let with_capsules = all.iter().filter(|backup| backup.header.capsules).cloned().collect();
+        for mut class in [all, with_capsules] {
+            spare(&class);
+            class.retain(|backup| backup.gaps == 0);
+            spare(&class);
+            class.retain(|backup| !damaged.contains(&backup.id));
+            spare(&class);
+        }
         for id in &expired {
             shelf.remove(Group::Backups, id)?;
         }
@@ -175,7 +200,7 @@ impl Archive {
     }
 
     fn shelf(&self) -> Result<Arc<dyn Shelf>> {
-        shelf::for_reading(&self.place)
+        shelf::for_reading(&self.place, &self.retry)
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::{
     Place,
+    index::{self, Indexer},
     manifest::Pack,
     shelf::{Group, Shelf},
 };
@@ -93,6 +94,11 @@ impl PackId {
         self.run.0.wrapping_add(self.number.into())
     }
 
+    /// The last word sets it apart from the nonces of all pieces.
+    pub(super) fn index_nonce(self) -> Nonce {
+        nonce([self.number, 0, 1])
+    }
+
     fn parse(text: &str) -> Option<Self> {
         let (run, number) = text.split_once('-')?;
         Some(Self { run: Run::parse(run)?, number: number.parse().ok()? })
@@ -143,8 +149,7 @@ impl Piece {
 
     /// A key serves one run, and a run fills each place once. So the place is a safe nonce.
     fn nonce(&self) -> Nonce {
-        let words = [self.pack.number, self.offset, 0].map(u32::to_le_bytes);
-        Nonce::assume_unique_for_key(std::array::from_fn(|at| words[at / 4][at % 4]))
+        nonce([self.pack.number, self.offset, 0])
     }
 
     /// The plain bytes, if `stored` is this piece.
@@ -164,27 +169,42 @@ pub(super) fn cipher(key: &Key) -> Result<Arc<LessSafeKey>> {
     Ok(Arc::new(LessSafeKey::new(key)))
 }
 
-fn refused(_: ring::error::Unspecified) -> Error {
+fn nonce(words: [u32; 3]) -> Nonce {
+    Nonce::assume_unique_for_key(std::array::from_fn(|at| words[at / 4].to_le_bytes()[at % 4]))
+}
+
+pub(super) fn refused(_: ring::error::Unspecified) -> Error {
     Error::internal("backup: the cipher refused its input")
 }
 
-/// The size of each pack on the shelf, and the packs in which a read has found damage.
-pub(super) fn list(shelf: &dyn Shelf) -> Result<(BTreeMap<PackId, u64>, BTreeSet<PackId>)> {
-    let (objects, id) =
-        (shelf.list(Group::Packs)?, |name: &str| PackId::try_from(name.to_owned()).ok());
-    let sizes = objects.iter().filter_map(|it| Some((id(&it.name)?, it.bytes)));
-    Ok((sizes.collect(), objects.iter().filter_map(|it| id(it.name.strip_suffix(MARK)?)).collect()))
+/// The packs on a shelf.
+pub(super) struct Listing {
+    pub(super) sizes: BTreeMap<PackId, u64>,
+    /// The packs in which a read has found damage.
+    pub(super) damaged: BTreeSet<PackId>,
+    /// The size of each [`index`].
+    pub(super) indexes: BTreeMap<PackId, u64>,
+}
+
+pub(super) fn list(shelf: &dyn Shelf) -> Result<Listing> {
+    let objects = shelf.list(Group::Packs)?;
+    let ending_in = |ending: &str| {
+        let id = |name: &str| PackId::try_from(name.strip_suffix(ending)?.to_owned()).ok();
+        BTreeMap::from_iter(objects.iter().filter_map(|it| Some((id(&it.name)?, it.bytes))))
+    };
+    let damaged = ending_in(MARK).into_keys().collect();
+    Ok(Listing { sizes: ending_in(""), damaged, indexes: ending_in(index::ENDING) })
 }
 
 /// The size of each pack on the shelf.
 pub(super) fn sizes(shelf: &dyn Shelf) -> Result<BTreeMap<PackId, u64>> {
-    Ok(list(shelf)?.0)
+    Ok(list(shelf)?.sizes)
 }
 
 /// As [`sizes`], without the packs that are marked as damaged.
 pub(super) fn sound(shelf: &dyn Shelf) -> Result<BTreeMap<PackId, u64>> {
-    let (mut sizes, marked) = list(shelf)?;
-    sizes.retain(|id, _| !marked.contains(id));
+    let Listing { mut sizes, damaged, .. } = list(shelf)?;
+    sizes.retain(|id, _| !damaged.contains(id));
     Ok(sizes)
 }
 
@@ -219,6 +239,7 @@ pub(super) fn fetch(
 /// Fills the packs of one run. Other threads encrypt, hash and write the full packs.
 pub(super) struct Packer {
     shelf: Arc<dyn Shelf>,
+    indexer: Option<Arc<Indexer>>,
     id: PackId,
     bytes: Vec<u8>,
     pieces: Vec<(Piece, Arc<LessSafeKey>)>,
@@ -227,10 +248,10 @@ pub(super) struct Packer {
 }
 
 impl Packer {
-    pub(super) fn new(shelf: Arc<dyn Shelf>, run: Run) -> Self {
+    pub(super) fn new(shelf: Arc<dyn Shelf>, run: Run, indexer: Option<Arc<Indexer>>) -> Self {
         let (id, under_way, written) =
             (PackId { run, number: 0 }, VecDeque::new(), BTreeMap::new());
-        Self { shelf, id, bytes: Vec::new(), pieces: Vec::new(), under_way, written }
+        Self { shelf, indexer, id, bytes: Vec::new(), pieces: Vec::new(), under_way, written }
     }
 
     /// `body` is the plain bytes, or their compressed form if that is shorter.
@@ -262,11 +283,11 @@ impl Packer {
 
     fn send(&mut self) -> Result<()> {
         self.wait_until(PACKS_UNDER_WAY_MAX - 1)?;
-        let (shelf, id) = (Arc::clone(&self.shelf), self.id);
+        let (shelf, indexer, id) = (Arc::clone(&self.shelf), self.indexer.clone(), self.id);
         let (mut bytes, pieces) = (mem::take(&mut self.bytes), mem::take(&mut self.pieces));
         self.id.number += 1;
         let writing = thread::Builder::new().name("backup-pack".into()).spawn(move || {
-            for (piece, cipher) in pieces {
+            for (piece, cipher) in &pieces {
                 let stored = &mut bytes[piece.offset as usize..][..piece.stored_bytes as usize];
                 let (text, tag) = stored.split_at_mut(stored.len() - TAG_BYTES);
                 let made = cipher.seal_in_place_separate_tag(piece.nonce(), Aad::empty(), text);
@@ -274,6 +295,10 @@ impl Packer {
             }
             let pack =
                 Pack { bytes: bytes.len() as u64, used: 0, hash: Hash::of(&bytes).to_string() };
+            // The index comes first, so a sweep that sees the pack also sees the index.
+            if let Some(indexer) = indexer {
+                indexer.store(&*shelf, id, pack.clone(), &pieces)?;
+            }
             shelf.put(Group::Packs, &id.to_string(), bytes).map(|()| (id, pack))
         });
         self.under_way.push_back(writing.map_err(no_thread)?);
@@ -300,11 +325,17 @@ impl Packer {
         self.wait_until(0).map(|()| mem::take(&mut self.written))
     }
 
-    /// Removes each pack that this run has begun to write.
-    pub(super) fn discard(&mut self) -> Result<()> {
+    /// Ends the run. A finished run needs no indexes. The packs of an unfinished run stay only if they have indexes.
+    pub(super) fn close(&mut self, is_finished: bool) -> Result<()> {
         self.under_way.drain(..).for_each(|writing| drop(writing.join()));
         let mut ids = (0..self.id.number).map(|number| PackId { number, ..self.id });
-        ids.try_for_each(|id| self.shelf.remove(Group::Packs, &id.to_string()))
+        match (is_finished, &self.indexer) {
+            (true, Some(_)) => ids.try_for_each(|id| index::remove(&*self.shelf, id)),
+            (false, None) => {
+                ids.try_for_each(|id| self.shelf.remove(Group::Packs, &id.to_string()))
+            }
+            _ => Ok(()),
+        }
     }
 }
 

@@ -66,6 +66,17 @@ impl Picker {
         Ok(found)
     }
 
+    /// The stream with this name. None only if a whole catalog says that there is none.
+    ///
+    /// # Errors
+    /// `invalid` if a damaged block may have had the stream.
+    pub fn find(&self, name: &str) -> Result<Option<Located>> {
+        match self.locate(|it| it == name)?.remove(name) {
+            None => self.blocks().try_for_each(|block| block.map(drop)).map(|()| None),
+            found => Ok(found),
+        }
+    }
+
     /// The bytes of a stream.
     ///
     /// # Errors

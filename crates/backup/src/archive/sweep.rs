@@ -10,9 +10,11 @@ use althing_protocol::Result;
 /// While a backup runs, the sweep deletes nothing.
 ///
 /// The order of the three listings makes a lock needless. A backup that has ended before the marks are listed has
-/// its manifest. A backup that begins later writes packs that are not listed, and shares only the packs of manifests.
+/// its manifest. A backup that begins later writes packs that are not listed, and shares only the packs of manifests
+/// and the packs with an index.
 pub(super) fn sweep(shelf: &dyn Shelf) -> Result<()> {
-    let (mut unneeded, damaged) = pack::list(shelf)?;
+    let pack::Listing { sizes: mut unneeded, damaged, indexes } = pack::list(shelf)?;
+    unneeded.retain(|id, _| !indexes.contains_key(id));
     let mut marks = shelf.list(Group::Running)?;
     marks.retain(|mark| Run::try_from(mark.name.clone()).is_ok());
     for mark in &marks {

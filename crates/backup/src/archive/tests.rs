@@ -1,4 +1,8 @@
 #![allow(clippy::unwrap_used)]
+
+mod bucket;
+mod server;
+
 use super::*;
 use althing_protocol::{Hash, Kind};
 use rand::{Rng, SeedableRng, rngs::StdRng};
@@ -265,6 +269,26 @@ fn a_backup_with_gaps_pushes_out_no_backup_that_has_only_a_damaged_pack() {
     let with_gaps = writer.finish().unwrap();
     store.archive.retain(&NEWEST_ONLY).unwrap();
     assert_eq!(store.archive.list().unwrap(), [damaged.id, with_gaps.id]);
+}
+
+#[test]
+fn a_backup_without_capsules_pushes_out_none_with_capsules() {
+    let store = Store::at("b/");
+    let ids = [true, true, false, false].map(|capsules| {
+        let mut plan = store.plan();
+        plan.header.capsules = capsules;
+        store.begin(plan, &[b"state"]).finish().unwrap().id
+    });
+    assert_eq!(store.archive.retain(&NEWEST_ONLY).unwrap(), [&ids[0][..], &ids[2]]);
+}
+
+#[test]
+fn a_stream_in_a_damaged_block_of_the_catalog_does_not_count_as_absent() {
+    let store = Store::at("b/");
+    let picker = store.archive.pick(&store.take(&[b"keys"]), Some(&recovery())).unwrap();
+    assert!(picker.find("another name").unwrap().is_none());
+    flip(&store.files("b/packs")[0], store.pack_bytes() - 1);
+    assert!(refusal(picker.find("a telling name")).contains("is altered"));
 }
 
 #[test]

@@ -1,8 +1,9 @@
 //! Writes one backup.
 
 use super::{
-    Backup, Header,
+    Backup, Header, Place,
     catalog::{self, NAME_BYTES_MAX, Record},
+    index::{self, Indexer},
     known::Known,
     manifest::{self, Manifest, Pack},
     pack::{self, Key, PIECE_BYTES_MAX, PackId, Packer, Piece, Run},
@@ -54,7 +55,8 @@ pub enum Content {
     Sealed,
 }
 
-/// A backup under way. If it is dropped before [`Self::finish`], it removes its packs.
+/// A backup under way. If it is dropped before [`Self::finish`], it removes its packs. In a bucket, the packs stay
+/// for the next backup.
 pub struct Writer {
     shelf: Arc<dyn Shelf>,
     plan: Plan,
@@ -62,7 +64,11 @@ pub struct Writer {
     backup: Backup,
     known: Known,
     packer: Packer,
-    data_key: Key,
+    /// The indexed packs of earlier runs, and whether each may hold capsules.
+    unfinished: Vec<(PackId, bool)>,
+    /// The data key, as the manifest has it.
+    wrapped_key: String,
+    catalog_cipher: Arc<LessSafeKey>,
     data_cipher: Arc<LessSafeKey>,
     compressor: Compressor<'static>,
     buffer: Vec<u8>,
@@ -87,18 +93,28 @@ enum Stage {
 
 impl Writer {
     pub(super) fn begin(shelf: Arc<dyn Shelf>, plan: Plan) -> Result<Self> {
+        let resumes = matches!(shelf.place(), Place::Bucket { .. });
         // The remains of an interrupted backup may be the reason why the disk is full.
-        if !shelf.list(Group::Running)?.is_empty()
+        if (resumes && index::trim(&*shelf)? || !shelf.list(Group::Running)?.is_empty())
             && let Err(error) = sweep::sweep(&*shelf)
         {
             tracing::warn!(%error, "the packs of an interrupted backup stay");
         }
         let (run, data_key) = (Run(rand::random()), Key::new(rand::random()));
+        let wrapped_key = manifest::wrap(plan.recipient.as_ref(), &run.0.to_le_bytes(), &data_key)?;
+        let catalog_cipher =
+            pack::cipher(&catalog::key(&plan.secret, plan.recipient.as_ref(), run))?;
+        let indexer = resumes.then(|| Indexer {
+            catalog_cipher: Arc::clone(&catalog_cipher),
+            wrapped_key: wrapped_key.clone(),
+            capsules: plan.header.capsules,
+        });
         let recipient = plan.recipient.map(|key| key.to_string());
         let mut writer = Self {
             backup: Backup { header: plan.header.clone(), recipient, ..Backup::default() },
             known: Known::new(&plan.scratch)?,
-            packer: Packer::new(Arc::clone(&shelf), run),
+            packer: Packer::new(Arc::clone(&shelf), run, indexer.map(Arc::new)),
+            unfinished: Vec::new(),
             data_cipher: pack::cipher(&data_key)?,
             compressor: Compressor::new(COMPRESSION_LEVEL).map_err(not_compressed)?,
             buffer: Vec::new(),
@@ -110,11 +126,16 @@ impl Writer {
             shelf,
             plan,
             run,
-            data_key,
+            wrapped_key,
+            catalog_cipher,
         };
         // The mark comes first: from now on, no sweep deletes a pack of the backups that this one builds on.
         writer.shelf.mark(&run.to_string())?;
-        writer.learn().map(|()| writer)
+        writer.learn()?;
+        if resumes {
+            writer.unfinished = index::learn(&*writer.shelf, &writer.plan, &mut writer.known)?;
+        }
+        Ok(writer)
     }
 
     /// Builds on the newest backup. A backup with capsules also builds on the last one with capsules, and on the last
@@ -265,14 +286,10 @@ impl Writer {
     }
 
     fn store_block(&mut self) -> Result<()> {
-        let (block, cipher) = (mem::take(&mut self.block), pack::cipher(&self.catalog_key())?);
+        let (block, cipher) = (mem::take(&mut self.block), Arc::clone(&self.catalog_cipher));
         let piece = self.store(&cipher, Hash::of(&block), &block, Content::Plain)?;
         self.catalog.push(piece);
         Ok(())
-    }
-
-    fn catalog_key(&self) -> Key {
-        catalog::key(&self.plan.secret, self.plan.recipient.as_ref(), self.run)
     }
 
     /// Notes the number of things that the backup lacks.
@@ -317,26 +334,30 @@ impl Writer {
         let runs: BTreeSet<Run> = packs.keys().map(|id| id.run).collect();
         let (mut keys, recipient) = (mem::take(&mut self.known.keys), self.plan.recipient.as_ref());
         keys.retain(|run, _| runs.contains(run));
-        keys.insert(
-            self.run,
-            manifest::wrap(recipient, &self.run.0.to_le_bytes(), &self.data_key)?,
-        );
+        keys.insert(self.run, self.wrapped_key.clone());
+        let catalog_key = catalog::key(&self.plan.secret, recipient, self.run);
         let (backup, catalog) = (self.backup.clone(), mem::take(&mut self.catalog));
         let mut manifest =
             Manifest { backup, run: self.run, catalog, catalog_key: String::new(), keys, packs };
-        manifest.catalog_key = manifest::wrap(recipient, &manifest.context(), &self.catalog_key())?;
+        manifest.catalog_key = manifest::wrap(recipient, &manifest.context(), &catalog_key)?;
         Ok(manifest)
     }
 
-    /// If a step fails, the mark stays, and a later sweep does the rest.
+    /// If a step fails, a later backup or sweep does the rest.
     fn clean_up(&mut self) -> Result<()> {
         if self.stage == Stage::Publishing {
             self.shelf.remove(Group::Backups, &self.backup.id)?;
         }
-        if self.stage != Stage::Done {
-            self.packer.discard()?;
+        self.packer.close(self.stage == Stage::Done)?;
+        self.shelf.remove(Group::Running, &self.run.to_string())?;
+        // Only a backup with all capsules takes the place of a run with capsules.
+        let is_complete = self.backup.header.capsules && self.backup.gaps == 0;
+        self.unfinished.retain(|(_, has_capsules)| is_complete || !has_capsules);
+        if self.stage != Stage::Done || self.unfinished.is_empty() {
+            return Ok(());
         }
-        self.shelf.remove(Group::Running, &self.run.to_string())
+        self.unfinished.iter().try_for_each(|(id, _)| index::remove(&*self.shelf, *id))?;
+        sweep::sweep(&*self.shelf)
     }
 }
 

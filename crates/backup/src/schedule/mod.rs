@@ -2,12 +2,15 @@
 
 mod run;
 mod status;
+mod time_of_day;
 
 pub use status::{FLAW, Flaw, LastBackup, SCHEDULE, Scheduled, Status, record};
+pub use time_of_day::TimeOfDay;
 
 use crate::{
     Backups,
     archive::{Place, Retention},
+    recovery,
 };
 use althing_neighbours::Site;
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, with};
@@ -24,6 +27,8 @@ pub struct Options {
     pub place: Place,
     /// The time from the start of one backup to the start of the next.
     pub interval: Duration,
+    /// Without it, the interval counts from the start of the last backup.
+    pub at: Option<TimeOfDay>,
     /// Whether the backups hold the bytes of capsules.
     pub capsules: bool,
     /// The backups that stay.
@@ -36,6 +41,7 @@ pub struct Schedule {
     backups: Arc<Backups>,
     /// The state that the realm has not taken. Without it, the node would take one backup after the other.
     unwritten: Mutex<Option<Scheduled>>,
+    recovery_key: recovery::Cache,
     task: TaskTracker,
     stopping: CancellationToken,
 }
@@ -47,6 +53,7 @@ impl Schedule {
             site: Arc::clone(site),
             backups: Arc::clone(backups),
             unwritten: Mutex::default(),
+            recovery_key: recovery::Cache::default(),
             task: TaskTracker::new(),
             stopping: CancellationToken::new(),
         });
@@ -68,11 +75,8 @@ impl Schedule {
     /// # Errors
     /// `unavailable` when the state cannot be as fresh as `read`.
     pub async fn status(&self, read: Freshness) -> Result<Status> {
-        let status = self
-            .site
-            .capsules
-            .look(read, |capsules, view| Status::of(view, &capsules.realm().grant_list(view)?));
-        let mut status = status.await?;
+        let mut status = self.site.capsules.look(read, |_, view| Status::noted(view)).await?;
+        status.recovery_key = self.recovery_key.get(&self.site).await?.map(|key| key.to_string());
         let last_us = status.schedule.as_ref().and_then(|written| written.last_us);
         if let Some(mut own) = self.unwritten().clone().filter(|own| own.last_us >= last_us) {
             if let (None, Err(error)) = (&own.trouble, status::check_grants(&self.site)) {

@@ -1,7 +1,10 @@
 //! The life of a member towards the schedule: it waits until a backup is due, takes the lease, backs up, and prunes.
 
-use super::{Options, SCHEDULE, Schedule, Scheduled, status::commit};
-use crate::{Request, archive::Archive};
+use super::{Options, SCHEDULE, Schedule, Scheduled, TimeOfDay, status::commit};
+use crate::{
+    Request,
+    archive::{Archive, RETRY_TIME},
+};
 use althing_capsules::Change;
 use althing_neighbours::{
     lease::{self, Lease},
@@ -141,7 +144,7 @@ impl Member<'_> {
         let (state, key) =
             (self.state(read).await?, self.schedule.status(read).await?.recovery_key);
         let last_us = state.last_us.filter(|_| key.is_none() || key == state.recipient);
-        Ok(time_left(last_us, self.options.interval, now_us()))
+        Ok(time_left(last_us, self.options.interval, self.options.at, now_us()))
     }
 
     async fn take_turn(&self) -> Result<()> {
@@ -163,11 +166,14 @@ impl Member<'_> {
     }
 
     async fn back_up(&self, state: &mut Scheduled) -> Result<()> {
-        let Options { place, capsules, retention, .. } = self.options.clone();
-        let request = Request { place: place.clone(), capsules, secrets: false, scheduled: true };
+        let Options { place, capsules, retention, interval, .. } = self.options.clone();
+        // The need of an overdue backup should name the fault, so a try ends before that.
+        let retry_time = RETRY_TIME.min(interval);
+        let archive = Archive::open(&place)?.retrying(retry_time, &self.schedule.stopping);
+        let request = Request { place, capsules, secrets: false, scheduled: true, retry_time };
         // First, so that this backup stores damaged data again. The backup itself reports a place that fails.
-        let archive = Archive::open(&place)?;
-        if let Err(error) = blocking(move || archive.check_part()).await
+        let checked = archive.clone();
+        if let Err(error) = blocking(move || checked.check_part()).await
             && error.kind == Kind::Invalid
         {
             tracing::warn!(%error, "the schedule has found damage, and takes a new backup");
@@ -176,7 +182,8 @@ impl Member<'_> {
         taken.warnings.iter().for_each(|warning| tracing::warn!("scheduled backup: {warning}"));
         state.last_us = Some(taken.backup.header.time_us);
         state.recipient.clone_from(&taken.backup.recipient);
-        let pruned = blocking(move || Archive::open(&place)?.retain(&retention)).await;
+        let heartbeat = self.schedule.backups.heartbeat.send(&taken.backup).await;
+        let pruned = blocking(move || archive.retain(&retention)).await;
         let deleted = pruned.map_err(|error| {
             Error::new(error.kind, format!("old backups cannot be deleted: {}", error.message))
         })?;
@@ -185,7 +192,7 @@ impl Member<'_> {
             deleted = deleted.len(),
             "the schedule has taken a backup"
         );
-        Ok(())
+        heartbeat
     }
 
     async fn tell(&self, state: Scheduled) {
@@ -201,10 +208,18 @@ impl Member<'_> {
 }
 
 /// The time until the next backup. If the last one lies far in the future, a clock was wrong, and a backup is due.
-fn time_left(last_us: Option<u64>, interval: Duration, now_us: u64) -> Duration {
+fn time_left(
+    last_us: Option<u64>,
+    interval: Duration,
+    at: Option<TimeOfDay>,
+    now_us: u64,
+) -> Duration {
     let Some(last_us) = last_us else { return Duration::ZERO };
-    let left =
-        (Duration::from_micros(last_us) + interval).saturating_sub(Duration::from_micros(now_us));
+    let next = match at {
+        Some(at) => Duration::from_micros(at.next_us(last_us).unwrap_or(0)),
+        None => Duration::from_micros(last_us) + interval,
+    };
+    let left = next.saturating_sub(Duration::from_micros(now_us));
     if left > interval + interval.max(WAIT_MAX) { Duration::ZERO } else { left }
 }
 
@@ -216,10 +231,18 @@ mod tests {
     fn a_clock_that_was_a_year_ahead_does_not_stop_the_schedule() {
         const HOUR_US: u64 = 3_600_000_000;
         let hours_left = |last: u64, now: u64| {
-            time_left(Some(last * HOUR_US), Duration::from_hours(24), now * HOUR_US).as_secs()
+            time_left(Some(last * HOUR_US), Duration::from_hours(24), None, now * HOUR_US).as_secs()
                 / 3_600
         };
         assert_eq!([hours_left(100, 101), hours_left(100, 124), hours_left(100, 999)], [23, 0, 0]);
         assert_eq!([hours_left(101, 100), hours_left(100 + 8_760, 100)], [25, 0]);
+    }
+
+    #[test]
+    fn missed_nights_are_made_up_once_and_do_not_move_the_hour() {
+        let (day, us) = (Duration::from_hours(24), |hours: u64| hours * 3_600_000_000);
+        let at = TimeOfDay::parse("03:00", "UTC", day).ok();
+        let hours_left = |last, now| time_left(Some(us(last)), day, at, us(now)).as_secs() / 3_600;
+        assert_eq!([hours_left(3, 4), hours_left(3, 84), hours_left(84, 84)], [23, 0, 15]);
     }
 }

@@ -109,11 +109,17 @@ impl Status {
     /// # Errors
     /// When the state cannot be read.
     pub fn of(view: &View, grants: &[(u64, v1::Grant)]) -> Result<Self> {
+        let recovery_key = recovery::among(grants).map(|key| key.to_string());
+        Ok(Self { recovery_key, ..Self::noted(view)? })
+    }
+
+    /// The status without the recovery key. Blocks.
+    pub(super) fn noted(view: &View) -> Result<Self> {
         Ok(Self {
             last: read(view, LAST)?,
             schedule: read(view, SCHEDULE)?,
             flaw: read(view, FLAW)?,
-            recovery_key: recovery::among(grants).map(|key| key.to_string()),
+            recovery_key: None,
         })
     }
 }

@@ -4,10 +4,12 @@ mod chunks;
 
 use crate::{
     archive::{Archive, Backup, Content, Header, Place, Plan, Writer},
-    files, recovery, schedule,
+    files,
+    heartbeat::Heartbeat,
+    recovery, schedule,
     streams::Stream,
 };
-use althing_neighbours::Site;
+use althing_neighbours::{Neighbours, Site};
 use althing_protocol::{Error, Kind, Result};
 use althing_realm::{Freshness, Moment, View, blocking, now_us};
 use schemars::JsonSchema;
@@ -17,6 +19,7 @@ use std::{
     path::PathBuf,
     sync::Arc,
     thread,
+    time::Duration,
 };
 use tokio::{runtime::Handle, sync::Semaphore};
 use tokio_util::sync::CancellationToken;
@@ -27,6 +30,7 @@ const PIPE_BYTES: usize = 64 << 10;
 /// Takes the backups of one node.
 pub struct Backups {
     pub(crate) site: Arc<Site>,
+    pub(crate) heartbeat: Heartbeat,
     /// The data directory.
     dir: PathBuf,
     reserve_bytes: u64,
@@ -45,6 +49,8 @@ pub struct Request {
     pub secrets: bool,
     /// Whether retention may delete it.
     pub scheduled: bool,
+    /// A request to a bucket is repeated for this long.
+    pub retry_time: Duration,
 }
 
 /// A backup that was written.
@@ -60,9 +66,16 @@ pub struct Taken {
 
 impl Backups {
     /// `dir` is the node's data directory. A backup on the same disk leaves `reserve_bytes` free.
-    pub fn new(site: &Arc<Site>, dir: PathBuf, reserve_bytes: u64) -> Arc<Self> {
+    /// `webhook` names the credential for the heartbeat, or is empty.
+    pub fn new(
+        neighbours: &Arc<Neighbours>,
+        dir: PathBuf,
+        reserve_bytes: u64,
+        webhook: &str,
+    ) -> Arc<Self> {
+        let heartbeat = Heartbeat { neighbours: Arc::clone(neighbours), webhook: webhook.into() };
         let turn = Arc::new(Semaphore::new(1));
-        Arc::new(Self { site: Arc::clone(site), dir, reserve_bytes, turn })
+        Arc::new(Self { site: Arc::clone(neighbours.site()), heartbeat, dir, reserve_bytes, turn })
     }
 
     /// Takes a backup, and tells the realm of it. If the future is dropped, the work ends and leaves no backup.
@@ -82,6 +95,10 @@ impl Backups {
             Err(error) if error.kind == Kind::Unavailable && realm.stopped().is_none() => false,
             fresh => fresh.map(|_| true)?,
         };
+        // Recent deletions are in no state before this step. A realm that takes no writes needs its backup all the more.
+        if is_fresh && let Err(error) = self.site.capsules.fill_trash(Freshness::Local).await {
+            tracing::warn!(%error, "the backup lacks the newest files of the trash");
+        }
         let (this, place, stop) =
             (Arc::clone(self), request.place.clone(), CancellationToken::new());
         let _stops_the_work = stop.clone().drop_guard();
@@ -108,7 +125,8 @@ impl Backups {
     /// Gives the backup and its gaps. Blocks.
     fn write(&self, work: &Work, is_fresh: bool) -> Result<(Backup, Vec<String>)> {
         let Site { realm, capsules, .. } = &*self.site;
-        let archive = Archive::open(&work.request.place)?;
+        let archive =
+            Archive::open(&work.request.place)?.retrying(work.request.retry_time, &work.stop);
         let moment = realm.moment(work.runtime.clone());
         let mut writer = archive.write(self.plan(moment.view(), &work.request)?)?;
         let mut gaps = self.add_files(&mut writer, work.request.secrets)?;

@@ -5,7 +5,7 @@ use super::{
     queue::Queue,
     row::{Fault, Source},
 };
-use crate::{Layout, catalog::Path, record::Record};
+use crate::{Layout, catalog::Path, record::Record, trash::Position};
 use althing_protocol::Hash;
 use std::{
     collections::{BTreeMap, BTreeSet, HashMap},
@@ -16,10 +16,17 @@ use uuid::Uuid;
 /// A place in the state that has a record.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Name {
-    /// For a held capsule, the path that the capsule had at its first hold.
+    /// For a held capsule, its path at the first hold. For a capsule in the trash, its last path.
     pub(crate) path: Path,
-    /// The id of a held capsule.
-    pub(crate) held: Option<Arc<Hash>>,
+    pub(crate) place: Place,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Place {
+    Path,
+    /// The hold with this id.
+    Hold(Arc<Hash>),
+    Trash(Position),
 }
 
 /// The part of a row that health needs. Many capsules have one shape, so health costs little for a million.
@@ -258,8 +265,13 @@ impl Census {
 
     /// The names of a capsule, in the order of their paths.
     pub(super) fn names(&self, id: Uuid) -> impl Iterator<Item = &Name> {
-        let from = self.names.range((id, Name { path: "".into(), held: None })..);
+        let from = self.names.range((id, Name { path: "".into(), place: Place::Path })..);
         from.take_while(move |(found, _)| *found == id).map(|(_, name)| name)
+    }
+
+    /// Whether the capsule has neither a path nor a hold.
+    pub(crate) fn is_only_in_trash(&self, id: Uuid) -> bool {
+        self.names(id).all(|name| matches!(name.place, Place::Trash(_)))
     }
 
     /// The capsules with a name at `prefix` or below it.
@@ -282,7 +294,7 @@ mod tests {
     fn a_capsule_counts_once_and_its_row_outlives_its_last_name() {
         let (mut census, id) = (Census::default(), Uuid::max());
         let record = Record { links: Vec::new(), details: Details { id, ..Details::default() } };
-        let name = |path: &str| Name { path: path.into(), held: None };
+        let name = |path: &str| Name { path: path.into(), place: Place::Path };
         census.set_row(
             id,
             Some(&Row { moving_from: Some(Source { layout: None }), ..Row::default() }),

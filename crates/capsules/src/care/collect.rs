@@ -31,6 +31,10 @@ pub struct Collected {
 impl Capsules {
     pub(crate) async fn collect(self: &Arc<Self>) -> Result<Collected> {
         let _alone = self.collecting.lock().await;
+        // If the log takes no write now, the witnesses still protect the records that wait for the trash.
+        if let Err(error) = self.expire_trash().await {
+            tracing::debug!(%error, "gc: the trash stays as it is");
+        }
         let here = self.store.shelf.list().await?;
         let placement = self.fresh_placement().await?;
         let (unused, unrecorded) =
@@ -126,7 +130,7 @@ struct Recorded {
     index: u64,
     /// The links of all values that look like records. Seals are not checked: a lost key must not cost chunks.
     links: HashSet<Link>,
-    /// A path for each list of chunks. Forged records are left out, so that they cannot stop a collection.
+    /// A path for each list of chunks. Forged records and the trash are left out, so that they cannot stop a collection.
     owners: HashMap<Hash, String>,
 }
 

@@ -185,6 +185,7 @@ impl Capsules {
         if reads_back && let Some(bytes) = self.store.shelf.read_back(part).await? {
             return Ok(Some(Provided { bytes, is_mended: false }));
         }
+        self.store.shelf.check_is_mounted()?;
         if self.store.shelf.is_full() {
             return Err(Error::exhausted(
                 "disk: is too full for further parts; make room, or lower capsules.reserve_bytes",

@@ -4,6 +4,7 @@ use super::known::each_record;
 use crate::{
     chunk::{self, Link},
     store::{Disk, Part},
+    trash::Position,
 };
 use althing_protocol::Result;
 use althing_realm::View;
@@ -26,6 +27,10 @@ pub struct Inventory {
 pub fn inventory(dir: &Path, view: &View) -> Result<Inventory> {
     let (disk, mut found) = (Disk::new(dir.to_owned(), 0), Inventory::default());
     each_record(view, |path, _, links| {
+        // Without a key, a capsule in the trash has no path to show.
+        if Position::of_key(path).is_some() {
+            return Ok(());
+        }
         found.capsules += 1;
         if !has_parts(&disk, links)? {
             found.incomplete.push(String::from_utf8_lossy(path).into());

@@ -1,9 +1,9 @@
 //! Reads the records and the row of a capsule that the census names.
 
-use super::{Name, Row, row};
+use super::{Name, Place, Row, row};
 use crate::{
     Capsules, Change, Layout, catalog::Path, chunk::Link, halted, json, keys::Keys, record::Record,
-    store::Part,
+    store::Part, trash,
 };
 use althing_machine::capsules as holds;
 use althing_protocol::{Error, Result};
@@ -81,13 +81,15 @@ impl Capsules {
         let names: Vec<Name> =
             self.catalog.index().census.names(id).take(NAMES_MAX).cloned().collect();
         let mut records = Vec::new();
-        for Name { path, held } in names {
-            let value = match held {
-                Some(held) => holds::find(view, &held).map_err(halted)?.map(|held| held.record),
-                None => kv::get(view, &path)?.map(|stored| stored.value),
+        for Name { path, place } in names {
+            let open = |value: Vec<u8>| Record::open(keys, path.as_bytes(), &value).ok()?;
+            let record = match place {
+                Place::Path => kv::get(view, &path)?.and_then(|stored| open(stored.value)),
+                Place::Hold(id) => {
+                    holds::find(view, &id).map_err(halted)?.and_then(|held| open(held.record))
+                }
+                Place::Trash(position) => trash::record(view, keys, position)?,
             };
-            let record =
-                value.and_then(|value| Record::open(keys, path.as_bytes(), &value).ok()?);
             // The state may be ahead of the census.
             records.extend(record.filter(|it| it.details.id == id).map(|record| (path, record)));
         }

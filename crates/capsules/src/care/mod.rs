@@ -39,7 +39,7 @@ mod verify;
 mod witness;
 
 pub(crate) use ask::Question;
-pub(crate) use census::{Census, Name};
+pub(crate) use census::{Census, Name, Place};
 pub use collect::Collected;
 use fleet::Fleet;
 pub use health::{Affected, Drained, Health, MemberHealth, Presence, State, Warning};
@@ -65,8 +65,8 @@ use uuid::Uuid;
 const LOOK: Duration = Duration::from_millis(500);
 /// After a failure, the pause doubles up to this many times its usual length.
 const BACKOFF_MAX: u32 = 16;
-/// Between two looks for chunks that were lost.
-const LOST_LOOK: Duration = Duration::from_secs(5);
+/// Between two looks for work that is seldom there.
+const SLOW_LOOK: Duration = Duration::from_secs(5);
 /// Between two looks at the schedules.
 const SCHEDULE_LOOK: Duration = Duration::from_secs(60);
 
@@ -111,13 +111,25 @@ pub(crate) fn start(capsules: &Arc<Capsules>) {
     });
     repeat(capsules, "looking for chunks", LOOK, Capsules::check_backlog);
     repeat(capsules, "fetching chunks", LOOK, Capsules::obtain_backlog);
-    repeat(capsules, "looking for lost chunks", LOST_LOOK, Capsules::look_for_lost);
+    repeat(capsules, "looking for lost chunks", SLOW_LOOK, Capsules::look_for_lost);
     repeat(capsules, "deleting the surplus", LOOK, Capsules::shed_backlog);
     repeat(capsules, "watching the disk", LOOK, Capsules::watch_disk);
     repeat(capsules, "watching the members", LOOK, Capsules::watch_members);
     // One task writes all rows, so no two of its transactions get in each other's way.
     repeat(capsules, "deciding on layouts", LOOK, |this| async move {
         Arc::clone(&this).review().await.and(this.settle().await)
+    });
+    repeat(capsules, "filling the trash", LOOK, |this| async move {
+        if this.realm.leads() { this.fill_trash(Freshness::Local).await } else { Ok(()) }
+    });
+    // The leader may have an older binary, so the other nodes fill the trash too, at a slower pace.
+    repeat(capsules, "making room in the trash", SLOW_LOOK, |this| async move {
+        this.fill_trash(Freshness::Local).await?;
+        this.keep_room().await
+    });
+    repeat(capsules, "taking snapshots of folders", SLOW_LOOK, Capsules::take_due_snapshots);
+    repeat(capsules, "ending the time in the trash", SCHEDULE_LOOK, |this| async move {
+        if this.realm.leads() { this.expire_trash().await } else { Ok(()) }
     });
     repeat(capsules, "measuring results", LOOK, Capsules::measure_backlog);
     repeat(capsules, "collecting unused chunks", SCHEDULE_LOOK, |this| async move {

@@ -1,7 +1,7 @@
 //! The state of one node's store, for people and metrics.
 
 use super::{State, judge};
-use crate::{Capsules, Layout, halted};
+use crate::{Capsules, Layout, halted, trash};
 use althing_machine::capsules::{holdings, mounts};
 use althing_protocol::{Kind, Result};
 use althing_realm::{Freshness, View};
@@ -42,6 +42,15 @@ pub struct Report {
     /// Copies and shards that this node has yet to delete.
     #[serde(default)]
     pub surplus: u64,
+    /// Versions that the trash and the snapshots of folders keep.
+    #[serde(default)]
+    pub trash_versions: u64,
+    /// The sum of their sizes, before compression and dedupe.
+    #[serde(default)]
+    pub trash_bytes: u64,
+    /// If versions had to leave the trash early in the last day: the time, in microseconds since the Unix epoch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trash_cut_us: Option<u64>,
     /// Uploads that run, or wait to be resumed.
     pub uploads: u64,
     /// Bytes in the cache of results.
@@ -50,6 +59,9 @@ pub struct Report {
     pub free_bytes: Option<u64>,
     /// Whether the disk is too full for new chunks.
     pub full: bool,
+    /// Whether the folder of capsules is not the one that this node had, as when its disk is not mounted.
+    #[serde(default)]
+    pub is_other_disk: bool,
     /// The number of realm keys that this node has.
     pub keys: u64,
     /// Whether the realm has keys that no member can open. `althing keys import` brings them back.
@@ -75,6 +87,7 @@ impl Capsules {
             let needs_rotation = keys > 0 && this.keyring.needs_rotation(view)?;
             let (free_bytes, full) =
                 (this.store.shelf.disk.free_bytes(), this.store.shelf.is_full());
+            let trash_cut_us = trash::recent_cut_us(view)?;
             let (mounted, index) = (mounted(view)?, this.catalog.index());
             let census = &index.census;
             let is_there = |member| census.fleet.is_there(member);
@@ -95,10 +108,14 @@ impl Capsules {
                 moving: census.moving.len(),
                 left_bytes: census.to_obtain.iter().map(|(_, job)| job.left_bytes).sum(),
                 surplus: this.care.surplus.count(),
+                trash_versions: index.trash.count,
+                trash_bytes: index.trash.bytes,
+                trash_cut_us,
                 uploads: this.uploads.count() as u64,
                 cache_bytes: this.cache.bytes(),
                 free_bytes,
                 full: full && (keeps || placed > 0),
+                is_other_disk: crate::is_other_disk(&this.options.dir),
                 keys,
                 needs_import,
                 needs_rotation,

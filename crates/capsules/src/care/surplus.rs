@@ -186,7 +186,7 @@ impl Capsules {
             if links.is_empty() {
                 return Ok(());
             }
-            let (id, row) = match Record::open(&keys, path, value) {
+            let (id, row) = match Record::open_any(&keys, path, value) {
                 Ok(Some(record)) => (record.details.id, Some(self.row(view, &record)?)),
                 Ok(None) => return Ok(()),
                 // Without the key, the layout is unknown. So the chunks count as moving, and all their parts stay.

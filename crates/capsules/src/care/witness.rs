@@ -14,7 +14,7 @@ use althing_realm::{Freshness, blocking_with};
 use std::{collections::HashSet, sync::Arc};
 
 /// For a collection: an entry, and the chunks that no record has at that entry. A pass over the surplus has neither.
-pub(super) type Unrecorded<'a> = Option<(u64, &'a [Hash])>;
+pub(crate) type Unrecorded<'a> = Option<(u64, &'a [Hash])>;
 
 /// Makes `member` a witness, until the line is heard or dropped.
 pub(super) async fn call(store: &Store, member: u64) -> Result<Line> {
@@ -45,8 +45,8 @@ impl Capsules {
         line.send_list(Link::encode_all(&Vec::from_iter(links))).await
     }
 
-    /// The links that this node's work needs. In a collection, the links of its snapshots too.
-    pub(super) async fn testify(
+    /// The links that this node's work needs. In a collection, also those of its snapshots and of recent deletions.
+    pub(crate) async fn testify(
         self: &Arc<Self>,
         witness: Witness,
         unrecorded: Unrecorded<'_>,
@@ -56,10 +56,12 @@ impl Capsules {
         };
         let names = names.iter().copied().collect();
         // A snapshot that is saved from now on has no record that the collection has not seen.
-        self.realm.view(Freshness::AtLeast(index)).await?;
+        let view = self.realm.view(Freshness::AtLeast(index)).await?;
         let testify = blocking_with(self, move |this| {
+            let mut links = this.links_new_to_trash(&view, index)?;
+            drop(view);
             this.realm.wait_for_snapshots();
-            let mut links = saved::links(&this.options.snapshot_dirs)?;
+            links.extend(saved::links(&this.options.snapshot_dirs)?);
             links.extend(witness.retire(&names, index));
             Ok(links)
         });

@@ -79,18 +79,26 @@ impl Capsules {
         body: Body,
     ) -> Result<(Content, Option<Plan>)> {
         let keys = Arc::clone(&target.keys);
+        // The sender does not know the size of a transform's output.
+        let known_size = target.announced.size.filter(|_| !target.transforms());
+        // The whole of an upload in parts shares most chunks with its parts.
+        let new_bytes = known_size.filter(|_| target.announced.upload.is_none()).unwrap_or(0);
         if target.rule.policy.placement.is_none() {
+            self.make_room_for_put(new_bytes).await?;
             return Ok((self.store.write(keys, target.packing(), None, body).await?, None));
         }
         let _place = turn(&self.decisions.arrivals.puts, "puts").await?;
-        // The sender does not know the size of a transform's output.
-        let (size, body) = match target.announced.size.filter(|_| !target.transforms()) {
+        let (size, body) = match known_size {
             Some(size) => (size, body),
             None => first_bytes(body).await?,
         };
         let plan = self.plan(target, size).await?;
         let packing = plan.as_ref().map_or(target.packing(), |plan| plan.packing);
         let layout = plan.as_ref().and_then(|plan| plan.placed.layout.as_ref());
+        // A layout has only members with room.
+        if layout.is_none() {
+            self.make_room_for_put(new_bytes).await?;
+        }
         Ok((self.store.write(keys, packing, layout, body).await?, plan))
     }
 

@@ -8,7 +8,9 @@ pub mod capsule;
 pub mod keys;
 pub mod placement;
 pub mod policy;
+pub mod snapshot;
 pub mod store;
+pub mod trash;
 pub mod trust;
 
 use crate::Capsules;
@@ -27,6 +29,8 @@ pub fn all(capsules: &Arc<Capsules>) -> Vec<Operation> {
         trust::operations,
         keys::operations,
         store::operations,
+        trash::operations,
+        snapshot::operations,
     ];
     lists.into_iter().flat_map(|list| list(capsules)).collect()
 }

@@ -4,7 +4,6 @@ use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Concluded, Found, Rule, UploadId, WHOLE,
     access::{self, GET_RAW, need, write_need},
-    json,
     path::{self, IMAGES, POLICIES, RESERVED, rooted},
     pin::{self, Pinned},
 };
@@ -92,6 +91,8 @@ async fn pinned(capsules: &Arc<Capsules>, context: &Context, input: &SetInput) -
 
 async fn set(capsules: Arc<Capsules>, context: Context, input: SetInput) -> Result<Concluded> {
     let pinned = pinned(&capsules, &context, &input).await?;
+    // Earlier deletions get the time in the trash that the old policy promised.
+    capsules.fill_trash(Freshness::Linearizable).await?;
     capsules.conclude(&context, pinned.change, input.sign).await
 }
 
@@ -184,6 +185,7 @@ async fn remove(
     input: RemoveInput,
 ) -> Result<Concluded> {
     let prefix = path::prefix(&input.prefix)?;
+    capsules.fill_trash(Freshness::Linearizable).await?;
     let change = capsules.look(Freshness::Linearizable, move |_, view| {
         match kv::get(view, &Rule::key(&prefix))? {
             Some(_) => pin::removal(view, &prefix),
@@ -218,7 +220,7 @@ pub struct Policies {
 async fn list(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Policies> {
     let all = capsules.look(context.read, |_, view| kv::below(view, &Rule::key("/"))).await?;
     let rule = |(prefix, stored): (String, kv::Stored)| {
-        json::decode(&Rule::key(&format!("/{prefix}")), &stored.value)
+        Rule::decode(&Rule::key(&format!("/{prefix}")), &stored.value)
     };
     Ok(Policies { policies: all.into_iter().map(rule).collect::<Result<_>>()? })
 }

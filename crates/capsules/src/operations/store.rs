@@ -14,6 +14,7 @@ use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use tokio::time::timeout;
 
 /// The program in the grants for acts on one node.
 const NODE: &str = "node";
@@ -102,6 +103,8 @@ async fn ask_all<T: DeserializeOwned>(
 }
 
 async fn status(capsules: Arc<Capsules>, context: Context, _: Nothing) -> Result<Answers<Report>> {
+    // The figures of the trash may lag, rather than fail the report on a realm in trouble.
+    let _ = timeout(REPORT_WAIT, capsules.fill_trash(Freshness::Local)).await;
     let index = capsules.realm.view(context.read).await?.applied().index;
     ask_all(&capsules, Question::Report { index }, REPORT_WAIT).await
 }

@@ -1,6 +1,6 @@
 //! Copies and shards as files: `chunks/AB/NAME` and `shards/FORM/AB/NAME`. All functions block.
 
-use super::{PART_BYTES_MAX, Part};
+use super::{PART_BYTES_MAX, Part, disk_id};
 use crate::layout::Form;
 use althing_protocol::{Error, Hash, Result};
 use bytes::Bytes;
@@ -72,6 +72,12 @@ impl Disk {
         Some(disk.f_bavail.saturating_mul(disk.f_frsize))
     }
 
+    /// The bytes that chunks may still take. None if the disk does not say, or is not mounted.
+    pub(super) fn room_bytes(&self) -> Option<u64> {
+        let free = self.free_bytes().filter(|_| !disk_id::is_other_disk(&self.dir))?;
+        Some(free.saturating_sub(self.free_bytes_min))
+    }
+
     /// The log may lie on the same disk, and a leader whose disk runs low gives up. So chunks stop earlier.
     pub(crate) fn check_room(&self, bytes: u64) -> Result<()> {
         if self.free_bytes().is_none_or(|free| free.saturating_sub(bytes) >= self.free_bytes_min) {
@@ -79,12 +85,13 @@ impl Disk {
         }
         let (dir, reserve) = (self.dir.display(), self.free_bytes_min);
         Err(Error::exhausted(format!(
-            "disk under {dir}: is too full for capsules, which leave {reserve} bytes free; remove capsules and run \
+            "disk under {dir}: is too full for capsules, which leave {reserve} bytes free; remove capsules, empty the trash and run \
              `althing capsule gc`, or lower capsules.reserve_bytes"
         )))
     }
 
     pub(crate) fn put(&self, parts: &[(Part, Bytes)]) -> Result<()> {
+        disk_id::claim(&self.dir)?;
         self.check_room(parts.iter().map(|(_, bytes)| bytes.len() as u64).sum())?;
         self.write(parts).map_err(failed(&self.dir))
     }

@@ -29,6 +29,8 @@ pub(crate) enum PartRequest {
     Forms(Vec<String>),
     /// Read this part back, and say its size if it is whole.
     Check(Part),
+    /// Say how many bytes you can still take. An older node refuses this request.
+    Room,
 }
 
 impl Store {
@@ -44,6 +46,7 @@ impl Store {
                 line.say(&self.shelf.forms(names).await?).await
             }
             PartRequest::Check(part) => line.say(&self.shelf.read_back(part).await?).await,
+            PartRequest::Room => line.say(&self.shelf.room_bytes().await?).await,
         }
     }
 

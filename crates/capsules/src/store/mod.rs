@@ -5,14 +5,15 @@
 //!   spread     chunks -> parts on members          gather     parts on members -> a chunk
 //!   part       a copy or a shard of a chunk        shard      the bytes of shards
 //!   exchange   parts from node to node             rebuild    makes missing parts again
-//!   pulse      the members that answer late
+//!   pulse      the members that answer late        room       the free space of the keepers
 //!   placement  the keepers                         ledger     prints for dedupe, and holds
 //!   shelf      the parts of this node: disk, or bucket
-//!   workers    the threads that compute for puts
+//!   workers    the threads that compute for puts   disk_id    a disk that is not mounted
 //! ```
 
 mod bucket;
 mod disk;
+mod disk_id;
 mod exchange;
 mod gather;
 mod ledger;
@@ -21,6 +22,7 @@ mod placement;
 mod pulse;
 mod read;
 mod rebuild;
+mod room;
 mod shard;
 mod shelf;
 mod spread;
@@ -29,6 +31,7 @@ mod write;
 
 pub use bucket::BucketOptions;
 pub(crate) use disk::{Disk, failed, found, read_part, write_whole};
+pub use disk_id::{accept_disk, is_other_disk};
 pub(crate) use exchange::PartRequest;
 pub(crate) use ledger::{Hold, Witness};
 pub(crate) use part::Part;
@@ -100,6 +103,13 @@ impl Store {
     pub(crate) fn open(realm: Arc<Realm>, tasks: Tasks, options: &Options) -> Result<Self> {
         let shelf = Shelf::open(options, &realm.id(), realm.me())?;
         shelf.disk.clear_scratch()?;
+        // A folder without parts may be a bare mount point, so it gets its id only with its first part.
+        let has_parts = ["chunks", "shards"].iter().any(|name| options.dir.join(name).exists());
+        if (has_parts || is_other_disk(&options.dir))
+            && let Err(error) = disk_id::claim(&options.dir)
+        {
+            tracing::warn!(%error, "this disk takes no chunks");
+        }
         Ok(Self {
             realm,
             tasks,

@@ -120,8 +120,20 @@ impl Shelf {
         Ok(all)
     }
 
+    /// The bytes that chunks may still take. None if no bound is known.
+    pub(crate) async fn room_bytes(&self) -> Result<Option<u64>> {
+        let room = blocking_with(&self.disk, |disk| Ok(disk.room_bytes())).await?;
+        Ok(room.filter(|_| self.bucket.is_none()))
+    }
+
+    /// Refuses the mount point of a missing disk. Blocks.
+    pub(crate) fn check_is_mounted(&self) -> Result<()> {
+        if self.bucket.is_some() { Ok(()) } else { super::disk_id::check(&self.disk.dir) }
+    }
+
     /// Whether the disk refuses new chunks. Blocks.
     pub(crate) fn is_full(&self) -> bool {
-        self.bucket.is_none() && self.disk.check_room(super::BATCH_BYTES as u64).is_err()
+        self.bucket.is_none()
+            && self.disk.room_bytes().is_some_and(|room| room < super::BATCH_BYTES as u64)
     }
 }

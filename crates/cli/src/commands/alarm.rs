@@ -1,4 +1,4 @@
-//! `althing alarm`: be told when a reading leaves its limits, or stops.
+//! `althing alarm`: be told when a reading leaves its limits or stops, or when the house needs you.
 
 use super::{packages, readings};
 use crate::{
@@ -19,7 +19,7 @@ use std::time::Duration;
 const SET: &str = "action:alarm.set.v1";
 const LIST: &str = "query:alarm.list.v1";
 
-/// Be told when a reading leaves its limits, or stops
+/// Be told when a reading leaves its limits or stops, or when the house needs you
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
 An alarm that is on stands on the first page and in `althing status`. Webhooks and the MQTT broker
@@ -27,6 +27,7 @@ get its beginning once, and its end once.
 
 Examples:
   althing alarm set freezer kitchen/dht22/temperature --above -15 --silent --for 10m --webhook phone
+  althing alarm set house --needs --webhook phone
   althing alarm try freezer
   althing alarm list
   althing alarm show freezer
@@ -40,6 +41,7 @@ pub(crate) enum Command {
     /// Send a trial to the receivers of an alarm; the exit code is 1 if one does not take it
     Try(Named),
     /// Remove an alarm; if it is on, its receivers get the end
+    #[command(alias = "rm")]
     Remove(Named),
 }
 
@@ -50,8 +52,11 @@ pub(crate) struct Set {
     /// The alarm's name, of a-z 0-9 - _
     name: String,
     /// The series, as `althing readings list` shows it
-    #[arg(value_name = "NODE/PLUGIN/NAME")]
-    series: String,
+    #[arg(value_name = "NODE/PLUGIN/NAME", required_unless_present = "needs")]
+    series: Option<String>,
+    /// Send each need that `althing status` shows, when it comes and when it ends
+    #[arg(long, group = "condition", conflicts_with_all = ["series", "above", "below", "silent"])]
+    needs: bool,
     /// A greater value is trouble; in the unit of the series
     #[arg(long, value_name = "NUMBER", allow_hyphen_values = true, group = "condition")]
     above: Option<String>,
@@ -61,10 +66,10 @@ pub(crate) struct Set {
     /// A series without values is trouble
     #[arg(long, group = "condition")]
     silent: bool,
-    /// Trouble must last so long before the alarm comes, like 10m
-    #[arg(long = "for", value_name = "DURATION", default_value = "0s", value_parser = seconds)]
-    lasting: u64,
-    /// The series must be back for so long before the alarm ends [default: 1m]
+    /// Trouble must last so long before the alarm comes, like 10m [default: 0s; 20s with --needs]
+    #[arg(long = "for", value_name = "DURATION", value_parser = seconds)]
+    lasting: Option<u64>,
+    /// Trouble must be gone for so long before the alarm ends [default: 1m; 20s with --needs]
     #[arg(long, value_name = "DURATION", value_parser = seconds)]
     calm: Option<u64>,
     /// Post to the address that `althing credentials store NAME` stored; may be repeated
@@ -105,13 +110,23 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 }
 
 async fn set(context: &Context, remote: &Remote, args: Set) -> Outcome {
-    let Set { name, series, above, below, silent, lasting, calm, webhooks, mqtt } = args;
-    let input = json!({
-        "name": name, "series": series, "above": above, "below": below, "silent": silent,
-        "for_seconds": lasting, "calm_seconds": calm, "webhooks": webhooks, "mqtt": mqtt,
+    let Set { name, series, needs, above, below, silent, lasting, calm, webhooks, mqtt } = args;
+    let mut input = json!({
+        "name": name, "above": above, "below": below, "silent": silent, "calm_seconds": calm,
+        "webhooks": webhooks, "mqtt": mqtt,
     });
+    // An older node takes neither `needs` nor a wait of null.
+    match &series {
+        Some(series) => input["series"] = json!(series),
+        None => input["needs"] = json!(needs),
+    }
+    if let Some(seconds) = lasting {
+        input["for_seconds"] = json!(seconds);
+    }
     let alarm = set_with_program(context, remote, input).await?;
-    note_stale(context, remote, &series).await;
+    if let Some(series) = &series {
+        note_stale(context, remote, series).await;
+    }
     context.out.show(&alarm, || {
         format!("{name}: comes when {}; told by {}", printable(&alarm.rule), receivers(&alarm))
     })
@@ -159,7 +174,10 @@ async fn list(context: &Context, remote: &Remote) -> Outcome {
         let alarms = table(&head, list.alarms.iter().map(row), "no alarms");
         match list.hindrance.as_ref().filter(|_| list.stalled > 0) {
             Some(it) => {
-                format!("{alarms}\n\nNo alarm can come: {}. Run: {}", it.reason, it.command)
+                format!(
+                    "{alarms}\n\nNo alarm on a series can come: {}. Run: {}",
+                    it.reason, it.command
+                )
             }
             None => alarms,
         }
@@ -172,10 +190,11 @@ async fn show(context: &Context, remote: &Remote, name: &str) -> Outcome {
     context.out.show(&details, || {
         let AlarmDetails { alarm, history, lost } = &*details;
         let calm = humantime::format_duration(Duration::from_secs(alarm.calm_seconds));
+        let over = if alarm.needs { "the need is gone" } else { "the series is back" };
         let mut pairs = vec![
             ("state", state(alarm)),
             ("comes when", alarm.rule.clone()),
-            ("ends when", format!("the series is back for {calm}; longer after recent alarms")),
+            ("ends when", format!("{over} for {calm}; longer after recent alarms")),
             ("told by", receivers(alarm)),
             ("set by", alarm.set_by.clone()),
         ];

@@ -40,9 +40,15 @@ pub(crate) struct Args {
     /// log's clock. Runs no check
     #[arg(long, conflicts_with = "ignore")]
     accept_clock: bool,
+    /// Say that a new disk has taken the place of this machine's disk of capsules. Runs no check
+    #[arg(long, conflicts_with_all = ["ignore", "accept_clock"])]
+    accept_disk: bool,
 }
 
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    if args.accept_disk {
+        return accept_disk(context);
+    }
     let stopped = stopped_here(context)?;
     if args.accept_clock {
         return accept_clock(context, stopped).await;
@@ -128,6 +134,20 @@ async fn accept_clock(context: &Context, stopped: Option<PathBuf>) -> Outcome {
             "This machine's clock counts as right. The log's clock stays {} ahead.",
             humantime::format_duration(Duration::from_secs(lead_s))
         ),
+    })
+}
+
+fn accept_disk(context: &Context) -> Outcome {
+    if context.globals.url.is_some() {
+        let refusal =
+            "--accept-disk: works on a data directory; run it on the node's machine, without --url";
+        return Err(Error::invalid(refusal).into());
+    }
+    althing_node::accept_disk(&context.data()?)?;
+    context.out.show(&json!({ "accepted": true }), || {
+        "The node takes the present folder of capsules, and fills it from the other members. Without other \
+         members, restore a backup."
+            .to_owned()
     })
 }
 

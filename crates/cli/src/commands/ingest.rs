@@ -79,7 +79,7 @@ pub(crate) struct Args {
     /// With --contents: let a file replace a capsule that came from elsewhere
     #[arg(long, requires = "contents")]
     replace: bool,
-    /// Delete even if most files are gone, or another folder has taken the place of theirs
+    /// Delete and replace even if most files are gone, or another folder has taken the place of theirs
     #[arg(long)]
     allow_mass_delete: bool,
 }

@@ -1,11 +1,14 @@
 //! What differs between a tree and what the realm holds of it: a merge of two streams in key order,
 //! which holds one item of each.
 
-use super::walk::{Problem, Record, Walked};
+use super::{
+    guard,
+    walk::{Problem, Record, Walked, is_mount},
+};
 use althing_capsules::{claimed_size, path::is_reserved};
 use althing_protocol::{Error, Result};
 use futures::{Stream, StreamExt as _, stream::Peekable};
-use std::{cmp::Ordering, pin::Pin};
+use std::{cmp::Ordering, path::Path, pin::Pin};
 
 /// A pair that the realm holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,6 +48,8 @@ pub(crate) struct Diff<W: Stream, K: Stream> {
     /// What the tree could not tell about: a key, or all below it where it ends with a slash.
     unreadable: Option<String>,
     order: Order,
+    /// Whether the records of a disk that is no longer mounted may go.
+    pub allows_unmounted: bool,
 }
 
 /// The last key of each side. A side out of order would have us delete what is there.
@@ -61,13 +66,14 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
             kept: Box::pin(kept.peekable()),
             unreadable: None,
             order: Order::default(),
+            allows_unmounted: false,
         }
     }
 
     /// The next step; `None` once both sides are through.
     ///
     /// # Errors
-    /// Those of the realm's side, and `internal` when it is not in order.
+    /// Those of the realm's side, and `internal` when it is not in order. `conflict` for a disk that is not mounted.
     ///
     /// # Panics
     /// When the tree's side is not in order.
@@ -125,6 +131,9 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
                 "its key holds a capsule; move the capsule, or use another --prefix".into();
             return Ok(Some(Change::Problem(Problem { path: record.file.path, reason })));
         }
+        if !is_mount(&record.value) {
+            self.check_was_no_mount(&kept)?;
+        }
         let same = kept.value == record.value;
         Ok(Some(if same { Change::Unchanged(record) } else { Change::Changed(record) }))
     }
@@ -134,7 +143,19 @@ impl<W: Stream<Item = Walked>, K: Stream<Item = Result<Kept>>> Diff<W, K> {
         let withheld = kept.is_capsule()
             || is_reserved(&String::from_utf8_lossy(&kept.key))
             || self.unreadable.as_deref().is_some_and(|known| covers(known, &kept.key));
+        if !withheld {
+            self.check_was_no_mount(&kept)?;
+        }
         Ok(Some(if withheld { Change::Withheld } else { Change::Deleted(kept.key) }))
+    }
+
+    fn check_was_no_mount(&self, kept: &Kept) -> Result<()> {
+        if self.allows_unmounted || !is_mount(&kept.value) {
+            return Ok(());
+        }
+        let record: serde_json::Value = serde_json::from_slice(&kept.value).unwrap_or_default();
+        let folder = Path::new(record["path"].as_str().unwrap_or_default());
+        Err(guard::refusal(folder, "had a disk of its own at the last ingest, and has none now"))
     }
 
     async fn next_kept(&mut self) -> Result<Option<Kept>> {

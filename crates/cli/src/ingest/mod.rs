@@ -119,12 +119,17 @@ impl Ingest {
         Ok(summary)
     }
 
-    /// Refuses the deletions below `path` if most of the whole tree is gone.
+    /// Refuses the deletions below `path` if most of the whole tree is gone, or their disk is.
     async fn check_deletions(&self, path: &Path, reach: Reach) -> Result<()> {
         let root = &self.options.root;
-        if self.options.allows_mass_delete
-            || path != root && self.count(path, reach).await?.deleted <= guard::FEW
-        {
+        if self.options.allows_mass_delete {
+            return Ok(());
+        }
+        // The comparison refuses a folder that has lost its disk.
+        for folder in path.ancestors().skip(1).take_while(|folder| folder.starts_with(root)) {
+            self.count(folder, Reach::Alone).await?;
+        }
+        if path != root && self.count(path, reach).await?.deleted <= guard::FEW {
             return Ok(());
         }
         let whole = self.count(root, Reach::Below).await?;
@@ -251,5 +256,7 @@ fn diff<'a>(
         true => kept::below(remote, &directory).left_stream(),
         false => kept::at(remote, directory).right_stream(),
     };
-    Diff::new(walk.stream(), kept::at(remote, file).chain(at_directory))
+    let mut diff = Diff::new(walk.stream(), kept::at(remote, file).chain(at_directory));
+    diff.allows_unmounted = options.allows_mass_delete;
+    diff
 }

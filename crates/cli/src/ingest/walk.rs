@@ -15,6 +15,9 @@ use std::{
 use tokio::sync::mpsc;
 use walkdir::{DirEntry, IntoIter, WalkDir};
 
+/// The end of the value of a mount point. Tagger does not get this field.
+const MOUNT: &[u8] = br#","mount":true}"#;
+
 /// Metadata of a file: the value under its key, as compact JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct File {
@@ -201,7 +204,18 @@ fn record(key: String, path: String, entry: &DirEntry, metadata: &Metadata) -> R
             .saturating_add(metadata.mtime_nsec() / 1_000),
         mode: metadata.mode() & 0o7777,
     };
-    Record { key, value: encode(&file), file }
+    let mut value = encode(&file);
+    let above = || entry.path().parent()?.metadata().ok();
+    if kind == FileKind::Directory && above().is_some_and(|above| above.dev() != metadata.dev()) {
+        value.pop();
+        value.extend(MOUNT);
+    }
+    Record { key, value, file }
+}
+
+/// Whether `value` is the record of a directory on which a disk was mounted.
+pub(super) fn is_mount(value: &[u8]) -> bool {
+    value.ends_with(MOUNT)
 }
 
 /// # Panics
@@ -228,6 +242,17 @@ mod tests {
             other => panic!("{other:?}"),
         };
         walk(top).into_iter().map(found).collect()
+    }
+
+    #[test]
+    fn only_the_record_of_a_mount_point_says_mount() {
+        let value = |top| match Walk::new(Prefix::new("/files").unwrap(), top, 0, None).next() {
+            Some(Walked::Found(record)) => record.value,
+            other => panic!("{other:?}"),
+        };
+        let mounted = value(Path::new("/dev"));
+        assert!(is_mount(&mounted) && !is_mount(&value(Path::new(env!("CARGO_MANIFEST_DIR")))));
+        assert_eq!(serde_json::from_slice::<serde_json::Value>(&mounted).unwrap()["mount"], true);
     }
 
     #[test]

@@ -1,7 +1,12 @@
 //! Backups that lack something, are damaged, or fit other words; and single files out of a backup.
 
 use crate::{House, common::User};
-use std::{fs, path::PathBuf};
+use std::{
+    fs,
+    io::{BufRead as _, BufReader, Write as _},
+    net::TcpListener,
+    path::PathBuf,
+};
 
 const MIB: usize = 1 << 20;
 
@@ -141,4 +146,33 @@ fn a_backup_in_the_clear_or_for_other_words_is_a_finding() {
     has_findings(&house, &["backup-key"]);
     house.says("backup usb/");
     has_findings(&house, &[]);
+}
+
+#[test]
+fn only_a_good_backup_calls_the_heartbeat() {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let address = format!("http://{}/ping", listener.local_addr().unwrap());
+    let (sender, calls) = std::sync::mpsc::channel();
+    std::thread::spawn(move || {
+        for (stream, status) in listener.incoming().zip([503, 204, 204]) {
+            let (mut stream, mut call) = (stream.unwrap(), Vec::new());
+            BufReader::new(&stream).read_until(b'}', &mut call).unwrap();
+            sender.send(String::from_utf8(call).unwrap()).unwrap();
+            write!(stream, "HTTP/1.1 {status} X\r\nconnection: close\r\n\r\n").unwrap();
+        }
+    });
+    let user = User::new();
+    let to = format!("backup.to={}", user.path("nightly").display());
+    let flags = ["--set", &to, "--set", "backup.heartbeat=alive"];
+    let house = House::of(user, &flags);
+    has_findings(&house, &["backup-clear", "backup-schedule"]);
+    house.ends("doctor", 1, "backup.heartbeat has failed");
+
+    assert_eq!(house.user.run_with(&["credentials", "store", "alive"], address.as_bytes()).code, 0);
+    let id = house.json("backup usb/")["backup"]["id"].to_string();
+    assert_eq!(calls.try_iter().filter(|call| call.contains(&id)).count(), 2);
+    house.put("/photo", "bytes");
+    fs::remove_dir_all(house.user.path("data/capsules/chunks")).unwrap();
+    assert_eq!(house.json("backup usb/")["backup"]["gaps"], 1);
+    assert!(calls.try_recv().is_err());
 }

@@ -74,7 +74,9 @@ fn a_mount_point_with_stray_files_deletes_nothing_at_any_depth() {
         let (place, disk) = (house.user.path(mounted), house.user.path("disk"));
         fs::rename(&place, &disk).unwrap();
         house.user.write("in/usb/.DS_Store", "stray");
-        house.ends(&delete, 5, &format!("{mounted}: is another folder"));
+        for command in [&delete, INGEST] {
+            house.ends(command, 5, &format!("{mounted}: is another folder"));
+        }
         fs::remove_dir_all(&place).unwrap();
         fs::rename(disk, place).unwrap();
     }
@@ -84,6 +86,23 @@ fn a_mount_point_with_stray_files_deletes_nothing_at_any_depth() {
     fs::rename(house.user.path("in"), house.user.path("old")).unwrap();
     names[1..].iter().for_each(|name| house.user.write(&format!("in/{name}"), "real"));
     assert_eq!(counts(&house.json(&delete)), [0, 0, 1, 4]);
+}
+
+#[test]
+fn the_records_of_a_disk_inside_the_tree_stay_while_it_is_not_mounted() {
+    let house = House::new();
+    ["in/a", "in/usb/photo"].iter().for_each(|name| house.user.write(name, "real"));
+    house.says("ingest in");
+    // A real mount needs root.
+    let usb = house.user.path("in/usb").canonicalize().unwrap();
+    let key = format!("/files{}/", usb.display());
+    let mounted = house.user.says(&["kv", "get", &key]).replace('}', r#","mount":true}"#);
+    house.user.says(&["kv", "put", &key, &mounted]);
+    fs::remove_file(usb.join("photo")).unwrap();
+    house.ends("ingest in", 5, "in/usb: had a disk of its own");
+    fs::remove_dir(usb).unwrap();
+    house.ends("ingest in", 5, "in/usb: had a disk of its own");
+    assert_eq!(house.json("ingest in --allow-mass-delete")["deleted"], 2);
 }
 
 #[test]

@@ -143,7 +143,7 @@ fn damage_behind_the_first_byte_is_named_and_replaces_no_file() {
     house.ends("capsule get /a", 10, "damaged");
     house.ends("capsule verify", 1, "/a: ");
     house.ends("capsule status", 0, "1 capsule damaged");
-    house.says("capsule rm /a");
+    house.says("capsule rm /a --for-good");
     house.ends("capsule gc", 0, "MiB in");
 }
 

@@ -5,6 +5,7 @@ mod backups;
 #[path = "../common/mod.rs"]
 mod common;
 mod contents;
+mod disk;
 mod extensions;
 mod files;
 mod keys;
@@ -13,6 +14,7 @@ mod policies;
 mod resume;
 mod sidecars;
 mod slips;
+mod trash;
 mod zfs;
 
 use common::{Ran, Running, User};

@@ -69,7 +69,7 @@ fn no_remedy_for_a_missing_file_leads_away_from_the_data() {
     house.put("/photo", "bytes");
     let House { node, user, .. } = house;
     node.interrupt();
-    for name in ["realm/state.redb", "realm"] {
+    for name in ["realm/state.redb", "realm", "realm/id", "node.key"] {
         let (path, away) = (user.path("data").join(name), user.path("away"));
         std::fs::rename(&path, &away).unwrap();
         let said = user.fails(&["up", "--listen", "127.0.0.1:0"]).2;
@@ -77,6 +77,11 @@ fn no_remedy_for_a_missing_file_leads_away_from_the_data() {
         assert!(said.contains("althing restore") && !said.contains("althing init"), "{said}");
         std::fs::rename(away, path).unwrap();
     }
+    std::fs::remove_file(user.path("data/callers/local.token")).unwrap();
+    let node = user.up();
+    assert!(user.fails(&["status"]).2.contains("local.toml and start the node again"));
+    node.interrupt();
+    std::fs::remove_file(user.path("data/callers/local.toml")).unwrap();
     let _node = user.up();
     assert_eq!(user.says(&["capsule", "get", "/photo"]), "bytes");
 }

@@ -15,7 +15,7 @@ impl House {
         self.says(&format!("deploy {name}.wasm --as {program}"));
     }
 
-    fn with_datasets() -> Self {
+    pub(crate) fn with_datasets() -> Self {
         let house = Self::new();
         house.deploy_sample("zfs", "zfs");
         house.says("zfs list --yes");
@@ -163,6 +163,7 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
 
     house.says("zfs snapshot p@one");
     house.says("zfs remove -r p --yes");
+    house.says("capsule empty-trash --yes");
     house.says("capsule gc");
     assert!((SIZE..2 * SIZE).contains(&house.stored_bytes()));
     assert!(house.bytes("zfs get p@one/big") == bytes);
@@ -170,6 +171,7 @@ fn a_snapshot_keeps_the_bytes_until_it_is_destroyed() {
     house.ends("zfs rm -r p@one --yes", 2, "`althing zfs destroy` removes a snapshot");
     house.ends("zfs destroy p --yes", 8, "has the snapshot p@one");
     house.says("zfs destroy p --recursive --yes");
+    house.says("capsule empty-trash --yes");
     house.says("capsule gc");
     assert!(house.stored_bytes() < SIZE / 8);
 }

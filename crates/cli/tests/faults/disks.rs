@@ -200,3 +200,29 @@ async fn capsules_stop_before_the_log_does_and_gc_frees_the_disk() {
     http.gc();
     assert!(disk.free_bytes() > before + 15 * MIB);
 }
+
+#[tokio::test]
+async fn a_short_disk_costs_the_oldest_versions_of_the_trash_and_the_house_says_so() {
+    let mut node =
+        Machine::new(&["data.disk_low_water_bytes=1048576", "capsules.reserve_bytes=8388608"]);
+    let disk = SmallDisk::of(&node, 96 * MIB);
+    node.start().await;
+    let http = node.http();
+    for (seed, path) in [(1, "/oldest"), (2, "/middle"), (3, "/newest")] {
+        http.put(path, &noise(seed, 16 << 20)).ok();
+        node.user.says(&["capsule", "rm", path]);
+    }
+    let trash = || node.user.says(&["capsule", "list", "--deleted"]);
+    assert!(trash().contains("/oldest") && !http.needs("trash-cut"));
+    http.put("/fits-only-then", &noise(4, (disk.free_bytes() - 6 * MIB) as usize)).ok();
+    assert!(!trash().contains("/oldest") && trash().contains("/middle"), "{}", trash());
+
+    // Another program fills the disk.
+    std::fs::write(node.user.path("data/other"), vec![1; (disk.free_bytes() - 10 * MIB) as usize])
+        .unwrap();
+    crate::common::until("more room", || {
+        (!trash().contains("/middle") && http.needs("trash-cut")).then_some(())
+    });
+    node.user.says(&["capsule", "undelete", "/newest"]);
+    assert!(http.get("/newest").ok() == noise(3, 16 << 20));
+}

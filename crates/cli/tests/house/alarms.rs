@@ -3,7 +3,7 @@
 use crate::{
     cluster::Cluster,
     common::{self, User},
-    machine::until,
+    machine::{Machine, until},
 };
 use serde_json::{Value, json};
 use std::{
@@ -42,6 +42,14 @@ impl Webhook {
 
     fn next(&self) -> Request {
         self.requests.recv_timeout(common::PATIENCE).expect("no notice came")
+    }
+
+    /// Takes the next notice, which must be this event of this need.
+    #[track_caller]
+    fn takes(&self, event: &str, need: &str) -> Value {
+        let body = self.next().answer("200 OK");
+        assert!(body["event"] == event && body["need"]["id"] == need, "{body}");
+        body
     }
 }
 
@@ -157,6 +165,7 @@ async fn mistakes_are_named_and_a_failing_webhook_needs_a_person() {
     freezer_is(&user, -9.0);
     for (line, code, text) in [
         ("cellar/frezer/temperature --silent", 3, "did you mean cellar/freezer/temperature"),
+        ("SERIES --needs", 2, "cannot be used with"),
         ("SERIES", 2, "--above"),
         ("SERIES --above -15°C", 2, "without a unit"),
         ("SERIES --above -15 --for 10", 2, "like 90s"),
@@ -202,4 +211,55 @@ fn an_alarm_on_a_stale_series_gets_a_note() {
             "{set:?}"
         );
     }
+}
+
+const ON_NEEDS: &str = "alarm set house --needs --for 0s --calm 1s --webhook phone";
+
+async fn has_sent(user: &User, count: usize) {
+    let sent = || user.run(&["alarm", "show", "house"]).out.matches(": sent").count();
+    until("the notices are recorded", async || sent() == count).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_missing_backup_disk_and_a_killed_leader_are_each_sent_once() {
+    let mount = tempfile::tempdir().unwrap();
+    let disk = mount.path().join("disk");
+    let to = format!("backup.to={}/backups", disk.display());
+    let mut cluster = Cluster::of(2).await;
+    let keeper = cluster.add(Machine::new(&[&to, "backup.interval=5s"])).await;
+    cluster.hand_over(0).await;
+    let user = &cluster.machines[keeper].user;
+    let webhook = Webhook::stored_by(user);
+    says(user, ON_NEEDS);
+    let backup = webhook.takes("on", "backup-schedule");
+    let remedy = backup["need"]["remedy"].as_str().unwrap();
+    assert!(user.run(&["status"]).out.contains(remedy), "{backup}");
+    has_sent(user, 1).await;
+    assert!(says(user, "alarm list").contains("ON: The backup"));
+
+    cluster.machines[0].kill();
+    let away = webhook.takes("on", "member-1-away");
+    std::fs::create_dir(disk).unwrap();
+    assert_eq!(webhook.takes("off", "backup-schedule")["firing"], backup["firing"]);
+
+    let user = &cluster.machines[keeper].user;
+    says(user, "alarm rm house");
+    let end = webhook.takes("off", "member-1-away");
+    assert!(end["firing"] == away["firing"] && end["end"] == "removed", "{end}");
+    until("the alarm is gone", async || says(user, "alarm list").contains("no alarms")).await;
+    assert!(webhook.requests.try_recv().is_err());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_disk_is_sent_although_the_realm_takes_no_writes() {
+    let mut node = Machine::new(&[]);
+    node.start().await;
+    let webhook = Webhook::stored_by(&node.user);
+    says(&node.user, ON_NEEDS);
+    node.terminate();
+    node.set("data.disk_low_water_bytes=1000000000000000");
+    node.start().await;
+    webhook.takes("on", "member-1-disk");
+    has_sent(&node.user, 1).await;
+    assert_ne!(node.user.run(&["alarm", "set", "house", "--needs"]).code, 0);
 }

@@ -48,6 +48,7 @@ pages! {
     jobs: "docs/jobs.md",
     keys_and_values: "docs/keys-and-values.md",
     leases: "docs/leases.md",
+    trash: "docs/trash.md",
     log: "docs/log.md",
     mail: "docs/mail.md",
     mcp: "docs/mcp.md",

@@ -7,6 +7,7 @@ mod cluster;
 mod common;
 #[path = "../faults/machine.rs"]
 mod machine;
+mod model;
 #[path = "../manual/page.rs"]
 mod page;
 

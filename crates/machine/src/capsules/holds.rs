@@ -3,7 +3,7 @@
 //! A hold copies the record, so the capsule outlives its path. A short journal names the capsules that came and
 //! went, so a node follows a million holds without a scan.
 
-use super::{Capsule, size_of_record};
+use super::{Capsule, dropped, size_of_record};
 use crate::{
     Fault, Halt,
     family::rows::{self, Rows},
@@ -187,7 +187,10 @@ fn leave(scope: &mut Scope, program: &str, id: &[u8]) -> Result<(), Fault> {
         put(scope, PLACE, id, &v1::HeldPlace { programs: place.programs - 1, ..place })?;
     } else {
         scope.delete(Key::new(PLACE, id))?;
-        scope.delete(Key::new(HELD, &place.number.to_be_bytes()))?;
+        let key = Key::new(HELD, &place.number.to_be_bytes());
+        let old = scope.get(&key)?;
+        dropped::note(scope, &key, old);
+        scope.delete(key)?;
         note_change(scope, id)?;
     }
     if capsules <= 1 {

@@ -4,11 +4,13 @@
 //! and asks [`Contents`] for bytes only where the leader vouches for the record in the entry.
 
 mod contents;
+pub(crate) mod dropped;
 pub(crate) mod holds;
 pub(crate) mod mounts;
 pub(crate) mod rules;
 
 pub use contents::{Contents, NewCapsule, Occasion, Piece, Reader, Writer};
+pub use dropped::{AtPath, Dropped};
 pub use holds::{
     JOURNAL_CHANGES_MAX, RELEASED_AT_ONCE_MAX, changed_since, changes, find, held_by, held_in_row,
     holdings, list,

@@ -4,7 +4,7 @@
 //! revision, and the digest no longer matches.
 
 use super::{save, terms};
-use crate::{Call, Fault, Halt, family::Editor, keyspace, sys::txn};
+use crate::{Call, Fault, Halt, capsules::dropped, family::Editor, keyspace, sys::txn};
 use althing_protocol::{Error, Hash, Need, Result, SYS, leases::KEY_DELETED, limits, v1};
 use data_encoding::HEXLOWER;
 
@@ -52,7 +52,10 @@ pub(super) fn bind(
 pub(super) fn delete(editor: &mut Editor<'_>, named: &v1::NamedLease) -> Result<(), Fault> {
     let holder = HEXLOWER.encode(&terms(named)?.holder);
     for v1::LeasedKey { key, .. } in still_bound(editor, named)? {
-        editor.scope.delete(keyspace::kv(&key))?;
+        let row = keyspace::kv(&key);
+        let old = editor.scope.get(&row)?;
+        dropped::note(editor.scope, &row, old);
+        editor.scope.delete(row)?;
         editor.emit(KEY_DELETED, &[holder.as_bytes(), b" ", &key].concat())?;
     }
     Ok(())

@@ -3,7 +3,12 @@
 //! A stored value is create revision (8 bytes, big-endian) ‖ modify revision (8) ‖ value: raw, since
 //! it is the path that every file's metadata takes.
 
-use crate::{Fault, Halt, capsules::mounts, keyspace, native::Call};
+use crate::{
+    Fault, Halt,
+    capsules::{dropped, mounts},
+    keyspace,
+    native::Call,
+};
 use althing_protocol::{Error, Result, limits, v1};
 
 const HEADER: usize = 16;
@@ -87,18 +92,22 @@ pub(super) fn put(call: &mut Call<'_>, put: v1::Put) -> Result<v1::Written, Faul
     mounts::check_plain_put(call, &put)?;
     let key = keyspace::kv(&put.key);
     let index = call.context.index;
-    let create = match call.scope.get(&key)? {
-        Some(old) => decode_pair(&old)?.create,
+    let old = call.scope.get(&key)?;
+    let create = match &old {
+        Some(old) => decode_pair(old)?.create,
         None => index,
     };
+    dropped::note(call.scope, &key, old);
     call.scope.put(key, encode_pair(&Pair { create, modify: index, value: &put.value }))?;
     Ok(v1::Written { revision: Some(v1::Revision { create, modify: index }) })
 }
 
 pub(super) fn delete(call: &mut Call<'_>, key: &[u8]) -> Result<v1::Deleted, Fault> {
     let key = keyspace::kv(key);
-    let existed = call.scope.get(&key)?.is_some();
+    let old = call.scope.get(&key)?;
+    let existed = old.is_some();
     if existed {
+        dropped::note(call.scope, &key, old);
         call.scope.delete(key)?;
     }
     Ok(v1::Deleted { existed })

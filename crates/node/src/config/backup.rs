@@ -2,7 +2,7 @@
 
 use althing_backup::{
     archive::{Place, Retention, S3},
-    schedule::Options,
+    schedule::{Options, TimeOfDay},
 };
 use althing_protocol::{Error, Result};
 use serde::{Deserialize, Serialize};
@@ -18,6 +18,12 @@ section! {
         to: String = String::new(),
         /// The time from one backup to the next.
         interval: String = "24h".into(),
+        /// The time of day of the backups, like `03:00`; empty for any time.
+        at: String = String::new(),
+        /// The time zone of `at`; empty for the zone of this machine.
+        zone: String = String::new(),
+        /// The stored webhook that is called after each good backup; empty for none.
+        heartbeat: String = String::new(),
         /// Whether the backups hold the bytes of capsules.
         capsules: bool = true,
         /// The newest backups that stay.
@@ -53,6 +59,13 @@ impl Backup {
                 "backup.interval {interval:?}: wants a time from 1s to 366d; write it like \"30min\" or \"24h\""
             ))
         })?;
+        let at = (!self.at.is_empty()).then(|| TimeOfDay::parse(&self.at, &self.zone, interval));
+        let at = at.transpose()?;
+        if self.heartbeat.contains("://") {
+            return Err(Error::invalid(
+                "backup.heartbeat: is an address, which is a secret; run `althing credentials store NAME`, and give NAME",
+            ));
+        }
         if self.keep_last == 0 {
             return Err(Error::invalid("backup.keep_last: is 0; use 1 or more"));
         }
@@ -72,6 +85,6 @@ impl Backup {
         };
         let retention =
             Retention { last: self.keep_last, daily: self.keep_daily, weekly: self.keep_weekly };
-        Ok(Some(Options { place, interval, capsules: self.capsules, retention }))
+        Ok(Some(Options { place, interval, at, capsules: self.capsules, retention }))
     }
 }

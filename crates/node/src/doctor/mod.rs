@@ -23,7 +23,7 @@ pub use diagnosis::{Checked, Diagnosis, Finding};
 pub(crate) use last_run::LastRun;
 pub use running::ClockAccepted;
 pub(crate) use running::operations;
-pub use stopped::{accept_clock, diagnose};
+pub use stopped::{accept_clock, accept_disk, diagnose};
 
 use crate::house::words;
 

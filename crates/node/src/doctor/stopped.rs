@@ -16,7 +16,6 @@ use crate::{
     reach::Validity,
 };
 use althing_backup::schedule::Status;
-use althing_client::Keystore;
 use althing_protocol::{Error, Result};
 use althing_realm::{AtRest, Examined, now_us};
 use std::path::Path;
@@ -91,6 +90,15 @@ pub fn accept_clock(dir: &Path) -> Result<ClockAccepted> {
     Ok(ClockAccepted { lead_us })
 }
 
+/// Lets the node in `dir` fill a new disk with its capsules. The node may be running. Blocks.
+///
+/// # Errors
+/// When `dir` cannot be written, or its folder of capsules is a link to nothing.
+pub fn accept_disk(dir: &Path) -> Result<()> {
+    std::fs::read_dir(dir).map_err(data_dir::failed("read", dir))?;
+    althing_capsules::accept_disk(&data_dir::capsules(dir))
+}
+
 fn settings(notes: &mut Notes, dir: &Path, overrides: &Overrides) -> Option<Settings> {
     let loaded = Config::load(dir, overrides);
     let checked =
@@ -105,7 +113,7 @@ fn settings(notes: &mut Notes, dir: &Path, overrides: &Overrides) -> Option<Sett
 fn open(notes: &mut Notes, dir: &Path) -> Option<Found> {
     const RESTORE: &str = "If the realm has other members, remove this member there, and let the machine \
                            join anew. Otherwise restore a backup.";
-    if let Err(error) = Keystore::open(dir).and_then(|keys| keys.load(data_dir::NODE_KEY)) {
+    if let Err(error) = data_dir::node_key(dir) {
         notes.find(
             "key",
             format!("The node's key cannot be read: {}", told(&error)),
@@ -143,7 +151,11 @@ fn capsules(dir: &Path, settings: &Settings, found: &Found) -> Notes {
     let counted = settings.for_capsules(dir).and_then(|options| {
         let is_only_place = found.members.all.len() == 1 && options.bucket.is_none();
         let inventory = althing_capsules::inventory(&options.dir, &found.realm.view())?;
-        Ok(contents::capsules_at_rest(&inventory, is_only_place))
+        let mut notes = contents::capsules_at_rest(&inventory, is_only_place);
+        if althing_capsules::is_other_disk(&options.dir) {
+            notes.need(&crate::house::capsules::other_disk());
+        }
+        Ok(notes)
     });
     counted.unwrap_or_else(|error| {
         let mut notes = Notes::default();

@@ -10,7 +10,7 @@ pub(super) fn needs(list: &AlarmList, now_us: u64) -> Vec<Need> {
     let mut needs: Vec<_> = list.alarms.iter().filter_map(|alarm| on(alarm, now_us)).collect();
     needs.extend(list.hindrance.iter().filter(|_| list.stalled > 0).map(|hindrance| Need {
         id: "alarms-stalled".into(),
-        title: "No alarm can come".into(),
+        title: "No alarm on a series can come".into(),
         reason: words::said(&hindrance.reason),
         since_us: None,
         remedy: "Mend the cause, or remove the alarms.".into(),
@@ -34,7 +34,9 @@ pub(super) fn needs(list: &AlarmList, now_us: u64) -> Vec<Need> {
 }
 
 fn on(alarm: &AlarmShown, now_us: u64) -> Option<Need> {
-    let AlarmShown { name, series, state: AlarmState::On, trouble, since_us, .. } = alarm else {
+    let AlarmShown { needs: false, name, series, state: AlarmState::On, trouble, since_us, .. } =
+        alarm
+    else {
         return None;
     };
     let (trouble, since) = (trouble.as_ref()?, words::time((*since_us)?, now_us));

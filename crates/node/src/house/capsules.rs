@@ -79,6 +79,17 @@ impl Work {
     }
 }
 
+pub(crate) fn other_disk() -> Need {
+    Need {
+        id: "capsules-disk".into(),
+        title: "The disk of this machine's capsules is missing".into(),
+        reason: "The folder capsules is not the one that the node had, so it takes no chunks.".into(),
+        since_us: None,
+        remedy: "Mount the disk, and start the node again. If a new disk has taken its place, run `althing doctor --accept-disk` on this machine.".into(),
+        command: None,
+    }
+}
+
 /// The needs in the report of this node, the most urgent first.
 pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
     let need = |id: &str, title: &str, reason: &str, remedy: &str, command: &str| Need {
@@ -131,7 +142,7 @@ pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
             "capsules-full",
             "This machine takes no more capsules",
             "Its disk is nearly full.",
-            "Remove capsules that you do not need, then free their space.",
+            "Remove capsules that you do not need, empty the trash, and then free their space.",
             "althing capsule gc",
         )
     });
@@ -144,5 +155,17 @@ pub(super) fn needs(report: &Report) -> impl Iterator<Item = Need> {
             "althing keys rotate",
         )
     });
-    [locked, lost, damaged, degraded, full, known].into_iter().flatten()
+    let cut = report.trash_cut_us.map(|cut_us| Need {
+        since_us: Some(cut_us),
+        ..need(
+            "trash-cut",
+            "Files left the trash early",
+            "Room was short, so the oldest deleted files are gone for good.",
+            "Make room on the fullest machine, or switch the trash off for folders that change often.",
+            "althing capsule status",
+        )
+    });
+    [report.is_other_disk.then(other_disk), locked, lost, damaged, degraded, full, cut, known]
+        .into_iter()
+        .flatten()
 }

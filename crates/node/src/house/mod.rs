@@ -6,7 +6,7 @@
 mod alarms;
 mod along;
 pub(crate) mod backup;
-mod capsules;
+pub(crate) mod capsules;
 mod credentials;
 mod extensions;
 mod jobs;
@@ -16,6 +16,7 @@ mod mqtt;
 mod needs;
 mod read;
 mod recover;
+mod report;
 mod spokes;
 #[cfg(test)]
 mod tests;
@@ -168,6 +169,8 @@ pub(crate) struct Facts {
     pub(crate) mqtt: althing_neighbours::mqtt::Status,
     pub(crate) alarms: althing_alarms::AlarmList,
     pub(crate) histories: Vec<althing_realm::OtherHistory>,
+    /// The needs whose facts could not be read, as in [`althing_alarms::NeedReport::unknown`].
+    pub(crate) unknown: Vec<&'static str>,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,

@@ -260,7 +260,7 @@ fn failing(facts: &Facts, silence: &Silence) -> Option<Need> {
     })
 }
 
-fn name(facts: &Facts, id: u64) -> &str {
+pub(super) fn name(facts: &Facts, id: u64) -> &str {
     let member = facts.members.iter().find(|member| member.shown.id == id);
     member.map_or("This machine", |member| member.name.as_str())
 }

@@ -1,13 +1,15 @@
 //! Collects the facts of the house, once for all readers.
 
-use super::{Facts, House, MemberFacts};
+use super::{Facts, House, MemberFacts, report};
 use crate::features::Features;
 use crate::names;
 use crate::observer::Observer;
+use althing_alarms::{NeedReport, NeedSource};
 use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation, task::spawn_blocking};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Silence;
 use althing_realm::{MemberList, Realm, Status, now_us};
+use futures::future::BoxFuture;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -19,6 +21,8 @@ const SHARED: Duration = Duration::from_millis(900);
 const SAME_US: u64 = 2_000_000;
 /// Nothing ends and begins again between two looks that are no further apart.
 const UNSEEN_US_MAX: u64 = 4_000_000;
+/// Within this time after its start, a node has tried its connections and its extensions.
+const START: Duration = Duration::from_secs(30);
 
 /// The grant that seeing the house takes: the one for the realm's status.
 pub(crate) fn need() -> Need {
@@ -46,6 +50,7 @@ pub(crate) struct Reader {
     /// If this node only reads along, it knows the machines by the word of others.
     observer: Option<Arc<Observer>>,
     last: Mutex<Last>,
+    started: Instant,
 }
 
 /// The last reading.
@@ -73,7 +78,10 @@ impl Reader {
         features: Features,
         observer: Option<Arc<Observer>>,
     ) -> Arc<Self> {
-        Arc::new(Self { realm, features, observer, last: Mutex::default() })
+        let (last, started) = (Mutex::default(), Instant::now());
+        let reader = Arc::new(Self { realm, features, observer, last, started });
+        reader.features.alarms.report_needs(Arc::<Self>::downgrade(&reader));
+        reader
     }
 
     /// The house as it is.
@@ -97,7 +105,7 @@ impl Reader {
         let house = match told.and_then(|told| told.house(*self.realm.applied().borrow())) {
             Some(house) => house,
             None => {
-                let mut facts = self.facts(last).await?;
+                let mut facts = self.facts(last, self.realm.members_now().await?).await?;
                 let work = last.survey.work(&self.features.capsules, &mut facts).await;
                 work.tell(House::of(&facts))
             }
@@ -112,36 +120,65 @@ impl Reader {
         Ok(seen)
     }
 
-    async fn facts(&self, last: &mut Last) -> Result<Facts> {
-        let members = self.realm.members_now().await?;
+    async fn facts(&self, last: &mut Last, members: MemberList) -> Result<Facts> {
         let realm = Arc::clone(&self.realm);
         // A status may have to be read from the disk.
         let read = spawn_blocking(move || (realm.status(), realm.newest_letter_us()));
         let (status, newest_letter_us) =
             read.await.map_err(|error| Error::internal(format!("status: {error}")))?;
         let status = status?;
+        let (mut unknown, local) = (Unknown::default(), Freshness::Local);
         // A realm that has stopped does not tell them, and that is worse news.
-        let mut silences = althing_readings::silences(&self.realm).await.unwrap_or_default();
+        let silences = althing_readings::silences(&self.realm).await;
+        let mut silences = unknown.unless(silences, &["silent-*", "failing-*", "spoke-away-*"]);
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
         let Features { capsules, extensions, spokes, neighbours, alarms, .. } = &self.features;
+        let credentials = althing_neighbours::credentials::list(neighbours.site(), local).await;
         Ok(Facts {
             newest_letter_us,
             silences,
-            capsules: capsules.report().await.unwrap_or_default(),
-            extensions: extensions.list(Freshness::Local, None).await.unwrap_or_default(),
-            jobs: self.realm.job_troubles().await.unwrap_or_default(),
+            capsules: unknown.unless(capsules.report().await, &["capsules-*", "keys-*", "trash-*"]),
+            extensions: unknown.unless(extensions.list(local, None).await, &["extension-*"]),
+            jobs: unknown.unless(self.realm.job_troubles().await, &["jobs-*"]),
             histories: self.realm.other_histories(),
-            spokes: super::spokes::Facts::of(spokes).await,
-            credentials: althing_neighbours::credentials::list(neighbours.site(), Freshness::Local)
-                .await
-                .unwrap_or_default(),
-            mail: self.features.mail.accounts(Freshness::Local).await.unwrap_or_default(),
-            backups: self.features.schedule.status(Freshness::Local).await.unwrap_or_default(),
-            mqtt: neighbours.mqtt(Freshness::Local).await.unwrap_or_default(),
-            alarms: alarms.list(Freshness::Local).await.unwrap_or_default(),
+            spokes: unknown.unless(super::spokes::Facts::of(spokes).await, &["hub@*", "spoke-*"]),
+            credentials: unknown.unless(credentials, &["credential-*"]),
+            mail: unknown.unless(self.features.mail.accounts(local).await, &["mail-*"]),
+            backups: unknown.unless(self.features.schedule.status(local).await, &["backup-*"]),
+            mqtt: unknown.unless(neighbours.mqtt(local).await, &["mqtt"]),
+            alarms: unknown.unless(alarms.list(local).await, &["alarm*"]),
+            unknown: unknown.0,
             ..last.facts(status, members, has_diverged)
         })
+    }
+}
+
+impl NeedSource for Reader {
+    fn report(&self) -> BoxFuture<'_, Result<NeedReport>> {
+        Box::pin(async {
+            let members = self.realm.members_now().await?;
+            // Only the leader hears all members.
+            if members.leader.is_none() || members.seen_by != members.leader {
+                return Err(Error::unavailable("leader: does not answer; try again"));
+            }
+            let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
+            if self.started.elapsed() < START {
+                facts.unknown.extend(report::FOUND_AFTER_START);
+            }
+            Ok(report::of(&facts))
+        })
+    }
+}
+
+/// Collects [`Facts::unknown`].
+#[derive(Default)]
+struct Unknown(Vec<&'static str>);
+
+impl Unknown {
+    /// If `read` has failed, notes the `needs` that depend on it, and gives empty facts.
+    fn unless<T: Default>(&mut self, read: Result<T>, needs: &[&'static str]) -> T {
+        read.inspect_err(|_| self.0.extend(needs)).unwrap_or_default()
     }
 }
 
@@ -203,6 +240,7 @@ impl Last {
             backups: Default::default(),
             mqtt: Default::default(),
             alarms: Default::default(),
+            unknown: Vec::new(),
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{Need, words};
 use althing_operations::Freshness;
+use althing_protocol::Result;
 use althing_spokes::{Link, LinkState, Refused, SpokeShown, Spokes};
 
 /// A hub that is upgraded or started again is back within this time.
@@ -13,15 +14,15 @@ const UNHEARD_US_MAX: u64 = 60_000_000;
 /// The facts about hub and spokes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Facts {
-    link: Option<Link>,
+    pub(super) link: Option<Link>,
     refused: Vec<Refused>,
     pub(super) spokes: Vec<SpokeShown>,
 }
 
 impl Facts {
-    pub(super) async fn of(spokes: &Spokes) -> Self {
-        let Ok(standing) = spokes.standing(Freshness::Local).await else { return Self::default() };
-        Self { link: standing.hub, refused: standing.refused, spokes: standing.spokes }
+    pub(super) async fn of(spokes: &Spokes) -> Result<Self> {
+        let standing = spokes.standing(Freshness::Local).await?;
+        Ok(Self { link: standing.hub, refused: standing.refused, spokes: standing.spokes })
     }
 }
 

@@ -50,6 +50,7 @@ fn well(voters: u64) -> Facts {
         histories: Vec::new(),
         mqtt: Default::default(),
         alarms: Default::default(),
+        unknown: Vec::new(),
         leader: Some(1),
         leaderless_since_us: None,
         members: shown.into_iter().map(facts).collect(),
@@ -322,4 +323,23 @@ fn sensors_that_are_silent_are_named_unless_their_machine_is_away() {
     assert_eq!(away.len(), 3, "{away:?}");
     let soon = told(|facts| facts.silences = vec![quiet("bme680", 3, MINUTE_US)], 3);
     assert_eq!(soon[0], "All is well.");
+}
+
+#[test]
+fn a_report_does_not_cover_a_need_that_is_hidden_or_unread() {
+    let mut facts = well(3);
+    assert!(report::of(&facts).unknown.is_empty());
+    silence(&mut facts, 2, MINUTE_US);
+    facts.unknown.push("backup-*");
+    let report = report::of(&facts);
+    let covered = ["member-2-disk", "backup-key", "member-3-disk"].map(|id| report.covers(id));
+    assert_eq!(covered, [false, false, true]);
+}
+
+#[test]
+fn a_report_names_the_machine_that_is_full() {
+    let mut facts = well(3);
+    (facts.me, facts.capsules.full, facts.capsules.paths) = (3, true, 1);
+    let need = &report::of(&facts).needs[0];
+    assert!(need.id == "capsules-full@3" && need.title.ends_with("(attic)"), "{need:?}");
 }

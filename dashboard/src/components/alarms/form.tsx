@@ -38,7 +38,14 @@ export function AlarmForm({ first, taken, done }: Props) {
   return (
     <form class="card" onSubmit={submit}>
       {taken && <Text label="Name" value={draft.name} set={(name) => change({ name })} required />}
-      <Condition draft={draft} change={change} />
+      {taken && (
+        <Check
+          label="Tell me each thing that needs me, such as a failed backup"
+          isOn={draft.needs}
+          set={(needs) => change({ needs })}
+        />
+      )}
+      {!draft.needs && <Condition draft={draft} change={change} />}
       <div class="pair">
         <Span
           label="It must last for"

@@ -39,7 +39,7 @@ export function Hindered({ list }: { list: AlarmList | null }) {
   return (
     <div class="card asking">
       <p>
-        <b>Alarms need one command first.</b> {capital(plain(list.hindrance.reason))}.
+        <b>Alarms on sensors need one command first.</b> {capital(plain(list.hindrance.reason))}.
       </p>
       <Command>{plain(list.hindrance.command)}</Command>
     </div>

@@ -75,7 +75,8 @@ function Remove({ path, close }: { path: string; close: () => void }) {
     <div class="card">
       <div role="alert">
         <p>
-          Remove <b>{plain(path)}</b> on all machines? The page cannot bring it back.
+          Remove <b>{plain(path)}</b> on all machines? It goes to the trash, unless its policy has
+          none.
         </p>
         <Failure sending={sending} />
       </div>

@@ -24,16 +24,27 @@ export function Pages<T>({ method, args, none, children }: Props<T>) {
     <>
       <Problem error={error} />
       {value && (value.items.length === 0 && isOnlyPage ? none : children(value.items))}
-      {!isOnlyPage && (
-        <div class="buttons">
-          <button type="button" disabled={after === null} onClick={() => setAfter(null)}>
-            First page
-          </button>
-          <button type="button" disabled={next === null} onClick={() => setAfter(next)}>
-            Next page
-          </button>
-        </div>
-      )}
+      <PageButtons after={after} next={next} open={setAfter} />
     </>
+  );
+}
+
+interface Cursors {
+  after: string | null;
+  next: string | null;
+  open: (after: string | null) => void;
+}
+
+export function PageButtons({ after, next, open }: Cursors) {
+  if (after === null && next === null) return null;
+  return (
+    <div class="buttons">
+      <button type="button" disabled={after === null} onClick={() => open(null)}>
+        First page
+      </button>
+      <button type="button" disabled={next === null} onClick={() => open(next)}>
+        Next page
+      </button>
+    </div>
   );
 }

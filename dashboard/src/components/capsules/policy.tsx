@@ -36,6 +36,12 @@ export function PolicyWords({ policy, trusted }: Props) {
       )}
       <dt>On read</dt>
       <dd>{chain("on-read")}</dd>
+      {policy.trash && (
+        <>
+          <dt>Trash</dt>
+          <dd>{plain(policy.trash)}</dd>
+        </>
+      )}
       {policy.require_signature && (
         <>
           <dt>Trust</dt>

@@ -34,6 +34,7 @@ export function store(shelf: Shelf): void {
   test("the first page leads to the store, which verifies and frees space", async (t) => {
     await shelf.put("/gone", "bytes that no other capsule has");
     await node.call("action:capsule.remove.v1", { path: "/gone" });
+    await node.call("action:trash.empty.v1", { path: "/gone" });
     const page = await shelf.open(t, "#/");
     await page.getByRole("link", { name: "The store" }).click();
     await press(page, "Verify the copies");

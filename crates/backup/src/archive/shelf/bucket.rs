@@ -1,18 +1,26 @@
 //! Objects in a bucket of S3.
 
 use super::{Group, Object, Shelf};
-use crate::archive::{Place, S3};
+use crate::archive::{Place, Retry, S3};
 use althing_capsules::BucketOptions;
-use althing_protocol::{Error, Result};
+use althing_protocol::{Backoff, Error, Result};
 use futures::TryStreamExt;
-use object_store::{ClientOptions, ObjectStore, ObjectStoreExt, aws::AmazonS3, path::Path};
-use std::{ops::Range, time::Duration};
+use object_store::{
+    ClientOptions, ObjectStore, ObjectStoreExt, PutPayload, aws::AmazonS3, client::HttpError,
+    path::Path,
+};
+use std::{
+    ops::Range,
+    sync::atomic::{AtomicBool, Ordering::Relaxed},
+    time::{Duration, Instant},
+};
 use tokio::runtime::{Builder, Runtime};
 
 /// The bucket has this long for an answer, plus the time of the bytes.
 const ANSWER_WAIT: Duration = Duration::from_secs(30);
 /// A slower transfer counts as a bucket that is away.
 const BYTES_PER_SECOND_MIN: u64 = 16 << 10;
+const PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(30));
 /// A bucket has no locks. If a mark was not renewed for this long, its writer counts as dead.
 const MARK_SECONDS_MAX: i64 = 6 * 3_600;
 /// Writing this object tells the bucket's time. So the clocks of the members do not matter.
@@ -24,10 +32,19 @@ pub(super) struct Bucket {
     folder: String,
     /// The callers are plain threads. Only `drop` takes the runtime.
     runtime: Option<Runtime>,
+    retry: Retry,
+    /// Until the first answer, silence more likely means a wrong address than a broken line.
+    has_answered: AtomicBool,
+}
+
+/// The failure of one try.
+struct Fault {
+    reason: String,
+    may_pass: bool,
 }
 
 impl Bucket {
-    pub(super) fn open(path: &str, s3: &S3) -> Result<Self> {
+    pub(super) fn open(path: &str, s3: &S3, retry: &Retry) -> Result<Self> {
         let place = Place::Bucket { path: path.into(), s3: s3.clone() };
         let options = BucketOptions {
             url: format!("{}/{path}", s3.endpoint.trim_end_matches('/')),
@@ -40,7 +57,15 @@ impl Bucket {
             connected.map_err(|why| Error::invalid(format!("{place}: {why}")))?;
         let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
         let runtime = runtime.map_err(|error| Error::internal(format!("{place}: {error}")))?;
-        Ok(Self { place, client, folder, runtime: Some(runtime) })
+        let retry = Retry { time: retry.time, stop: retry.stop.child_token() };
+        Ok(Self {
+            place,
+            client,
+            folder,
+            runtime: Some(runtime),
+            retry,
+            has_answered: false.into(),
+        })
     }
 
     fn object(&self, group: Group, name: &str) -> Path {
@@ -51,16 +76,54 @@ impl Bucket {
     fn ask<T>(
         &self,
         bytes: u64,
-        request: impl Future<Output = object_store::Result<T>>,
+        request: impl AsyncFn() -> object_store::Result<T>,
     ) -> Result<Option<T>> {
-        let wait = ANSWER_WAIT + Duration::from_secs(bytes / BYTES_PER_SECOND_MIN);
+        self.repeat(async || self.once(bytes, request()).await)
+    }
+
+    /// Runs `attempt` until it succeeds, its fault is a lasting one, or the time for retries has ended.
+    fn repeat<T>(&self, attempt: impl AsyncFn() -> Result<T, Fault>) -> Result<T> {
         let runtime = self.runtime.as_ref().ok_or_else(|| self.failed("is closed"))?;
-        match runtime.block_on(async { tokio::time::timeout(wait, request).await }) {
+        let (Retry { time, stop }, mut pauses, mut since) = (&self.retry, PAUSES, None);
+        loop {
+            let Fault { reason, may_pass } = match runtime.block_on(attempt()) {
+                Ok(answer) => return Ok(answer),
+                Err(fault) => fault,
+            };
+            if since.get_or_insert_with(Instant::now).elapsed() >= *time {
+                // The requests that clean up must not wait as long again.
+                stop.cancel();
+            }
+            if !may_pass || stop.is_cancelled() {
+                return Err(self.failed(&reason));
+            }
+            let pause = pauses.pause();
+            tracing::warn!("bucket {}: {reason}; trying again in {pause:?}", self.place);
+            let pause = async { tokio::time::sleep(pause).await };
+            runtime
+                .block_on(stop.run_until_cancelled(pause))
+                .ok_or_else(|| self.failed(&reason))?;
+        }
+    }
+
+    async fn once<T>(
+        &self,
+        bytes: u64,
+        request: impl Future<Output = object_store::Result<T>>,
+    ) -> Result<Option<T>, Fault> {
+        let wait = ANSWER_WAIT + Duration::from_secs(bytes / BYTES_PER_SECOND_MIN);
+        let has_answered = self.has_answered.load(Relaxed);
+        let answer = match tokio::time::timeout(wait, request).await {
             Ok(Ok(answer)) => Ok(Some(answer)),
             Ok(Err(object_store::Error::NotFound { .. })) => Ok(None),
-            Ok(Err(error)) => Err(self.failed(&reason(&error))),
-            Err(_) => Err(self.failed(&format!("no answer within {} s", wait.as_secs()))),
-        }
+            Ok(Err(error)) => Err(Fault::of(&error, has_answered)),
+            Err(_) => {
+                let reason = format!("no answer within {} s", wait.as_secs());
+                Err(Fault { reason, may_pass: has_answered })
+            }
+        };
+        self.has_answered.fetch_or(answer.as_ref().err().is_none_or(|it| it.may_pass), Relaxed);
+        answer
     }
 
     fn failed(&self, why: &str) -> Error {
@@ -71,17 +134,29 @@ impl Bucket {
     }
 
     fn written_at_seconds(&self, name: &str) -> Result<Option<i64>> {
-        let object = self.ask(0, self.client.head(&self.object(Group::Running, name)))?;
+        let object =
+            self.ask(0, async || self.client.head(&self.object(Group::Running, name)).await)?;
         Ok(object.map(|object| object.last_modified.timestamp()))
     }
 }
 
-/// The innermost cause says most: "Connection refused", or the server's own words.
-fn reason(error: &object_store::Error) -> String {
-    let causes = std::iter::successors(Some(error as &dyn std::error::Error), |it| it.source());
-    let text = causes.last().map(ToString::to_string).unwrap_or_default();
-    let code = text.split_once("<Code>").and_then(|(_, rest)| rest.split_once("</Code>"));
-    code.map_or_else(|| text.clone(), |(code, _)| format!("the server answers {code}"))
+impl Fault {
+    fn of(error: &object_store::Error, has_answered: bool) -> Self {
+        let first: &(dyn std::error::Error + 'static) = error;
+        let causes = || std::iter::successors(Some(first), |&it| it.source());
+        // The innermost cause says most: "Connection refused", or the server's own words.
+        let text = causes().last().map(ToString::to_string).unwrap_or_default();
+        let between = |start, end| Some(text.split_once(start)?.1.split_once(end)?.0);
+        // The library keeps the type with the status private.
+        let (status, code) = (between("status code: ", " "), between("<Code>", "</Code>"));
+        let may_pass = match status.and_then(|status| status.parse::<u16>().ok()) {
+            Some(408 | 429 | 500 | 502..=504 | 520..) => true,
+            Some(_) => code == Some("RequestTimeout"),
+            None => has_answered && causes().any(|cause| cause.is::<HttpError>()),
+        };
+        let reason = code.map_or_else(|| text.clone(), |code| format!("the server answers {code}"));
+        Self { reason, may_pass }
+    }
 }
 
 impl Drop for Bucket {
@@ -100,17 +175,19 @@ impl Shelf for Bucket {
 
     fn list(&self, group: Group) -> Result<Vec<Object>> {
         let folder = self.object(group, "");
-        let (mut listing, mut objects) = (self.client.list(Some(&folder)), Vec::new());
-        while let Some(object) =
-            self.ask(0, listing.try_next())?.ok_or_else(|| self.failed("does not exist"))?
-        {
-            let name = object.location.filename().unwrap_or_default();
-            // A deeper object may belong to another archive.
-            if object.location == self.object(group, name) {
-                objects.push(Object { name: name.into(), bytes: object.size });
+        let listed = self.repeat(async || {
+            let (mut listing, mut objects) = (self.client.list(Some(&folder)), Vec::new());
+            while let Some(next) = self.once(0, listing.try_next()).await? {
+                let Some(object) = next else { return Ok(Some(objects)) };
+                let name = object.location.filename().unwrap_or_default();
+                // A deeper object may belong to another archive.
+                if object.location == self.object(group, name) {
+                    objects.push(Object { name: name.into(), bytes: object.size });
+                }
             }
-        }
-        Ok(objects)
+            Ok(None)
+        });
+        listed?.ok_or_else(|| self.failed("does not exist"))
     }
 
     fn get(&self, group: Group, name: &str, range: Range<u64>) -> Result<Vec<u8>> {
@@ -118,7 +195,8 @@ impl Shelf for Bucket {
             return Ok(Vec::new());
         }
         let object = self.object(group, name);
-        let bytes = self.ask(range.end - range.start, self.client.get_range(&object, range))?;
+        let get = async || self.client.get_range(&object, range.clone()).await;
+        let bytes = self.ask(range.end - range.start, get)?;
         bytes.map(Vec::from).ok_or_else(|| {
             Error::not_found(format!("bucket {}: {object} is gone; try again", self.place))
         })
@@ -126,12 +204,13 @@ impl Shelf for Bucket {
 
     fn put(&self, group: Group, name: &str, bytes: Vec<u8>) -> Result<()> {
         let object = self.object(group, name);
-        let put = self.ask(bytes.len() as u64, self.client.put(&object, bytes.into()))?;
+        let (length, bytes) = (bytes.len() as u64, PutPayload::from(bytes));
+        let put = self.ask(length, async || self.client.put(&object, bytes.clone()).await)?;
         put.map(drop).ok_or_else(|| self.failed("does not exist"))
     }
 
     fn remove(&self, group: Group, name: &str) -> Result<()> {
-        self.ask(0, self.client.delete(&self.object(group, name))).map(drop)
+        self.ask(0, async || self.client.delete(&self.object(group, name)).await).map(drop)
     }
 
     fn mark(&self, run: &str) -> Result<()> {

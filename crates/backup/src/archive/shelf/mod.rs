@@ -4,7 +4,7 @@ mod bucket;
 mod file;
 mod folder;
 
-use super::{Place, Plan};
+use super::{Place, Plan, Retry};
 use althing_protocol::{Error, Result};
 use std::{
     fs::{self, File},
@@ -61,19 +61,19 @@ pub(super) trait Shelf: Send + Sync {
     fn is_running(&self, run: &str) -> Result<bool>;
 }
 
-pub(super) fn for_reading(place: &Place) -> Result<Arc<dyn Shelf>> {
+pub(super) fn for_reading(place: &Place, retry: &Retry) -> Result<Arc<dyn Shelf>> {
     Ok(match place {
         Place::File(path) => Arc::new(file::OneFile::open(path)?),
         Place::Folder(path) => Arc::new(folder::Folder::open(path)?),
-        Place::Bucket { path, s3 } => Arc::new(bucket::Bucket::open(path, s3)?),
+        Place::Bucket { path, s3 } => Arc::new(bucket::Bucket::open(path, s3, retry)?),
     })
 }
 
-pub(super) fn for_writing(place: &Place, plan: &Plan) -> Result<Arc<dyn Shelf>> {
+pub(super) fn for_writing(place: &Place, retry: &Retry, plan: &Plan) -> Result<Arc<dyn Shelf>> {
     Ok(match place {
         Place::File(path) => Arc::new(file::OneFile::create(path, plan)?),
         Place::Folder(path) => Arc::new(folder::Folder::create(path, plan)?),
-        Place::Bucket { .. } => for_reading(place)?,
+        Place::Bucket { .. } => for_reading(place, retry)?,
     })
 }
 

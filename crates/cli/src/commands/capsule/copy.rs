@@ -3,6 +3,7 @@
 use super::{
     batch::{Batch, Done, naming},
     select::{Item, Selected, check_is_no_folder, folder, placed, select, starting_with, stat},
+    users::left_behind,
 };
 use crate::{
     context::{Context, Remote},
@@ -12,6 +13,7 @@ use crate::{
 use althing_protocol::{Error, Kind, Result};
 use serde_json::json;
 
+const MOVE: &str = "action:capsule.move.v1";
 /// Paths that a refusal names.
 const NAMED_MAX: usize = 5;
 
@@ -37,7 +39,7 @@ pub(super) async fn copy(context: &Context, args: &Args) -> Outcome {
 }
 
 pub(super) async fn rename(context: &Context, args: &MoveArgs) -> Outcome {
-    run(context, &args.paths, ("action:capsule.move.v1", "moved"), args.replace).await
+    run(context, &args.paths, (MOVE, "moved"), args.replace).await
 }
 
 async fn run(
@@ -63,6 +65,14 @@ async fn run(
             let jobs = plan(items, from, &to)?;
             if !replaces {
                 check_are_free(&remote, &to, &jobs).await?;
+            }
+            // Scripts move folders without a terminal, and a move back undoes this one. So nothing is asked.
+            if operation == MOVE
+                && let Ok(users) = left_behind(context, &remote, from, &to).await
+            {
+                for user in users {
+                    context.out.note(&format!("does not follow the folder: {}", user.trim_start()));
+                }
             }
             jobs
         }

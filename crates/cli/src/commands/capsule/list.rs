@@ -24,12 +24,18 @@ pub(crate) struct Args {
     /// List the capsules of deeper folders too
     #[arg(short, long)]
     pub recursive: bool,
+    /// List the trash: the deleted and replaced versions in the folder and below it
+    #[arg(long)]
+    pub deleted: bool,
+    /// List the files of this snapshot that were deleted, moved or replaced since
+    #[arg(long, value_name = "NAME", requires = "deleted")]
+    pub snapshot: Option<String>,
     /// Start after this path
-    #[arg(long, value_name = "PATH")]
+    #[arg(long, value_name = "PATH", conflicts_with = "deleted")]
     after: Option<String>,
     /// The most capsules and folders to list
     #[arg(long, default_value_t = 1_000)]
-    limit: usize,
+    pub limit: usize,
 }
 
 pub(super) async fn run(context: &Context, args: Args) -> Outcome {

@@ -11,8 +11,11 @@ pub(super) mod put;
 pub(super) mod remove;
 pub(super) mod select;
 pub(super) mod sink;
+mod snapshot;
 mod source;
 mod store;
+mod trash;
+pub(super) mod users;
 
 pub(super) use departure::hand_over;
 pub(super) use put::pair;
@@ -31,7 +34,8 @@ Examples:
   althing capsule put Documents /backup/
   althing capsule list /photos
   althing capsule get /photos/photo.jpg copy.jpg
-  althing capsule mv /photos/photo.jpg /best/")]
+  althing capsule mv /photos/photo.jpg /best/
+  althing capsule undelete /photos")]
 pub(crate) enum Command {
     Put(put::Args),
     Get(get::Args),
@@ -47,11 +51,20 @@ pub(crate) enum Command {
     },
     #[command(visible_alias = "ls")]
     List(list::Args),
-    /// Give a capsule, or all capsules of a folder, one more path; replaces a capsule there
+    /// Give a capsule, or all capsules of a folder, one more path; a capsule there goes to the trash
     Cp(copy::Args),
     /// Move a capsule or a folder
     Mv(copy::MoveArgs),
     Rm(remove::Args),
+    /// List the present and the earlier versions of a file
+    Versions {
+        /// The path
+        path: String,
+    },
+    Undelete(trash::Undelete),
+    EmptyTrash(trash::Empty),
+    #[command(subcommand)]
+    Snapshot(snapshot::Command),
     Health(health::Args),
     /// Show which machines keep capsules, and how far their copies are
     Status,
@@ -61,7 +74,7 @@ pub(crate) enum Command {
         #[arg(default_value = "/")]
         path: String,
     },
-    /// Delete the chunks that no capsule and no saved snapshot needs
+    /// Delete the chunks that neither a capsule, nor the trash, nor a snapshot needs
     Gc,
 }
 
@@ -71,10 +84,15 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
         Command::Get(args) => get::run(context, &args).await,
         Command::Stat { path } => list::stat(context, &path).await,
         Command::Explain { path } => explain::run(context, &path).await,
+        Command::List(args) if args.deleted => trash::list(context, &args).await,
         Command::List(args) => list::run(context, args).await,
         Command::Cp(args) => copy::copy(context, &args).await,
         Command::Mv(args) => copy::rename(context, &args).await,
         Command::Rm(args) => remove::run(context, &args).await,
+        Command::Versions { path } => trash::versions(context, &path).await,
+        Command::Undelete(args) => trash::undelete(context, &args).await,
+        Command::EmptyTrash(args) => trash::empty(context, &args).await,
+        Command::Snapshot(command) => snapshot::run(context, command).await,
         Command::Health(args) => health::run(context, &args).await,
         Command::Status => store::status(context).await,
         Command::Verify { path } => store::verify(context, &path).await,

@@ -3,21 +3,23 @@
 use super::{
     batch::{Batch, Done},
     select::{Selected, empty, select, starting_with},
+    trash,
 };
 use crate::{
     commands::confirm,
     context::{Context, Remote},
-    exit::Outcome,
+    exit::{Outcome, Stop},
     output::{counted, printable},
 };
-use althing_capsules::path::rooted;
+use althing_capsules::{Rule, path::rooted};
+use althing_operations::text::shell_word;
 use althing_protocol::{Error, Kind, Result, is_prefix};
 use clap::builder::NonEmptyStringValueParser;
 use serde_json::json;
 
 const REMOVE: &str = "action:capsule.remove.v1";
 
-/// Remove a path of a capsule, or a folder; `gc` frees the disk space
+/// Move a capsule or a folder to the trash
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// The path
@@ -26,6 +28,9 @@ pub(crate) struct Args {
     /// Remove all capsules below PATH too; asks first
     #[arg(short, long)]
     recursive: bool,
+    /// Destroy the files at once, with all their versions in the trash and in snapshots of folders; only for owners
+    #[arg(long)]
+    for_good: bool,
     /// Do not ask
     #[arg(long)]
     yes: bool,
@@ -36,15 +41,53 @@ pub(crate) struct Args {
 
 pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let (remote, path) = (context.remote().await?, rooted(&args.path));
-    if !args.recursive {
-        let index = remove_one(&remote, &path).await?;
-        let document = json!({ "capsules": 1, "index": index });
-        return context.out.show(&document, || format!("removed {}", printable(&path)));
+    let versions = json!({ "path": path, "exact": !args.recursive, "snapshots": true });
+    // The count also refuses a caller that is no owner, before anything is removed.
+    let has_versions = args.for_good && trash::count(&remote, versions.clone()).await?.capsules > 0;
+    match remove(context, &remote, &path, args).await {
+        Err(Stop::Failed(error))
+            if error.kind == Kind::NotFound && has_versions && !args.dry_run =>
+        {
+            if args.recursive && !args.yes {
+                confirm(&format!("Destroy all old versions under {path:?} for good?"), "--yes")?;
+            }
+            context.out.show(&json!({ "capsules": 0 }), || {
+                format!("{} was removed before", printable(&path))
+            })?;
+        }
+        removed => removed?,
     }
-    let mut items = starting_with(&remote, &path).await?;
+    match args {
+        Args { dry_run: true, .. } => Ok(()),
+        Args { for_good: true, .. } => {
+            context.out.say(trash::destroyed(&trash::destroy(&remote, versions).await?))
+        }
+        _ => context.out.say(fate(&remote, &path).await),
+    }
+}
+
+/// Says whether the removed files can come back.
+async fn fate(remote: &Remote, path: &str) -> String {
+    let undelete = format!("`althing capsule undelete {}`", printable(&shell_word(path)));
+    let rule = remote.ask::<Rule>("query:policy.get.v1", json!({ "path": path })).await;
+    match rule.and_then(|rule| rule.policy.trash_time()) {
+        Ok(time) if time.is_zero() => {
+            "The policy of this folder switches the trash off.".to_owned()
+        }
+        _ => format!("{undelete} brings it back from the trash."),
+    }
+}
+
+async fn remove(context: &Context, remote: &Remote, path: &str, args: &Args) -> Outcome {
+    if !args.recursive {
+        let index = remove_one(remote, path).await?;
+        let document = json!({ "capsules": 1, "index": index });
+        return context.out.show(&document, || format!("removed {}", printable(path)));
+    }
+    let mut items = starting_with(remote, path).await?;
     items.retain(|item| is_prefix(path.as_bytes(), item.path.as_bytes()));
     if items.is_empty() {
-        return Err(empty(&path).into());
+        return Err(empty(path).into());
     }
     let count = counted(items.len() as u64, "capsule");
     if args.dry_run {
@@ -53,7 +96,8 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
         return context.out.show(&document, || format!("would remove {count}"));
     }
     if !args.yes {
-        confirm(&format!("Remove {count} under {path:?}?"), "--yes")?;
+        let how = if args.for_good { " for good" } else { "" };
+        confirm(&format!("Remove {count} under {path:?}{how}?"), "--yes")?;
     }
     let batch = Batch::new(context.out, Some(items.iter().map(|item| item.size).sum()));
     let all = batch.run("removed", items, async |item, _| {

@@ -16,8 +16,14 @@ pub(super) async fn status(context: &Context) -> Outcome {
     let remote = context.remote().await?;
     let survey =
         Survey::<Report>::of(context, &remote, "query:capsule.status.v1", json!({})).await?;
-    if let Some(Report { paths, bytes, .. }) = survey.answered().next() {
+    if let Some(Report { paths, bytes, trash_versions, trash_bytes, .. }) = survey.answered().next()
+    {
         context.out.say(format!("{}, {}", counted(*paths, "capsule"), size(*bytes)))?;
+        let versions = counted(*trash_versions, "version");
+        context.out.say(format!(
+            "in the trash and in snapshots of folders: {versions}, {}",
+            size(*trash_bytes)
+        ))?;
     }
     let row = |report: &Report| {
         let free = report.free_bytes.map(size).unwrap_or_default();
@@ -47,7 +53,10 @@ fn needs(report: &Report) -> Vec<String> {
     let all = [
         (report.to_measure > 0, measuring.as_str()),
         (report.damaged > 0, "`althing capsule verify` names the damaged capsules."),
-        (report.full, "A disk is too full for puts. Make room, or run `althing capsule gc`."),
+        (
+            report.full,
+            "A disk is too full for puts. Make room, or run `althing capsule empty-trash` and `althing capsule gc`.",
+        ),
         (report.needs_import, "No member has the realm keys. Run `althing keys import FILE`."),
         (report.needs_rotation, "A former member has the realm keys. Run `althing keys rotate`."),
     ];
@@ -66,7 +75,11 @@ pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
         ]
     };
     let damaged = |checked: &Checked| {
-        let line = |path| format!("{path}: no machine gives all its chunks; put it again");
+        let line = |path| {
+            format!(
+                "{path}: no machine gives all its chunks; put it again. If it is an old version, run `althing capsule empty-trash` for it"
+            )
+        };
         checked.damaged_paths.iter().map(line).collect()
     };
     let shown =

@@ -37,13 +37,14 @@ pub(super) fn difference(before: &Policy, after: &Policy) -> String {
 
 /// A text for each setting and each transform. The text of an absent setting is empty.
 fn blocks(policy: &Policy) -> Vec<String> {
-    let Policy { transform, compression, encryption, dedupe, require_signature, placement } =
+    let Policy { transform, compression, encryption, dedupe, require_signature, placement, trash } =
         policy;
     let settings = [
         format!("compression: {}", word(compression)),
         format!("encryption: {}", word(encryption)),
         format!("dedupe: {dedupe}"),
         format!("require_signature: {require_signature}"),
+        trash.as_ref().map(|time| format!("trash: {}", quoted(time))).unwrap_or_default(),
         placement.as_ref().map(placement_block).unwrap_or_default(),
         format!("transform:{}", if transform.is_empty() { " []" } else { "" }),
     ];

@@ -64,7 +64,8 @@ impl Job {
         let Self { place, backup, key, top, to } = self;
         let private = tempfile::Builder::new().permissions(Permissions::from_mode(0o700)).tempdir();
         let scratch = private.map_err(|error| file_error(std::env::temp_dir(), &error))?;
-        let found = Extraction::open(place, backup, key.as_ref(), top, scratch.path())?;
+        let found = Extraction::open(place, backup, key.as_ref(), top, scratch.path())
+            .map_err(|error| super::with_way_out(error, place, backup, key.as_ref()))?;
         drop(scratch);
         if found.capsules.is_empty() {
             return Err(Error::not_found(format!(

@@ -5,7 +5,9 @@ use crate::{
     commands::capsule::{
         batch::{Batch, Done, naming},
         select::{Item, empty, folder, is_folder, starting_with, stat},
+        users::left_behind,
     },
+    commands::confirm,
     context::{Context, Remote},
     exit::Outcome,
 };
@@ -19,6 +21,8 @@ use std::collections::BTreeSet;
 #[command(after_help = "\
 No file of the dataset is replaced. If the command ends early, run it again. Policies and grants
 stay at their paths: set the folder's policy for /zfs/DATASET first, and give the grants anew.
+If tokens or extensions use the folder, the command names them and asks. To keep the folder at its
+path, use `althing capsule snapshot`.
 
 Examples:
   althing zfs adopt /photos
@@ -31,7 +35,7 @@ pub(super) struct Args {
     dataset: Option<String>,
 }
 
-pub(super) async fn run(context: &Context, remote: &Remote, args: &Args) -> Outcome {
+pub(super) async fn run(context: &Context, remote: &Remote, args: &Args, yes: bool) -> Outcome {
     let from = folder(&args.folder);
     if from.starts_with(ROOT) || from == "/" {
         return Err(Error::invalid(format!(
@@ -54,12 +58,30 @@ pub(super) async fn run(context: &Context, remote: &Remote, args: &Args) -> Outc
             check_policies(remote, &item.path, &target(item)).await?;
         }
     }
+    if !yes && !items.is_empty() {
+        ask_about_users(context, remote, &from, &to).await?;
+    }
     let batch = Batch::new(context.out, Some(items.iter().map(|item| item.size).sum()));
     let all = batch.run("moved", items, async |item, _| {
         let index = take(remote, &item.path, &target(&item)).await;
         Ok(Done { bytes: item.size, index: index.map_err(|error| naming(&item.path, error))? })
     });
     all.await
+}
+
+async fn ask_about_users(context: &Context, remote: &Remote, from: &str, to: &str) -> Outcome {
+    let users = match left_behind(context, remote, from, to).await {
+        Err(error) if error.kind == Kind::Denied => {
+            vec!["  (unknown: you may not list the grants)".into()]
+        }
+        users => users?,
+    };
+    if users.is_empty() {
+        return Ok(());
+    }
+    eprintln!("These use {from:?}, and will not find its files in {to:?}:\n{}", users.join("\n"));
+    eprintln!("`althing capsule snapshot` gives a folder snapshots at its own path.");
+    confirm("Move the files all the same?", "--yes")
 }
 
 /// Moves one capsule, unless its new path is taken.

@@ -119,7 +119,7 @@ pub(crate) async fn run(context: &Context, Args { command, yes }: Args) -> Outco
     let for_files = match command {
         Command::Put(args) => capsule::Command::Put(args),
         Command::Get(args) => capsule::Command::Get(args),
-        Command::List(args) if args.folder == ROOT && !args.recursive => {
+        Command::List(args) if args.folder == ROOT && !args.recursive && !args.deleted => {
             return volumes::list(context, &remote).await;
         }
         Command::List(args) => capsule::Command::List(args),
@@ -128,7 +128,7 @@ pub(crate) async fn run(context: &Context, Args { command, yes }: Args) -> Outco
             refuse_snapshot(&args.path)?;
             capsule::Command::Rm(args)
         }
-        Command::Adopt(args) => return adopt::run(context, &remote, &args).await,
+        Command::Adopt(args) => return adopt::run(context, &remote, &args, yes).await,
         Command::Volumes(command) => return volumes::run(context, &remote, command, yes).await,
     };
     capsule::run(context, for_files).await

@@ -44,7 +44,7 @@ pub(super) enum Command {
         #[arg(value_parser = volume)]
         to: Option<String>,
     },
-    /// Remove a snapshot or a dataset; asks first. `althing capsule gc` frees the disk space
+    /// Remove a snapshot or a dataset; asks first. Files that no other one has go to the trash
     Destroy {
         /// Like photos or photos@monday
         #[arg(value_parser = volume)]

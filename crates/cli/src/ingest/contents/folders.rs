@@ -20,13 +20,29 @@ fn above<'a>(root: &Path, file: &'a Path) -> impl Iterator<Item = &'a Path> + us
     Vec::from_iter(upwards).into_iter().rev().take(DEPTH_MAX)
 }
 
-/// A folder that has taken the place of one with missing files. Blocks.
-///
-/// Some file systems number their folders anew at each mount. So a folder counts as the old one if it still has at
-/// least half of the old one's files.
-pub(super) fn replaced(root: &Path, plan: &Plan) -> Option<PathBuf> {
-    let mut identities = HashMap::new();
-    let mut first_other = |file: &Path, mark: &str| {
+/// The files that were put from a folder whose path now names another folder.
+#[derive(Default)]
+pub(super) struct Former {
+    missing: u64,
+    intact: u64,
+    pub changed: u64,
+}
+
+impl Former {
+    /// Whether a pass would delete or replace the capsules of a disk that is not mounted.
+    ///
+    /// Some file systems number their folders anew at each mount. So a folder counts as the old one if it still has
+    /// most of the old one's files.
+    pub(super) fn is_at_risk(&self, deletes: bool) -> bool {
+        let Self { missing, intact, changed } = *self;
+        missing > intact && (deletes || changed > 0 && missing >= intact + changed)
+    }
+}
+
+/// The folders that are others than at the put of their files. Blocks.
+pub(super) fn replaced(root: &Path, plan: &Plan) -> BTreeMap<PathBuf, Former> {
+    let (mut identities, mut found) = (HashMap::new(), BTreeMap::<_, Former>::new());
+    let mut note = |file: &Path, mark: &str, count: fn(&mut Former)| {
         let mut folders = above(root, file).zip(mark.split_whitespace());
         let other = folders.find(|&(folder, then)| {
             let now =
@@ -34,19 +50,12 @@ pub(super) fn replaced(root: &Path, plan: &Plan) -> Option<PathBuf> {
             // Marks of older versions have the inode alone.
             now.as_deref().is_some_and(|now| now != then && now.split('.').next() != Some(then))
         });
-        other.map(|(folder, _)| folder.to_owned())
-    };
-    let mut lacks = BTreeMap::<_, i64>::new();
-    for (file, _, held) in &plan.missing {
-        if let Some(folder) = first_other(file, &held.folders) {
-            *lacks.entry(folder).or_default() += 1;
+        if let Some((folder, _)) = other {
+            count(found.entry(folder.to_owned()).or_default());
         }
-    }
-    if lacks.is_empty() {
-        return None;
-    }
-    for folder in plan.intact.iter().filter_map(|(file, mark)| first_other(file, mark)) {
-        *lacks.entry(folder).or_default() -= 1;
-    }
-    lacks.into_iter().find(|(_, lack)| *lack > 0).map(|(folder, _)| folder)
+    };
+    plan.missing.iter().for_each(|(file, _, held)| note(file, &held.folders, |it| it.missing += 1));
+    plan.intact.iter().for_each(|(file, mark)| note(file, mark, |it| it.intact += 1));
+    plan.changed.iter().for_each(|(file, mark)| note(file, mark, |it| it.changed += 1));
+    found
 }

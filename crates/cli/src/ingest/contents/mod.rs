@@ -71,7 +71,7 @@ impl<'a> Contents<'a> {
         let puts = plan.puts.iter().map(async |put| (&put.file, self.put(put, &open).await));
         tally.all(puts).await?;
         // Deletions come last, so the realm always has the bytes of a renamed file.
-        let missing = plan.missing.iter();
+        let missing = plan.missing.iter().filter(|_| self.options.delete);
         let deletions = missing.map(async |(file, path, held)| {
             // The puts may have taken hours.
             if guard::identity(root) != identity {
@@ -87,15 +87,23 @@ impl<'a> Contents<'a> {
     /// A refusal comes before all puts: a stray file on a mount point may have the name of a real one.
     async fn guarded_plan(&self, touched: Touched) -> Result<Plan> {
         let (root, is_whole) = (&self.options.root, touched == Touched::Everything);
-        let check = |plan: &Plan| match folders::replaced(root, plan) {
-            Some(folder) => Err(guard::refusal(&folder, REPLACED)),
-            None => guard::check_share(root, plan.missing.len() as u64, plan.scanned),
+        let deletes = self.options.delete;
+        let check = |plan: &Plan| match folders::replaced(root, plan)
+            .iter()
+            .find(|(_, it)| it.is_at_risk(deletes))
+        {
+            Some((folder, _)) => Err(guard::refusal(folder, REPLACED)),
+            None if deletes => guard::check_share(root, plan.missing.len() as u64, plan.scanned),
+            None => Ok(()),
         };
         let plan = self.plan(touched).await?;
+        let may_be_stray = || folders::replaced(root, &plan).values().any(|it| it.changed > 0);
         match check(&plan) {
             _ if self.options.allows_mass_delete => Ok(plan),
             // Only the whole tree tells how much is left.
-            Err(_) if !is_whole => check(&self.plan(Touched::Everything).await?).map(|()| plan),
+            checked if !is_whole && (checked.is_err() || may_be_stray()) => {
+                check(&self.plan(Touched::Everything).await?).map(|()| plan)
+            }
             checked => checked.map(|()| plan),
         }
     }

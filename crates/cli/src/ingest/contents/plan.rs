@@ -20,10 +20,12 @@ pub(super) struct Plan {
     pub scanned: u64,
     pub unchanged: u64,
     pub puts: Vec<Put>,
-    /// With `--delete`: file, path and facts of each own capsule whose file is gone.
+    /// File, path and facts of each own capsule whose file is gone.
     pub missing: Vec<(PathBuf, String, Held)>,
-    /// With `--delete`: each file that is unchanged since its put, with the mark of its folders.
+    /// Each file that is unchanged since its put, with the mark of its folders.
     pub intact: Vec<(PathBuf, String)>,
+    /// The same for each file that replaces its own capsule.
+    pub changed: Vec<(PathBuf, String)>,
     /// Links, pipes and devices.
     pub others: Vec<PathBuf>,
     /// Files and folders that cannot be taken, each with the reason.
@@ -63,7 +65,7 @@ impl Plan {
                 }
             }
         }
-        held.retain(|_, held| options.delete && held.is_own);
+        held.retain(|_, held| held.is_own);
         let folder = format!("{}/", options.prefix);
         self.missing.extend(held.into_iter().filter_map(|(path, held)| {
             let file = options.root.join(path.strip_prefix(&folder)?);
@@ -86,10 +88,13 @@ impl Plan {
                 if held.is_own && held.stamp == stamp.text()
                     || held.size == stamp.size && held.hash == Some(local::hash(file)?) =>
             {
-                self.intact.extend(options.delete.then(|| (file.to_owned(), held.folders)));
+                self.intact.push((file.to_owned(), held.folders));
                 return Ok(None);
             }
-            Some(held) if held.is_own => held.revision,
+            Some(held) if held.is_own => {
+                self.changed.push((file.to_owned(), held.folders));
+                held.revision
+            }
             Some(_) => {
                 return Err(Error::conflict(format!(
                     "the capsule {path} came from elsewhere; rename the file, or add --replace"

@@ -78,3 +78,25 @@ async fn a_put_at_one_node_keeps_the_chunks_that_it_found_from_the_collections_o
     );
     assert!(cluster.machines[0].stored() > bytes.len());
 }
+
+#[tokio::test]
+async fn a_deletion_reaches_the_trash_once_although_its_leader_dies() {
+    let mut cluster = Cluster::of(3).await;
+    let (leader, bytes) = (cluster.leader().await, noise(4, MIB));
+    let [first, other] = [leader, (leader + 1) % 3].map(|place| cluster.machines[place].http());
+    for path in ["/kept", "/destroyed"] {
+        first.put(path, &bytes).ok();
+    }
+    first.settle().await;
+    let deletes = json!([{"delete": {"key": "/kept"}}, {"delete": {"key": "/destroyed"}}]);
+    first.call("action:kv.txn.v1", json!({"success": deletes}));
+    cluster.machines[leader].kill();
+    cluster.agree_on_leader().await;
+    assert_eq!(other.call("action:trash.empty.v1", json!({"path": "/destroyed"}))["capsules"], 1);
+
+    cluster.machines[leader].start().await;
+    cluster.agree().await;
+    assert_eq!(first.sum("action:capsule.gc.v1", "freed_bytes"), 0);
+    assert_eq!(first.call("action:trash.undelete.v1", json!({"path": "/"}))["capsules"], 1);
+    assert!(other.get("/kept").ok() == bytes);
+}

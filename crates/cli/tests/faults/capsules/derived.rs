@@ -8,7 +8,8 @@ use std::{io::Read, thread};
 #[tokio::test]
 async fn one_run_serves_all_readers_until_the_policy_changes() {
     let node = alone(&[]).await;
-    let (http, bytes) = (node.http(), noise(1, 4 * MIB));
+    let text = noise(1, 4 * MIB).into_iter().map(|byte| byte.max(b' '));
+    let (http, bytes) = (node.http(), text.collect::<Vec<_>>());
     http.put("/t/a", &bytes).ok();
     http.set_transform("/t", "on-read", UPPERCASE);
     let large = bytes.to_ascii_uppercase();

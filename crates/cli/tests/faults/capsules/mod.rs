@@ -133,8 +133,14 @@ impl Http {
         self.capsule(path, &["--upload-file", file.path().to_str().unwrap()])
     }
 
+    /// Removes a capsule for good, so that the trash hides no fault of a collection.
     pub(crate) fn remove(&self, path: &str) {
         self.capsule(path, &["-X", "DELETE"]).ok();
+        self.empty_trash();
+    }
+
+    pub(crate) fn empty_trash(&self) {
+        while self.call("action:trash.empty.v1", json!({"path": "/"}))["next"].is_string() {}
     }
 
     pub(crate) fn try_call(&self, operation: &str, input: Value) -> Reply {
@@ -156,7 +162,9 @@ impl Http {
             .sum()
     }
 
+    /// Empties the trash, and gives the bytes that a collection frees then.
     pub(crate) fn gc(&self) -> u64 {
+        self.empty_trash();
         self.sum("action:capsule.gc.v1", "freed_bytes")
     }
 

@@ -1,0 +1,105 @@
+//! The index of a pack in a bucket. It lets the next backup build on the packs of a run that has no manifest.
+
+use super::{
+    Plan, catalog,
+    known::Known,
+    manifest::Pack,
+    pack::{self, PackId, Piece, Run},
+    shelf::{Group, Shelf},
+};
+use althing_protocol::{Error, Kind, Result};
+use ring::aead::{Aad, LessSafeKey};
+use serde::{Deserialize, Serialize};
+use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
+
+/// An index has the name of its pack, and this ending.
+pub(super) const ENDING: &str = ".index";
+/// This is enough for a pack of the smallest pieces.
+const INDEX_BYTES_MAX: u64 = 64 << 20;
+/// Unfinished runs whose packs stay. The runs with the fewest packs go first.
+pub(super) const RUNS_MAX: usize = 100;
+
+#[derive(Serialize, Deserialize)]
+struct Index {
+    pack: Pack,
+    pieces: Vec<Piece>,
+    wrapped_key: String,
+    capsules: bool,
+}
+
+/// Writes the indexes of one run.
+pub(super) struct Indexer {
+    pub(super) catalog_cipher: Arc<LessSafeKey>,
+    /// The run's data key, as a manifest has it.
+    pub(super) wrapped_key: String,
+    /// Whether the run stores the bytes of capsules.
+    pub(super) capsules: bool,
+}
+
+impl Indexer {
+    pub(super) fn store(
+        &self,
+        shelf: &dyn Shelf,
+        id: PackId,
+        pack: Pack,
+        pieces: &[(Piece, Arc<LessSafeKey>)],
+    ) -> Result<()> {
+        // The data key does not open the blocks of the catalog.
+        let data = pieces.iter().filter(|(_, cipher)| !Arc::ptr_eq(cipher, &self.catalog_cipher));
+        let (pieces, wrapped_key) = (data.map(|it| it.0).collect(), self.wrapped_key.clone());
+        let mut bytes =
+            serde_json::to_vec(&Index { pack, pieces, wrapped_key, capsules: self.capsules })
+                .map_err(|error| Error::internal(format!("index of packs/{id}: {error}")))?;
+        self.catalog_cipher
+            .seal_in_place_append_tag(id.index_nonce(), Aad::empty(), &mut bytes)
+            .map_err(pack::refused)?;
+        shelf.put(Group::Packs, &format!("{id}{ENDING}"), bytes)
+    }
+}
+
+/// Learns the packs of unfinished runs. Gives each indexed pack, and whether it may hold capsules.
+pub(super) fn learn(
+    shelf: &dyn Shelf,
+    plan: &Plan,
+    known: &mut Known,
+) -> Result<Vec<(PackId, bool)>> {
+    let (listing, mut found) = (pack::list(shelf)?, Vec::new());
+    for (&id, &bytes) in &listing.indexes {
+        let index = load(shelf, plan, id, bytes)?.filter(|index| {
+            listing.sizes.get(&id) == Some(&index.pack.bytes) && !listing.damaged.contains(&id)
+        });
+        found.push((id, index.as_ref().is_some_and(|index| index.capsules)));
+        let Some(Index { pack, pieces, wrapped_key, .. }) = index else { continue };
+        known.packs.entry(id).or_insert(pack);
+        known.keys.entry(id.run).or_insert(wrapped_key);
+        pieces.into_iter().try_for_each(|piece| known.insert(piece))?;
+    }
+    Ok(found)
+}
+
+/// None if the index is gone, is damaged, or was made for another recovery key.
+fn load(shelf: &dyn Shelf, plan: &Plan, id: PackId, bytes: u64) -> Result<Option<Index>> {
+    let mut stored =
+        match shelf.get(Group::Packs, &format!("{id}{ENDING}"), 0..bytes.min(INDEX_BYTES_MAX)) {
+            Err(error) if error.kind == Kind::NotFound => return Ok(None),
+            stored => stored?,
+        };
+    let cipher = pack::cipher(&catalog::key(&plan.secret, plan.recipient.as_ref(), id.run))?;
+    let plain = cipher.open_in_place(id.index_nonce(), Aad::empty(), &mut stored);
+    Ok(plain.ok().and_then(|plain| serde_json::from_slice(plain).ok()))
+}
+
+/// Removes the indexes of the runs beyond [`RUNS_MAX`]. Says whether there were any.
+pub(super) fn trim(shelf: &dyn Shelf) -> Result<bool> {
+    let mut runs = BTreeMap::<Run, Vec<PackId>>::new();
+    pack::list(shelf)?.indexes.into_keys().for_each(|id| runs.entry(id.run).or_default().push(id));
+    let mut runs = Vec::from_iter(runs.into_values());
+    runs.sort_by_key(|packs| Reverse(packs.len()));
+    runs.iter().skip(RUNS_MAX).flatten().try_for_each(|id| remove(shelf, *id))?;
+    Ok(runs.len() > RUNS_MAX)
+}
+
+/// From now on, only a manifest keeps the pack.
+pub(super) fn remove(shelf: &dyn Shelf, id: PackId) -> Result<()> {
+    shelf.remove(Group::Packs, &format!("{id}{ENDING}"))
+}

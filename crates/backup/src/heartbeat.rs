@@ -1,0 +1,38 @@
+//! Calls a webhook after each good backup. A service outside misses the call when the whole house is dead.
+
+use crate::archive::Backup;
+use althing_neighbours::Neighbours;
+use althing_protocol::{Error, Kind, Result};
+use serde_json::json;
+use std::{sync::Arc, time::Duration};
+
+/// The pause before each further try.
+const PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(5)];
+
+pub(crate) struct Heartbeat {
+    pub(crate) neighbours: Arc<Neighbours>,
+    /// The name of the credential; empty for no heartbeat.
+    pub(crate) webhook: String,
+}
+
+impl Heartbeat {
+    /// Sends nothing for a backup with gaps.
+    pub(crate) async fn send(&self, backup: &Backup) -> Result<()> {
+        if self.webhook.is_empty() || backup.gaps > 0 {
+            return Ok(());
+        }
+        let body = json!({ "backup": backup.id, "time_us": backup.header.time_us });
+        let mut pauses = PAUSES.into_iter();
+        while let Err(error) = self.neighbours.post(&self.webhook, &backup.id, &body).await {
+            let Some(pause) = pauses.next().filter(|_| error.kind == Kind::Unavailable) else {
+                let message = format!(
+                    "the backup is good, but backup.heartbeat has failed: {}",
+                    error.message
+                );
+                return Err(Error::new(error.kind, message));
+            };
+            tokio::time::sleep(pause).await;
+        }
+        Ok(())
+    }
+}

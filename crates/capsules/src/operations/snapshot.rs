@@ -1,0 +1,232 @@
+//! Operations on the snapshots of folders. Those of the [trash](super::trash) bring files back from a snapshot.
+
+pub use crate::trash::{FolderSnapshot, SnapshotSchedule};
+
+use super::{of_owner, on_sys, with};
+use crate::{
+    Capsules, Change, Concluded,
+    access::{may, need, write_need},
+    json,
+    limits::SNAPSHOTS_MAX,
+    mount,
+    path::{self, RESERVED, rooted},
+    trash::Snapshots,
+};
+use althing_operations::{Context, Operation};
+use althing_protocol::{Error, Result, is_prefix, limits::within};
+use althing_realm::{Freshness, View};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{ops::Bound, sync::Arc};
+
+const NAME_BYTES_MAX: usize = 128;
+const KEEP_DEFAULT: usize = 30;
+
+pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    vec![
+        Operation::local_action(
+            "action:folder.snapshot.v1",
+            "Keeps the present files of a folder under a name. The folder stays where it is.",
+            of_owner(),
+            |input: &TakeInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, take),
+        )
+        .example(json!({"folder": "/photos", "name": "monday"})),
+        Operation::local_action(
+            "action:folder.remove_snapshot.v1",
+            "Removes a snapshot of a folder, and the old versions that only this snapshot keeps.",
+            of_owner(),
+            |input: &RemoveInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, remove),
+        )
+        .example(json!({"folder": "/photos", "name": "monday"})),
+        Operation::local_action(
+            "action:folder.schedule_snapshots.v1",
+            "Sets or ends the schedule for the snapshots of a folder.",
+            of_owner(),
+            |input: &ScheduleInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, schedule),
+        )
+        .example(json!({"folder": "/photos", "every_seconds": 86_400})),
+        Operation::query(
+            "query:folder.snapshots.v1",
+            "Lists the snapshots and schedules of the folders at, above and below a path.",
+            on_sys("list").at("path"),
+            |input: &ListInput| Ok(need("list", &rooted(&input.path))),
+            with(capsules, list),
+        )
+        .example(json!({"path": "/photos"})),
+    ]
+}
+
+/// Concludes the change that `plan` makes for `folder` in a fresh state.
+async fn change(
+    capsules: &Arc<Capsules>,
+    context: &Context,
+    (folder, sign): (&str, bool),
+    plan: impl FnOnce(&Capsules, &View, String) -> Result<Change> + Send + 'static,
+) -> Result<Concluded> {
+    let folder = path::prefix(folder)?;
+    capsules.catch_up(Freshness::Linearizable).await?;
+    let change = capsules.look(Freshness::Local, |this, view| plan(this, view, folder)).await?;
+    capsules.conclude(context, change, sign).await
+}
+
+/// Refuses a folder whose snapshots would protect nothing, such as a mistyped one. Blocks.
+fn check_folder(capsules: &Capsules, view: &View, folder: &str) -> Result<()> {
+    path::check_is_free(folder)?;
+    let inside = format!("{}/", folder.trim_end_matches('/'));
+    if mount::is_mounted(view, &inside)? {
+        return Err(Error::invalid(format!(
+            "folder {folder}: lies in a dataset; use `althing zfs snapshot`"
+        )));
+    }
+    match capsules.catalog.index().from(Bound::Included(&inside)).next() {
+        Some(first) if first.starts_with(&inside) => Ok(()),
+        _ => Err(Error::not_found(format!(
+            "folder {folder}: has no capsules; `althing capsule list` shows the folders"
+        ))),
+    }
+}
+
+/// A snapshot to take.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct TakeInput {
+    /// The folder.
+    folder: String,
+    /// The name. Default: the time.
+    name: Option<String>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn take(capsules: Arc<Capsules>, context: Context, input: TakeInput) -> Result<Concluded> {
+    let is_name = |name: &String| {
+        (1..=NAME_BYTES_MAX).contains(&name.len())
+            && !name.contains(|c: char| c == '/' || c.is_control())
+    };
+    if !input.name.as_ref().is_none_or(is_name) {
+        return Err(Error::invalid(format!(
+            "name: wants 1 to {NAME_BYTES_MAX} bytes without a slash, like monday"
+        )));
+    }
+    let changed = change(&capsules, &context, (&input.folder, input.sign), |this, view, folder| {
+        check_folder(this, view, &folder)?;
+        Snapshots::of(view)?.add(&FolderSnapshot::new(folder, input.name, false))
+    });
+    changed.await
+}
+
+/// The snapshot to remove.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RemoveInput {
+    /// The folder.
+    folder: String,
+    /// The name.
+    name: String,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn remove(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: RemoveInput,
+) -> Result<Concluded> {
+    let changed =
+        change(&capsules, &context, (&input.folder, input.sign), move |_, view, folder| {
+            match Snapshots::of(view)?.of_folder(&folder).find(|it| it.name == input.name) {
+                Some(snapshot) => Ok(Change::default().delete(&snapshot.key())),
+                None => Err(Snapshots::missing(&folder, &input.name)),
+            }
+        });
+    changed.await
+}
+
+/// The schedule of a folder.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ScheduleInput {
+    /// The folder.
+    folder: String,
+    /// The time between two snapshots. Without it, the schedule ends, and its snapshots stay.
+    every_seconds: Option<u64>,
+    /// The number of its own snapshots that the schedule keeps. Default: as before, or 30.
+    keep: Option<usize>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn schedule(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: ScheduleInput,
+) -> Result<Concluded> {
+    let changed = change(
+        &capsules,
+        &context,
+        (&input.folder, input.sign),
+        move |this, view, folder| {
+            let (key, all) = (SnapshotSchedule::key(&folder), SnapshotSchedule::all(view)?);
+            let before = all.iter().find(|it| it.folder == folder).map(|it| it.keep);
+            let Some(every_seconds) = input.every_seconds else {
+                return before.map(|_| Change::default().delete(&key)).ok_or_else(|| {
+                Error::not_found(format!("folder {folder}: has no schedule; `althing capsule snapshot list` shows all"))
+            });
+            };
+            check_folder(this, view, &folder)?;
+            let every_seconds = within("every_seconds", every_seconds, 1..=u32::MAX.into())?;
+            let others: usize = all.iter().filter(|it| it.folder != folder).map(|it| it.keep).sum();
+            let keep = input.keep.or(before).unwrap_or(KEEP_DEFAULT);
+            let keep = within("keep", keep, 1..=SNAPSHOTS_MAX.saturating_sub(others))?;
+            Ok(Change::default()
+                .put(&key, json::encode(&SnapshotSchedule { folder, every_seconds, keep })))
+        },
+    );
+    changed.await
+}
+
+/// A place in the tree.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ListInput {
+    /// A file or a folder. Default: `/`.
+    #[serde(default)]
+    path: String,
+}
+
+/// Snapshots and schedules, in the order of their folders.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct FolderSnapshots {
+    /// The snapshots, the oldest of a folder first.
+    pub snapshots: Vec<FolderSnapshot>,
+    /// The schedules.
+    pub schedules: Vec<SnapshotSchedule>,
+}
+
+async fn list(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: ListInput,
+) -> Result<FolderSnapshots> {
+    let path = path::prefix(&input.path)?;
+    let listed = capsules.look(context.read, move |_, view| {
+        let is_shown = |folder: &str| {
+            let is_below = is_prefix(path.as_bytes(), folder.as_bytes());
+            is_prefix(folder.as_bytes(), path.as_bytes())
+                || (is_below && may(&context, "list", folder))
+        };
+        let snapshots =
+            Snapshots::of(view)?.iter().filter(|it| is_shown(&it.folder)).cloned().collect();
+        let schedules =
+            SnapshotSchedule::all(view)?.into_iter().filter(|it| is_shown(&it.folder)).collect();
+        Ok(FolderSnapshots { snapshots, schedules })
+    });
+    listed.await
+}

@@ -1,0 +1,260 @@
+//! Operations on the trash. An action changes as much as one transaction holds, and names the place to go on.
+
+use super::{of_owner, on_sys, with};
+use crate::{
+    Capsules, Change, Concluded, Selection,
+    access::{may, need, write_need},
+    path::{RESERVED, rooted},
+    trash::{Choice, Filter, Snapshots},
+};
+use althing_operations::{Context, Operation};
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, kv};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::sync::Arc;
+
+pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            "query:trash.list.v1",
+            "Lists the deleted and replaced versions of a file or a folder, a page at a time.",
+            on_sys("list").at("path"),
+            |input: &TrashListInput| Ok(need("list", &rooted(&input.path))),
+            with(capsules, list),
+        )
+        .example(json!({"path": "/photos"})),
+        Operation::local_action(
+            "action:trash.undelete.v1",
+            "Brings a file or a folder back from the trash, or from a snapshot. Also needs sys/get.",
+            on_sys("put").at("path"),
+            |input: &UndeleteInput| Ok(write_need(&rooted(&input.path), input.sign)),
+            with(capsules, undelete),
+        )
+        .example(json!({"path": "/photos/a.jpg"})),
+        Operation::local_action(
+            "action:trash.empty.v1",
+            "Destroys the versions of a file or a folder that lie in the trash.",
+            of_owner(),
+            |input: &EmptyInput| Ok(write_need(RESERVED, input.sign)),
+            with(capsules, empty),
+        )
+        .example(json!({"path": "/photos"})),
+    ]
+}
+
+/// A page of the trash.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct TrashListInput {
+    /// A file or a folder. Default: `/`.
+    #[serde(default)]
+    path: String,
+    /// Leave out the paths below `path`.
+    #[serde(default)]
+    exact: bool,
+    /// List the files of this snapshot that have lost their paths since.
+    snapshot: Option<String>,
+    /// The `next` of the page before.
+    after: Option<String>,
+    /// Most versions to return, up to 1,000. Default: 100.
+    limit: Option<usize>,
+}
+
+/// A capsule that has lost its path. Times are microseconds since the Unix epoch.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct TrashedVersion {
+    /// The old path.
+    pub path: String,
+    /// The UUID, which names the version.
+    pub id: String,
+    /// Bytes of the original.
+    pub size: u64,
+    /// The time of the put.
+    pub modified_us: u64,
+    /// The time at which the version was deleted or replaced.
+    pub deleted_us: u64,
+    /// The end of its time in the trash. A snapshot may keep it for longer.
+    pub until_us: u64,
+    /// Whether the path has another value now.
+    pub replaced: bool,
+}
+
+/// Versions in the order of their paths, the newest first.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct TrashPage {
+    /// The versions whose paths the caller may list.
+    pub versions: Vec<TrashedVersion>,
+    /// If there is another page, its `after`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+}
+
+async fn list(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: TrashListInput,
+) -> Result<TrashPage> {
+    let limit = Selection::limit(input.limit)?;
+    let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
+    capsules.catch_up_trash(context.read).await?;
+    let page = capsules.look(Freshness::Local, move |this, view| {
+        let (mut versions, mut last) = (Vec::new(), None);
+        let all = this.restorable(view, &filter, input.snapshot.as_deref())?;
+        for version in all.filter(|it| may(&context, "list", &it.path)) {
+            let present = this.find(view, &version.path)?.map(|found| found.record.details.id);
+            if present == Some(version.id) {
+                continue;
+            }
+            if versions.len() == limit {
+                return Ok(TrashPage { versions, next: last });
+            }
+            last = Some(version.cursor());
+            versions.push(TrashedVersion {
+                path: version.path.to_string(),
+                id: version.id.to_string(),
+                size: version.size,
+                modified_us: version.modified_us,
+                deleted_us: version.dropped_us,
+                until_us: version.until_us,
+                replaced: present.is_some() || kv::get(view, &version.path)?.is_some(),
+            });
+        }
+        Ok(TrashPage { versions, next: None })
+    });
+    page.await
+}
+
+/// One transaction on the trash.
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
+pub struct TrashStep {
+    /// Capsules that came back, or that were destroyed.
+    pub capsules: u64,
+    /// The sum of their sizes.
+    pub bytes: u64,
+    /// Capsules that stay: their paths are taken, or a snapshot has them.
+    pub skipped: u64,
+    /// If work may be left, call again with this as `after`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next: Option<String>,
+    /// The fate of the transaction.
+    #[serde(flatten)]
+    pub change: Concluded,
+}
+
+/// The versions to bring back. By default, the newest one of each free path.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct UndeleteInput {
+    /// A file or a folder.
+    path: String,
+    /// Replace the present values too. Capsules among them go to the trash.
+    #[serde(default)]
+    replace: bool,
+    /// Only the version of the file `path` whose UUID begins so.
+    version: Option<String>,
+    /// Of each path, the first version that was deleted or replaced at this time or later.
+    since_us: Option<u64>,
+    /// The versions of this snapshot.
+    snapshot: Option<String>,
+    /// The `next` of the call before.
+    after: Option<String>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn undelete(
+    capsules: Arc<Capsules>,
+    context: Context,
+    input: UndeleteInput,
+) -> Result<TrashStep> {
+    let UndeleteInput { path, replace, version, since_us, snapshot, after, sign } = input;
+    let filter = Filter { path: rooted(&path), exact: version.is_some(), after };
+    context.allow(&need("get", &filter.path)).await?;
+    let plan = capsules
+        .undelete(&context, filter, Choice { snapshot, version, since_us, replace })
+        .await?;
+    let change = conclude(&capsules, &context, plan.change, sign).await?;
+    // A version that stays does no harm: lists hide it while its path has the same capsule.
+    if change.index.is_some()
+        && let Err(error) = capsules.remove_versions(&plan.spent).await
+    {
+        tracing::debug!(%error, "trash: keeps versions that are back at their paths");
+    }
+    Ok(TrashStep {
+        capsules: plan.capsules,
+        bytes: plan.bytes,
+        skipped: plan.occupied,
+        next: plan.next,
+        change,
+    })
+}
+
+/// The versions to destroy.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct EmptyInput {
+    /// A file or a folder; `/` for the whole trash.
+    path: String,
+    /// Leave out the paths below `path`.
+    #[serde(default)]
+    exact: bool,
+    /// Destroy the versions that snapshots of folders have, too.
+    #[serde(default)]
+    snapshots: bool,
+    /// Only count all these versions.
+    #[serde(default)]
+    dry_run: bool,
+    /// The `next` of the call before.
+    after: Option<String>,
+    /// Return the transaction for the client's own signature.
+    #[serde(default)]
+    sign: bool,
+}
+
+async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> Result<TrashStep> {
+    // An unset variable of a script must not stand for the whole trash.
+    if input.path.is_empty() {
+        return Err(Error::invalid("path: is empty; for the whole trash, name /"));
+    }
+    let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
+    capsules.catch_up_trash(Freshness::Linearizable).await?;
+    let planned = capsules.look(Freshness::Local, move |this, view| {
+        let (snapshots, mut step, mut change) =
+            (Snapshots::of(view)?, TrashStep::default(), Change::default());
+        for version in this.versions(&filter)? {
+            let count = u64::from(!version.is_sidecar());
+            if !input.snapshots && snapshots.have(&version) {
+                step.skipped += count;
+                continue;
+            }
+            step.capsules += count;
+            step.bytes += version.size;
+            if !input.dry_run {
+                change = change.delete(&version.position.key());
+            }
+            if change.is_full() {
+                step.next = Some(version.cursor());
+                break;
+            }
+        }
+        Ok((step, change))
+    });
+    let (step, change) = planned.await?;
+    Ok(TrashStep { change: conclude(&capsules, &context, change, input.sign).await?, ..step })
+}
+
+async fn conclude(
+    capsules: &Arc<Capsules>,
+    context: &Context,
+    change: Change,
+    sign: bool,
+) -> Result<Concluded> {
+    if change.is_empty() {
+        Ok(Concluded::default())
+    } else {
+        capsules.conclude(context, change, sign).await
+    }
+}

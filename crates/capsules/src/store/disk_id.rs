@@ -1,0 +1,64 @@
+//! Tells the disk of the capsules from its bare mount point. All functions block.
+//!
+//! A folder that is a link or a mount point gets a random id: in `FOLDER/id`, and beside the folder in `FOLDER.id`.
+//! A plain folder needs none, because no mount brings its chunks back.
+
+use super::{failed, found, write_whole};
+use althing_protocol::{Error, Result};
+use parking_lot::Mutex;
+use std::{fs, os::unix::fs::MetadataExt as _, path::Path};
+
+const ID: &str = "id";
+
+/// Two first puts must not write two ids.
+static CLAIMING: Mutex<()> = Mutex::new(());
+
+/// Whether `dir` is another folder than the one that got this node's chunks.
+pub fn is_other_disk(dir: &Path) -> bool {
+    fs::read(dir.with_extension(ID)).is_ok_and(|id| fs::read(dir.join(ID)).ok() != Some(id))
+}
+
+/// Lets the node fill the folder that is at `dir` now. The node may be running.
+///
+/// # Errors
+/// When `dir` is a link to nothing, or the data directory cannot be written.
+pub fn accept_disk(dir: &Path) -> Result<()> {
+    if dir.is_symlink() && !dir.is_dir() {
+        return Err(Error::not_found(format!(
+            "{}: is a link to no folder; mount the new disk, and make that folder",
+            dir.display()
+        )));
+    }
+    let note = dir.with_extension(ID);
+    if is_other_disk(dir) {
+        found(fs::remove_file(&note)).map(drop).map_err(failed(&note))
+    } else {
+        Ok(())
+    }
+}
+
+/// Refuses another folder: a later mount would hide its chunks.
+pub(super) fn check(dir: &Path) -> Result<()> {
+    if is_other_disk(dir) {
+        return Err(Error::conflict(format!(
+            "{}: is not the folder that has this node's capsules; mount the disk. If a new disk has taken its \
+             place, run `althing doctor --accept-disk` on its machine",
+            dir.display()
+        )));
+    }
+    Ok(())
+}
+
+/// As [`check`], and gives a new disk its id.
+pub(super) fn claim(dir: &Path) -> Result<()> {
+    check(dir)?;
+    let (note, _alone) = (dir.with_extension(ID), CLAIMING.lock());
+    let device = |path: &Path| fs::metadata(path).ok().map(|it| it.dev());
+    let is_apart =
+        || dir.is_dir() && (dir.is_symlink() || device(dir) != dir.parent().and_then(device));
+    if note.exists() || !is_apart() {
+        return Ok(());
+    }
+    let id = format!("{:032x}\n", rand::random::<u128>());
+    [dir.join(ID), note].iter().try_for_each(|file| write_whole(file, id.as_bytes()))
+}

@@ -1,0 +1,52 @@
+//! Asks the keepers for their room before a large put.
+
+use super::{PartRequest, Store};
+use crate::wire::Request;
+use althing_protocol::{Error, Result};
+use futures::{StreamExt, stream::FuturesUnordered};
+use std::time::Duration;
+
+/// A smaller put meets a full disk soon enough by itself.
+const ASKED_BYTES_MIN: u64 = 64 << 20;
+const ANSWER_WAIT: Duration = Duration::from_secs(2);
+
+impl Store {
+    /// Refuses `size` if no majority of the keepers can take it, even if each frees `freeable` bytes.
+    /// A silent or older keeper counts as one with room.
+    pub(crate) async fn check_room(&self, size: u64, freeable: u64) -> Result<()> {
+        if size < ASKED_BYTES_MIN {
+            return Ok(());
+        }
+        let keepers = self.placement()?.keepers;
+        let ask = |member| async move {
+            let answer = tokio::time::timeout(ANSWER_WAIT, self.room_at(member)).await;
+            (member, answer.ok().and_then(Result::ok).flatten())
+        };
+        let (mut needed, mut short) = (keepers.len() / 2 + 1, None);
+        let mut answers: FuturesUnordered<_> = keepers.into_iter().map(ask).collect();
+        while needed > 0
+            && let Some(answer) = answers.next().await
+        {
+            match answer {
+                (member, Some(room)) if room.saturating_add(freeable) < size => {
+                    short = Some((member, room))
+                }
+                _ => needed -= 1,
+            }
+        }
+        let Some((member, room)) = short.filter(|_| needed > 0) else { return Ok(()) };
+        Err(Error::exhausted(format!(
+            "disk of member {member}: is too full for capsules of {} MiB, and has room for {} MiB; free some space. \
+             If the file compresses well or is stored already, send it through a pipe, which announces no size",
+            size.div_ceil(1 << 20),
+            room >> 20
+        )))
+    }
+
+    async fn room_at(&self, member: u64) -> Result<Option<u64>> {
+        if member == self.realm.me() {
+            return self.shelf.room_bytes().await;
+        }
+        self.ask(member, &Request::Parts(PartRequest::Room)).await?.hear().await
+    }
+}

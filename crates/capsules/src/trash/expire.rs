@@ -1,0 +1,86 @@
+//! Takes versions out of the trash. The next collection frees their chunks.
+
+use super::{Position, Snapshots, Version};
+use crate::{Capsules, Change, json, limits::TRASH_VERSIONS_MAX};
+use althing_protocol::{Result, limits::TXN_OPS_MAX};
+use althing_realm::{Freshness, View, kv, now_us};
+use std::sync::Arc;
+
+/// Has the last time at which versions left before their time.
+const CUT: &str = "/.althing/nodes/trash-cut";
+/// The house tells of that for a day.
+const CUT_TOLD_US: u64 = 24 * 60 * 60 * 1_000_000;
+
+/// Blocks.
+pub(crate) fn recent_cut_us(view: &View) -> Result<Option<u64>> {
+    let cut_us = kv::get(view, CUT)?.and_then(|stored| json::decode(CUT, &stored.value).ok());
+    Ok(cut_us.filter(|cut_us| now_us().saturating_sub(*cut_us) < CUT_TOLD_US))
+}
+
+impl Capsules {
+    /// Removes the versions whose time has ended, and those beyond the limit.
+    pub(crate) async fn expire_trash(self: &Arc<Self>) -> Result<()> {
+        self.catch_up_trash(Freshness::Linearizable).await?;
+        let due = self.look(Freshness::Local, |this, view| {
+            let (snapshots, index) = (Snapshots::of(view)?, this.catalog.index());
+            let free = index.trash.oldest_first().filter(|version| !snapshots.have(version));
+            Ok(due(free, now_us()))
+        });
+        let (ended, surplus) = due.await?;
+        self.remove_versions(&ended).await?;
+        self.cut_trash(&surplus).await
+    }
+
+    /// Removes versions before their time, and tells the house.
+    pub(super) async fn cut_trash(&self, positions: &[Position]) -> Result<()> {
+        if !positions.is_empty() {
+            tracing::warn!(
+                versions = positions.len(),
+                "trash: room is short, so the oldest versions go"
+            );
+            self.commit_as_node(Change::default().put(CUT, json::encode(&now_us()))).await?;
+        }
+        self.remove_versions(positions).await
+    }
+
+    pub(crate) async fn remove_versions(&self, positions: &[Position]) -> Result<()> {
+        for some in positions.chunks(TXN_OPS_MAX) {
+            let change = some.iter().fold(Change::default(), |change, it| change.delete(&it.key()));
+            self.commit_as_node(change).await?;
+        }
+        Ok(())
+    }
+}
+
+/// The versions whose time has ended, and the oldest of the others if these are too many.
+fn due<'a>(
+    oldest_first: impl Iterator<Item = &'a Version>,
+    now_us: u64,
+) -> (Vec<Position>, Vec<Position>) {
+    let (mut ended, mut others) = (Vec::new(), Vec::new());
+    for version in oldest_first {
+        let list = if version.until_us <= now_us { &mut ended } else { &mut others };
+        list.push(version.position);
+    }
+    others.truncate(others.len().saturating_sub(TRASH_VERSIONS_MAX));
+    (ended, others)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn beyond_the_limit_the_oldest_version_goes_and_ended_ones_do_not_count() {
+        let version = |index, until_us| Version {
+            position: Position { index, number: 0 },
+            until_us,
+            ..Version::default()
+        };
+        let (oldest, ended, young) = (version(1, 11), version(2, 10), version(3, 11));
+        let with =
+            |more| due([&oldest, &ended].into_iter().chain(std::iter::repeat_n(&young, more)), 10);
+        assert_eq!(with(TRASH_VERSIONS_MAX - 1), (vec![ended.position], vec![]));
+        assert_eq!(with(TRASH_VERSIONS_MAX), (vec![ended.position], vec![oldest.position]));
+    }
+}

@@ -1,0 +1,191 @@
+//! Writes the records that apply has dropped into the trash.
+//!
+//! All nodes see the same records. A cursor moves in the same transaction, so each record comes in once, and a node
+//! that lags brings back nothing that was destroyed.
+
+use super::{Origin, Position, Snapshots, VERSIONS, Version, file_of};
+use crate::{
+    Capsules, Change, Rule, attached, chunk::Link, json, keys::Keys, mount, record::Record,
+};
+use althing_machine::capsules::{AtPath, Dropped};
+use althing_operations::text::encode_base64;
+use althing_protocol::{Kind, Result};
+use althing_realm::{Freshness, View, kv};
+use althing_transforms::TRASH_TIME_DEFAULT;
+use std::{
+    collections::{BTreeMap, HashMap, HashSet},
+    ops::ControlFlow,
+    sync::Arc,
+};
+use uuid::Uuid;
+
+/// Has the first position that no node has dealt with.
+const CURSOR: &str = "/.althing/nodes/trash-cursor";
+
+impl Capsules {
+    /// Returns once the trash has all records that were dropped up to a state as fresh as `read`.
+    ///
+    /// # Errors
+    /// When the realm takes no write.
+    pub async fn fill_trash(self: &Arc<Self>, read: Freshness) -> Result<()> {
+        let last = self.realm.view(read).await?.applied().index;
+        let (_alone, mut read) = (self.filling_trash.lock().await, Freshness::Local);
+        let mut refused = None;
+        while let Some((revision, change)) =
+            self.look(read, move |this, view| this.next_filling(view, last)).await?
+        {
+            match self.commit_as_node(change).await {
+                // Another node came first.
+                Err(error)
+                    if error.kind == Kind::Conflict
+                        && refused.replace(revision) != Some(revision) => {}
+                committed => committed?,
+            }
+            read = Freshness::Linearizable;
+        }
+        Ok(())
+    }
+
+    /// The cursor and its revision. Blocks.
+    fn cursor(&self, view: &View) -> Result<(Position, u64)> {
+        let (cursor, revision) = match kv::get(view, CURSOR)? {
+            Some(stored) => (json::decode(CURSOR, &stored.value)?, stored.modify),
+            None => (Position::default(), 0),
+        };
+        // A new member replays deletions whose chunks were collected without its testimony.
+        let me = self.realm.members()?.into_iter().find(|member| member.id == self.realm.me());
+        let joined = me.map_or(view.applied().index + 1, |member| member.joined);
+        Ok((cursor.max(Position { index: joined, number: 0 }), revision))
+    }
+
+    /// The revision of the cursor, and the next transaction for the entries up to `last`. Blocks.
+    fn next_filling(&self, view: &View, last: u64) -> Result<Option<(u64, Change)>> {
+        let (mut next, revision) = self.cursor(view)?;
+        self.realm.forget_dropped(next.index);
+        let waiting =
+            |index| self.realm.dropped_from(view, index).map(|it| it.filter(|(at, _)| *at <= last));
+        if waiting(next.index)?.is_none() {
+            return Ok(None);
+        }
+        let Some(keys) = self.keyring.get(view)? else {
+            // A realm without keys never had a capsule, so these values only look like records.
+            self.realm.forget_dropped(last + 1);
+            return Ok(None);
+        };
+        let (snapshots, mut change) = (Snapshots::of(view)?, Change::default());
+        while !change.is_full()
+            && let Some((index, dropped)) = waiting(next.index)?
+        {
+            next = next.max(Position { index, number: 0 });
+            let entry = Entry::new(view, &keys, &dropped);
+            while !change.is_full()
+                && let Some(old) = dropped.old.get(next.number as usize)
+            {
+                if let Some(record) = entry.for_trash(old)?
+                    && let Some(version) = Version::of(next, &record)
+                    && (version.until_us > version.dropped_us || snapshots.have(&version))
+                {
+                    change = change.put(&next.key(), record.seal(&keys, &next.seal())?);
+                }
+                next.number += 1;
+            }
+            if next.number as usize >= dropped.old.len() {
+                next = Position { index: index + 1, number: 0 };
+            }
+        }
+        Ok(Some((revision, change.expect(CURSOR, Some(revision)).put(CURSOR, json::encode(&next)))))
+    }
+
+    /// The links of the records that came into the trash after the entry `index`, or still wait for that. A collection
+    /// that has read the state of that entry finds them nowhere else. Blocks.
+    pub(crate) fn links_new_to_trash(&self, view: &View, index: u64) -> Result<HashSet<Link>> {
+        let (mut links, mut next) = (HashSet::new(), self.cursor(view)?.0.index);
+        while let Some((at, dropped)) = self.realm.dropped_from(view, next)? {
+            links.extend(
+                dropped.old.iter().filter_map(|old| Record::claimed_links(&old.value)).flatten(),
+            );
+            next = at + 1;
+        }
+        kv::each(view, VERSIONS, None, |_, stored| {
+            if stored.modify > index {
+                links.extend(Record::claimed_links(&stored.value).unwrap_or_default());
+            }
+            Ok(ControlFlow::Continue(()))
+        })?;
+        Ok(links)
+    }
+}
+
+/// The records of one entry of the log.
+struct Entry<'a> {
+    view: &'a View,
+    keys: &'a Keys,
+    time_us: u64,
+    /// The dropped values by the path of their file.
+    old: HashMap<&'a str, Vec<&'a AtPath>>,
+    new: HashMap<&'a str, Record>,
+    new_ids: HashSet<Uuid>,
+}
+
+impl<'a> Entry<'a> {
+    fn new(view: &'a View, keys: &'a Keys, dropped: &'a Dropped) -> Self {
+        let mut old = HashMap::<_, Vec<_>>::new();
+        dropped.old.iter().for_each(|it| old.entry(file_of(&it.path)).or_default().push(it));
+        let new: HashMap<_, _> =
+            dropped.new.iter().filter_map(|it| Some((it.path.as_str(), open(keys, it)?))).collect();
+        let new_ids = new.values().map(|record| record.details.id).collect();
+        Self { view, keys, time_us: dropped.time_us, old, new, new_ids }
+    }
+
+    /// The record of `old` with its origin. None if `old` was neither a file nor the sidecar of a lost one. Blocks.
+    fn for_trash(&self, old: &AtPath) -> Result<Option<Record>> {
+        let path = file_of(&old.path);
+        let (is_sidecar, of_path) = (old.path != path, &self.old[path]);
+        let file = of_path.iter().find(|it| is_sidecar && it.path == path).unwrap_or(&old);
+        let (Some(mut record), Some(content)) = (open(self.keys, old), open(self.keys, file))
+        else {
+            return Ok(None);
+        };
+        // Outside a mount, the end of a hold costs no capsule its path.
+        if file.modify == 0 && !mount::is_mounted(self.view, path)? {
+            return Ok(None);
+        }
+        // Readers of the old folder must not get back a file that was moved to a private one.
+        let is_moved = self.new_ids.contains(&content.details.id);
+        let is_repeated =
+            self.new.get(path).is_some_and(|new| new.details.hash == content.details.hash);
+        if is_sidecar && (is_moved || old.modify < file.create) {
+            return Ok(None);
+        }
+        let kept_us = if is_moved || is_repeated { 0 } else { self.trash_time_us(path) };
+        record.details.origin = Some(Origin {
+            path: old.path.clone(),
+            create: file.create,
+            revision: file.modify,
+            dropped_us: self.time_us,
+            until_us: self.time_us.saturating_add(kept_us),
+            attached: if is_sidecar || is_moved { BTreeMap::new() } else { self.attached(file) },
+        });
+        Ok(Some(record))
+    }
+
+    /// The dropped values that a node had sealed for `file`.
+    fn attached(&self, file: &AtPath) -> BTreeMap<String, String> {
+        let sealed = |it: &&AtPath| {
+            let (_, name) = attached::split(&it.path).filter(|_| it.modify >= file.create)?;
+            self.keys.unseal(it.path.as_bytes(), &it.value).ok()??;
+            Some((name.to_owned(), encode_base64(&it.value)))
+        };
+        self.old[file.path.as_str()].iter().filter_map(sealed).take(attached::KEYS_MAX).collect()
+    }
+
+    /// A policy that cannot be read must neither stop the trash nor switch it off. Blocks.
+    fn trash_time_us(&self, path: &str) -> u64 {
+        let time = Rule::nearest(self.view, path).and_then(|rule| rule.policy.trash_time());
+        time.unwrap_or(TRASH_TIME_DEFAULT).as_micros().try_into().unwrap_or(u64::MAX)
+    }
+}
+
+fn open(keys: &Keys, at: &AtPath) -> Option<Record> {
+    Record::open(keys, at.path.as_bytes(), &at.value).ok()?
+}

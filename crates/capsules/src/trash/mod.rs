@@ -1,0 +1,101 @@
+//! The trash: capsules that lost their paths, each under a key of its own until its time ends.
+//!
+//! ```text
+//!   apply reports dropped records ─> fill ─> keys of the trash ─> versions, in memory ─> select ─> undelete
+//!                                                  ├─> expire     when their time ends
+//!                                                  ├─> room       earlier, when a disk is short
+//!                                                  └─> snapshots  keep the versions of one moment
+//! ```
+//!
+//! `docs/internals/capsules.md` has the reasons.
+
+mod expire;
+mod fill;
+mod room;
+mod select;
+mod snapshots;
+mod undelete;
+mod versions;
+
+pub(crate) use expire::recent_cut_us;
+pub(crate) use select::Filter;
+pub(crate) use snapshots::Snapshots;
+pub use snapshots::{FolderSnapshot, SnapshotSchedule};
+pub(crate) use undelete::Choice;
+pub(crate) use versions::{Version, Versions};
+
+use crate::{attached, keys::Keys, record::Record};
+use althing_protocol::Result;
+use althing_realm::{View, kv};
+use serde::{Deserialize, Serialize};
+use std::{collections::BTreeMap, fmt};
+
+/// Each version lies at this path and its position. The key does not tell the old path, which may be private.
+const VERSIONS: &str = "/.althing/nodes/trash/";
+
+/// The place of a dropped record in the log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct Position {
+    /// The entry that dropped the record.
+    pub(crate) index: u64,
+    /// The number of the record among those of the entry.
+    number: u32,
+}
+
+impl Position {
+    const LAST: Self = Self { index: u64::MAX, number: u32::MAX };
+
+    /// The position at the beginning of `text`, and the rest.
+    fn split(text: &str) -> Option<(Self, &str)> {
+        let index = u64::from_str_radix(text.get(..16)?, 16).ok()?;
+        let number = u32::from_str_radix(text.get(16..24)?, 16).ok()?;
+        Some((Self { index, number }, &text[24..]))
+    }
+
+    pub(crate) fn of_key(key: &[u8]) -> Option<Self> {
+        let name = str::from_utf8(key.strip_prefix(VERSIONS.as_bytes())?).ok()?;
+        Self::split(name).and_then(|(position, rest)| rest.is_empty().then_some(position))
+    }
+
+    pub(crate) fn key(self) -> String {
+        format!("{VERSIONS}{self}")
+    }
+
+    /// The record is sealed for this text, which is no path. So no route reads it past the grants and the policy of
+    /// its old path, also not on an older node.
+    pub(crate) fn seal(self) -> String {
+        format!("trash {self}")
+    }
+}
+
+impl fmt::Display for Position {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:016x}{:08x}", self.index, self.number)
+    }
+}
+
+/// The life of a record before the trash.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Origin {
+    pub(crate) path: String,
+    /// The entries that made the key and that wrote the record. A sidecar has those of its file.
+    create: u64,
+    revision: u64,
+    dropped_us: u64,
+    /// From this time on, only a snapshot keeps the version.
+    until_us: u64,
+    /// The attached values that went with the record, by name, in base64. Sidecars are versions of their own.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    attached: BTreeMap<String, String>,
+}
+
+/// The record at `position`. Blocks.
+pub(crate) fn record(view: &View, keys: &Keys, position: Position) -> Result<Option<Record>> {
+    let Some(stored) = kv::get(view, &position.key())? else { return Ok(None) };
+    Record::open(keys, position.seal().as_bytes(), &stored.value)
+}
+
+/// The path that `key` is attached to, or `key` itself.
+fn file_of(key: &str) -> &str {
+    attached::split(key).map_or(key, |(path, _)| path)
+}

@@ -1,0 +1,98 @@
+//! When this node's disk is short, the oldest versions leave the trash.
+
+use super::{Position, Snapshots, record};
+use crate::{Capsules, chunk::Link};
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, View};
+use futures::FutureExt;
+use std::{collections::HashSet, sync::Arc};
+
+/// For puts of an unknown size, the trash leaves this part of its own size free, within these bounds.
+const MARGIN_DIVISOR: u64 = 8;
+const MARGIN_BYTES_MIN: u64 = 4 << 20;
+const MARGIN_BYTES_MAX: u64 = 1 << 30;
+
+impl Capsules {
+    /// Gives up versions until the margin is free.
+    pub(crate) async fn keep_room(self: &Arc<Self>) -> Result<()> {
+        let part = self.catalog.index().trash.bytes / MARGIN_DIVISOR;
+        self.make_room(part.clamp(MARGIN_BYTES_MIN, MARGIN_BYTES_MAX)).await
+    }
+
+    /// Refuses a put of `bytes` that would not fit even without the trash. Such a put costs no version. The other
+    /// keepers make room while the chunks arrive.
+    pub(crate) async fn make_room_for_put(self: &Arc<Self>, bytes: u64) -> Result<()> {
+        if bytes <= MARGIN_BYTES_MIN {
+            return Ok(());
+        }
+        let (wanted, trash) = (bytes + MARGIN_BYTES_MIN, self.catalog.index().trash.bytes);
+        self.store.check_room(bytes, trash).await?;
+        let keeps = self.store.placement()?.keepers.contains(&self.realm.me());
+        // The put may fit all the same, after compression.
+        if keeps
+            && self.lack(bytes).await? <= trash
+            && let Err(error) = self.make_room(wanted).boxed().await
+        {
+            tracing::debug!(%error, "trash: makes no room for a put");
+        }
+        Ok(())
+    }
+
+    /// Gives up versions until the disk takes `bytes` more.
+    async fn make_room(self: &Arc<Self>, bytes: u64) -> Result<()> {
+        if self.catalog.index().trash.bytes == 0 || self.lack(bytes).await? == 0 {
+            return Ok(());
+        }
+        let (_alone, mut is_collected) = (self.making_room.lock().await, false);
+        while let lack @ 1.. = self.lack(bytes).await? {
+            self.catch_up_trash(Freshness::Linearizable).await?;
+            let index = *self.realm.applied().borrow();
+            let held = self.testify(self.store.ledger.witness(), Some((index, &[]))).await?;
+            let oldest = self
+                .look(Freshness::Local, move |this, view| this.oldest(view, lack, &held))
+                .await?;
+            if oldest.is_empty() {
+                return Err(Error::exhausted(
+                    "disk: is short, and the trash has nothing to give; make room",
+                ));
+            }
+            // The first collection may free enough. If it fails, no version goes in vain.
+            if is_collected {
+                self.cut_trash(&oldest).await?;
+            }
+            self.collect().await?;
+            is_collected = true;
+        }
+        Ok(())
+    }
+
+    /// A bucket lacks nothing, and neither does a disk that is not mounted.
+    async fn lack(&self, bytes: u64) -> Result<u64> {
+        Ok(self.store.shelf.room_bytes().await?.map_or(0, |room| bytes.saturating_sub(room)))
+    }
+
+    /// The oldest versions that take `lack` bytes of this disk. Blocks.
+    fn oldest(&self, view: &View, mut lack: u64, held: &HashSet<Link>) -> Result<Vec<Position>> {
+        let Some(keys) = self.keyring.get(view)? else { return Ok(Vec::new()) };
+        let snapshots = Snapshots::of(view)?;
+        let candidates: Vec<_> = {
+            let index = self.catalog.index();
+            let free = index.trash.oldest_first().filter(|it| !snapshots.have(it));
+            free.filter(|it| index.census.is_only_in_trash(it.id)).map(|it| it.position).collect()
+        };
+        let mut oldest = Vec::new();
+        for position in candidates {
+            if let Some(record) = record(view, &keys, position)?
+                && let Some(link) = record.links.iter().find(|link| !held.contains(link))
+                && !self.store.shelf.disk.forms(&[link.name])?.concat().is_empty()
+            {
+                oldest.push(position);
+                lack = lack.saturating_sub(record.size());
+            }
+            if lack == 0 {
+                break;
+            }
+        }
+        Ok(oldest)
+    }
+}

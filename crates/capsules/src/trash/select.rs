@@ -1,0 +1,57 @@
+//! Finds versions in the trash.
+
+use super::{Position, Snapshots, Version, file_of};
+use crate::{Capsules, catalog::Path};
+use althing_protocol::{Error, Result, is_prefix};
+use althing_realm::{Freshness, View, now_us};
+use std::{iter, sync::Arc};
+
+/// The part of the trash that a caller means.
+pub(crate) struct Filter {
+    /// A file or a folder.
+    pub(crate) path: String,
+    /// Whether the paths below `path` are left out.
+    pub(crate) exact: bool,
+    /// A [cursor](Version::cursor).
+    pub(crate) after: Option<String>,
+}
+
+impl Capsules {
+    /// Brings the trash and the catalog to a state that is as fresh as `read`.
+    pub(crate) async fn catch_up_trash(self: &Arc<Self>, read: Freshness) -> Result<()> {
+        self.fill_trash(read).await?;
+        self.catch_up(Freshness::Local).await
+    }
+
+    /// All versions that `filter` means, and their sidecars: by path, and the newest first.
+    pub(crate) fn versions(&self, filter: &Filter) -> Result<impl Iterator<Item = Version>> {
+        let (position, path) = match &filter.after {
+            None => (Position::LAST, filter.path.as_str()),
+            Some(after) => Position::split(after)
+                .ok_or_else(|| Error::invalid("after: is not the `next` of an earlier answer"))?,
+        };
+        // The lock is free between two steps, because callers read the disk.
+        let after =
+            |path: Path, position| self.catalog.index().trash.after(path, position).cloned();
+        let all = iter::successors(after(path.into(), position), move |last| {
+            after(Arc::clone(&last.path), last.position)
+        });
+        Ok(all.take_while(|it| it.path.starts_with(&filter.path)).filter(|it| match filter.exact {
+            true => file_of(&it.path) == filter.path,
+            false => is_prefix(filter.path.as_bytes(), it.path.as_bytes()),
+        }))
+    }
+
+    /// The files among these versions that are still in their time, or else those that `snapshot` has. Blocks.
+    pub(crate) fn restorable(
+        &self,
+        view: &View,
+        filter: &Filter,
+        snapshot: Option<&str>,
+    ) -> Result<impl Iterator<Item = Version>> {
+        let find = |name| Snapshots::of(view)?.find(&filter.path, name).map(|it| it.index);
+        let (index, now_us) = (snapshot.map(find).transpose()?, now_us());
+        let files = self.versions(filter)?.filter(|version| !version.is_sidecar());
+        Ok(files.filter(move |it| index.map_or(it.until_us > now_us, |index| it.lived_at(index))))
+    }
+}

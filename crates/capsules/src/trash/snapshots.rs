@@ -1,0 +1,184 @@
+//! Snapshots of folders, and their schedules.
+//!
+//! A snapshot is one key, and copies nothing. Its files are those that had their paths when the key was written.
+//! Each of them is still at its path, or it is a version that the trash keeps for as long as the key exists.
+
+use super::Version;
+use crate::{Capsules, Change, json, limits::SNAPSHOTS_MAX, path};
+use althing_protocol::{Error, Result};
+use althing_realm::{Freshness, View, kv, now_us};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use std::{
+    collections::BTreeMap,
+    sync::Arc,
+    time::{Duration, UNIX_EPOCH},
+};
+
+/// Each snapshot lies at this path, its name and its folder.
+const SNAPSHOTS: &str = "/.althing/nodes/snapshots/";
+/// Each schedule lies at this path and its folder.
+const SCHEDULES: &str = "/.althing/snapshot-schedules";
+
+/// The files that a folder had at one moment.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct FolderSnapshot {
+    /// The folder.
+    pub folder: String,
+    /// The name.
+    pub name: String,
+    /// The moment, in microseconds since the Unix epoch.
+    pub time_us: u64,
+    /// The moment, as an entry of the log.
+    pub index: u64,
+    /// Whether a schedule took the snapshot, and will remove it.
+    pub scheduled: bool,
+}
+
+impl FolderSnapshot {
+    /// A snapshot of now. Without a name, its time names it.
+    pub(crate) fn new(folder: String, name: Option<String>, scheduled: bool) -> Self {
+        let time_us = now_us();
+        let time = humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_micros(time_us));
+        Self {
+            folder,
+            name: name.unwrap_or_else(|| time.to_string()),
+            time_us,
+            index: 0,
+            scheduled,
+        }
+    }
+
+    pub(crate) fn key(&self) -> String {
+        format!("{SNAPSHOTS}{}{}", self.name, self.folder)
+    }
+}
+
+/// Takes snapshots of a folder.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct SnapshotSchedule {
+    /// The folder.
+    pub folder: String,
+    /// The time between two snapshots.
+    pub every_seconds: u64,
+    /// The number of its own snapshots that the schedule keeps.
+    pub keep: usize,
+}
+
+impl SnapshotSchedule {
+    pub(crate) fn key(folder: &str) -> String {
+        format!("{SCHEDULES}{folder}")
+    }
+
+    /// Blocks.
+    pub(crate) fn all(view: &View) -> Result<Vec<Self>> {
+        let all = kv::below(view, SCHEDULES)?;
+        all.iter().map(|(folder, stored)| json::decode(&Self::key(folder), &stored.value)).collect()
+    }
+
+    /// The next step: a snapshot that is due, or the removal of one too many.
+    fn step(&self, snapshots: &Snapshots) -> Result<Change> {
+        let own = Vec::from_iter(snapshots.of_folder(&self.folder).filter(|it| it.scheduled));
+        if own.len() > self.keep {
+            return Ok(Change::default().delete(&own[0].key()));
+        }
+        // A snapshot from a clock that was ahead must not stop the schedule.
+        if own
+            .last()
+            .is_some_and(|last| now_us().abs_diff(last.time_us) / 1_000_000 < self.every_seconds)
+        {
+            return Ok(Change::default());
+        }
+        snapshots.add(&FolderSnapshot::new(self.folder.clone(), None, true))
+    }
+}
+
+/// The snapshots in one state.
+pub(crate) struct Snapshots {
+    /// By folder, the oldest first.
+    all: BTreeMap<String, Vec<FolderSnapshot>>,
+    /// The last entry of the state.
+    index: u64,
+}
+
+impl Snapshots {
+    /// Blocks.
+    pub(crate) fn of(view: &View) -> Result<Self> {
+        let (mut all, mut keys) = (BTreeMap::<_, Vec<_>>::new(), kv::below(view, SNAPSHOTS)?);
+        keys.sort_by_key(|(_, stored)| stored.create);
+        for (name, stored) in keys {
+            let snapshot = json::decode(&format!("{SNAPSHOTS}{name}"), &stored.value)?;
+            let snapshot = FolderSnapshot { index: stored.create, ..snapshot };
+            all.entry(snapshot.folder.clone()).or_default().push(snapshot);
+        }
+        Ok(Self { all, index: view.applied().index })
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &FolderSnapshot> {
+        self.all.values().flatten()
+    }
+
+    pub(crate) fn of_folder(
+        &self,
+        folder: &str,
+    ) -> impl Iterator<Item = &FolderSnapshot> + use<'_> {
+        self.all.get(folder).into_iter().flatten()
+    }
+
+    /// Whether a snapshot has `version`. A version from after this state may be in a snapshot from after it.
+    pub(crate) fn have(&self, version: &Version) -> bool {
+        let mut above = path::prefixes(&version.path).flat_map(|folder| self.of_folder(folder));
+        version.position.index > self.index
+            || above.any(|snapshot| version.lived_at(snapshot.index))
+    }
+
+    /// The snapshot `name` of the nearest folder at or above `path`.
+    pub(super) fn find(&self, path: &str, name: &str) -> Result<&FolderSnapshot> {
+        let mut above = path::prefixes(path).flat_map(|folder| self.of_folder(folder));
+        above.find(|snapshot| snapshot.name == name).ok_or_else(|| Self::missing(path, name))
+    }
+
+    pub(crate) fn missing(path: &str, name: &str) -> Error {
+        Error::not_found(format!(
+            "snapshot {name:?} of {path}: does not exist; `althing capsule snapshot list` shows all"
+        ))
+    }
+
+    /// The change that takes `new`.
+    pub(crate) fn add(&self, new: &FolderSnapshot) -> Result<Change> {
+        let FolderSnapshot { folder, name, .. } = new;
+        if self.of_folder(folder).any(|it| it.name == *name) {
+            return Err(Error::conflict(format!(
+                "snapshot {name} of {folder}: exists; choose another name"
+            )));
+        }
+        // The schedules have a limit of their own, so none of them stops in silence.
+        if !new.scheduled && self.iter().filter(|it| !it.scheduled).count() >= SNAPSHOTS_MAX {
+            return Err(Error::conflict(format!(
+                "snapshots: there are {SNAPSHOTS_MAX}; remove one with `althing capsule snapshot rm`"
+            )));
+        }
+        Ok(Change::default().expect(&new.key(), Some(0)).put(&new.key(), json::encode(new)))
+    }
+}
+
+impl Capsules {
+    pub(crate) async fn take_due_snapshots(self: Arc<Self>) -> Result<()> {
+        if !self.realm.leads() {
+            return Ok(());
+        }
+        let steps = self.look(Freshness::Local, |_, view| {
+            let snapshots = Snapshots::of(view)?;
+            SnapshotSchedule::all(view)?
+                .iter()
+                .map(|it| it.step(&snapshots))
+                .collect::<Result<Vec<_>>>()
+        });
+        for change in steps.await? {
+            if !change.is_empty() {
+                self.commit_as_node(change).await?;
+            }
+        }
+        Ok(())
+    }
+}

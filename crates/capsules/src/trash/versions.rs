@@ -1,0 +1,93 @@
+//! The versions in the trash, by path and by age. The catalog keeps them current.
+
+use super::{Position, file_of};
+use crate::{catalog::Path, record::Record};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    ops::Bound,
+    sync::Arc,
+};
+use uuid::Uuid;
+
+/// The facts about a record in the trash that a search needs.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Version {
+    pub(crate) path: Path,
+    pub(crate) position: Position,
+    pub(crate) id: Uuid,
+    pub(crate) size: u64,
+    /// The entry that gave the version its path.
+    pub(super) revision: u64,
+    pub(crate) modified_us: u64,
+    pub(crate) dropped_us: u64,
+    pub(crate) until_us: u64,
+}
+
+impl Version {
+    pub(crate) fn of(position: Position, record: &Record) -> Option<Self> {
+        let origin = record.details.origin.as_ref()?;
+        Some(Self {
+            path: origin.path.as_str().into(),
+            position,
+            id: record.details.id,
+            size: record.size(),
+            revision: origin.revision,
+            modified_us: record.details.modified_us,
+            dropped_us: origin.dropped_us,
+            until_us: origin.until_us,
+        })
+    }
+
+    pub(crate) fn is_sidecar(&self) -> bool {
+        file_of(&self.path) != &*self.path
+    }
+
+    /// Whether the version had its path in the state after the entry `index`.
+    pub(super) fn lived_at(&self, index: u64) -> bool {
+        // A file of a mount has no revision, and the snapshots of its own dataset.
+        self.revision > 0 && (self.revision..self.position.index).contains(&index)
+    }
+
+    /// The `after` of the page that follows this version.
+    pub(crate) fn cursor(&self) -> String {
+        format!("{}{}", self.position, self.path)
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Versions {
+    by_age: BTreeMap<Position, Version>,
+    by_path: BTreeSet<(Path, Reverse<Position>)>,
+    /// Sidecars do not count here.
+    pub(crate) count: u64,
+    pub(crate) bytes: u64,
+}
+
+impl Versions {
+    pub(crate) fn insert(&mut self, version: Version) {
+        self.count += u64::from(!version.is_sidecar());
+        self.bytes += version.size;
+        self.by_path.insert((Arc::clone(&version.path), Reverse(version.position)));
+        self.by_age.insert(version.position, version);
+    }
+
+    pub(crate) fn remove(&mut self, position: Position) -> Option<Version> {
+        let version = self.by_age.remove(&position)?;
+        self.count -= u64::from(!version.is_sidecar());
+        self.bytes -= version.size;
+        self.by_path.remove(&(Arc::clone(&version.path), Reverse(position)));
+        Some(version)
+    }
+
+    pub(super) fn oldest_first(&self) -> impl Iterator<Item = &Version> {
+        self.by_age.values()
+    }
+
+    /// The next older version of `path`, or else the newest version of the next path.
+    pub(super) fn after(&self, path: Path, position: Position) -> Option<&Version> {
+        let start = Bound::Excluded((path, Reverse(position)));
+        let (_, Reverse(position)) = self.by_path.range((start, Bound::Unbounded)).next()?;
+        self.by_age.get(position)
+    }
+}

@@ -1,0 +1,104 @@
+//! `althing capsule snapshot`.
+
+use crate::{
+    commands::confirm,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{printable, table, time},
+    values,
+};
+use althing_capsules::operations::snapshot::{FolderSnapshot, FolderSnapshots, SnapshotSchedule};
+use serde_json::json;
+use std::time::{Duration, SystemTime};
+
+/// Keep the files that a folder has now; the folder stays at its path
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+Examples:
+  althing capsule snapshot take /photos monday
+  althing capsule snapshot schedule /photos --every 7d --keep 52
+  althing capsule list /photos --deleted --snapshot monday
+  althing capsule undelete /photos/a.jpg --snapshot monday")]
+pub(crate) enum Command {
+    /// Take a snapshot; it copies nothing
+    Take {
+        /// The folder
+        folder: String,
+        /// The name of the snapshot [default: the time]
+        name: Option<String>,
+    },
+    /// Take snapshots of a folder regularly
+    Schedule {
+        /// The folder
+        folder: String,
+        /// The time between two snapshots, like 1d
+        #[arg(long, value_name = "TIME", value_parser = values::duration, required_unless_present = "off")]
+        every: Option<Duration>,
+        /// Keep so many of the schedule's snapshots [default: as before, or 30]
+        #[arg(long, value_name = "COUNT")]
+        keep: Option<usize>,
+        /// End the schedule; its snapshots stay
+        #[arg(long, conflicts_with_all = ["every", "keep"])]
+        off: bool,
+    },
+    /// List the snapshots and the schedules
+    #[command(visible_alias = "ls")]
+    List {
+        /// Only those that concern this file or folder
+        #[arg(default_value = "/")]
+        path: String,
+    },
+    /// Remove a snapshot, and the old versions that only it keeps; asks first
+    Rm {
+        /// The folder
+        folder: String,
+        /// The name of the snapshot
+        name: String,
+        /// Do not ask
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+pub(super) async fn run(context: &Context, command: Command) -> Outcome {
+    let remote = context.remote().await?;
+    let (action, mut input, done) = match command {
+        Command::List { path } => return list(context, &remote, &path).await,
+        Command::Take { folder, name } => {
+            let name = name.unwrap_or_else(|| {
+                humantime::format_rfc3339_seconds(SystemTime::now()).to_string()
+            });
+            let done = format!("took the snapshot {name} of {folder}");
+            ("action:folder.snapshot.v1", json!({ "folder": folder, "name": name }), done)
+        }
+        Command::Schedule { folder, every, keep, off } => {
+            let done = format!("{} the schedule of {folder}", if off { "ended" } else { "set" });
+            let input = json!({ "folder": folder, "every_seconds": every.map(|it| it.as_secs()), "keep": keep });
+            ("action:folder.schedule_snapshots.v1", input, done)
+        }
+        Command::Rm { folder, name, yes } => {
+            if !yes {
+                confirm(&format!("Remove the snapshot {name:?} of {folder:?} for good?"), "--yes")?;
+            }
+            let done = format!("removed the snapshot {name} of {folder}");
+            ("action:folder.remove_snapshot.v1", json!({ "folder": folder, "name": name }), done)
+        }
+    };
+    input["index"] = remote.change(action, input.clone()).await?.into();
+    context.out.show(&input, || printable(&done).into_owned())
+}
+
+async fn list(context: &Context, remote: &Remote, path: &str) -> Outcome {
+    let all: FolderSnapshots =
+        remote.ask("query:folder.snapshots.v1", json!({ "path": path })).await?;
+    context.out.show(&all, || {
+        let row = |it: &FolderSnapshot| vec![it.folder.clone(), it.name.clone(), time(it.time_us)];
+        let line = |SnapshotSchedule { folder, every_seconds, keep }: &SnapshotSchedule| {
+            let every = humantime::format_duration(Duration::from_secs(*every_seconds));
+            format!("\n{}: a snapshot every {every}; the last {keep} stay", printable(folder))
+        };
+        let none = "no snapshots; `althing capsule snapshot take FOLDER` takes one";
+        table(&["FOLDER", "NAME", "TAKEN"], all.snapshots.iter().map(row), none)
+            + &String::from_iter(all.schedules.iter().map(line))
+    })
+}

@@ -1,0 +1,221 @@
+//! `althing capsule list --deleted`, `versions`, `undelete` and `empty-trash`.
+
+use super::{list, select};
+use crate::{
+    commands::confirm,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{counted, printable, size, table, time},
+    values,
+};
+use althing_capsules::{
+    limits::PAGE_ITEMS_MAX,
+    operations::trash::{TrashPage, TrashStep, TrashedVersion},
+    path::rooted,
+};
+use althing_protocol::{Error, Kind, Result};
+use clap::builder::NonEmptyStringValueParser;
+use serde_json::{Value, json};
+use std::time::{Duration, UNIX_EPOCH};
+
+const EMPTY: &str = "action:trash.empty.v1";
+
+/// Bring a file or a folder back from the trash, or from a snapshot
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Each free path gets its newest version. Files that were added meanwhile stay.
+
+Examples:
+  althing capsule undelete /photos/2026
+  althing capsule undelete /docs/letter.txt --replace
+  althing capsule undelete /docs --since 2h --replace
+  althing capsule undelete /photos --snapshot monday")]
+pub(crate) struct Undelete {
+    /// The file or the folder
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    path: String,
+    /// Also undo overwrites; the present versions go to the trash
+    #[arg(long)]
+    replace: bool,
+    /// This version of a file, as `althing capsule versions` names it
+    #[arg(long, group = "choice", value_parser = NonEmptyStringValueParser::new())]
+    id: Option<String>,
+    /// Undo only the changes of this last span of time, like 2h
+    #[arg(long, value_name = "TIME", group = "choice", value_parser = values::duration)]
+    since: Option<Duration>,
+    /// The versions of this snapshot
+    #[arg(long, value_name = "NAME", group = "choice")]
+    snapshot: Option<String>,
+}
+
+/// Destroy the versions in the trash; only for owners, and asks first
+#[derive(Debug, clap::Args)]
+pub(crate) struct Empty {
+    /// Only the versions of this file or folder
+    #[arg(default_value = "/", value_parser = NonEmptyStringValueParser::new())]
+    path: String,
+    /// Do not ask
+    #[arg(long)]
+    yes: bool,
+}
+
+pub(super) async fn list(context: &Context, args: &list::Args) -> Outcome {
+    let input = json!({ "path": args.folder, "snapshot": args.snapshot });
+    let all = pages(&context.remote().await?, input, args.limit).await?;
+    context.out.show(&all, || {
+        let row = |it: &TrashedVersion| {
+            let until = if args.snapshot.is_some() {
+                "the snapshot goes".into()
+            } else {
+                time(it.until_us)
+            };
+            let fate = if it.replaced { "replaced" } else { "deleted" };
+            vec![
+                it.path.clone(),
+                name(&it.id),
+                size(it.size),
+                fate.into(),
+                time(it.deleted_us),
+                until,
+            ]
+        };
+        let none = format!("no deleted or replaced files in {}", printable(&args.folder));
+        let more = if all.next.is_some() { "\n(there are more: --limit)" } else { "" };
+        table(
+            &["PATH", "ID", "SIZE", "WAS", "AT", "KEPT UNTIL"],
+            all.versions.iter().map(row),
+            &none,
+        ) + more
+    })
+}
+
+pub(super) async fn versions(context: &Context, path: &str) -> Outcome {
+    let remote = context.remote().await?;
+    let old = pages(&remote, json!({ "path": path, "exact": true }), usize::MAX).await?.versions;
+    let present = match select::stat(&remote, path).await {
+        Err(error) if error.kind == Kind::NotFound || path.ends_with('/') => None,
+        stat => Some(stat?.capsule),
+    };
+    if present.is_none() && old.is_empty() {
+        return Err(Error::not_found(format!(
+            "file {path}: has no version; for a folder, run `althing capsule list --deleted`"
+        ))
+        .into());
+    }
+    context.out.show(&json!({ "present": present, "versions": old }), || {
+        let present = present
+            .iter()
+            .map(|it| vec![name(&it.id), size(it.size), time(it.modified_us), "(present)".into()]);
+        let old = old
+            .iter()
+            .map(|it| vec![name(&it.id), size(it.size), time(it.modified_us), time(it.until_us)]);
+        table(&["ID", "SIZE", "MODIFIED", "KEPT UNTIL"], present.chain(old), "")
+    })
+}
+
+/// The first group of a UUID.
+fn name(id: &str) -> String {
+    id.chars().take_while(|c| *c != '-').collect()
+}
+
+/// The pages up to `limit`, as one.
+async fn pages(remote: &Remote, mut input: Value, limit: usize) -> Result<TrashPage> {
+    let mut versions = Vec::new();
+    loop {
+        input["limit"] = (limit - versions.len()).min(PAGE_ITEMS_MAX).into();
+        let page: TrashPage = remote.ask("query:trash.list.v1", input.clone()).await?;
+        versions.extend(page.versions);
+        if page.next.is_none() || versions.len() >= limit {
+            return Ok(TrashPage { versions, next: page.next });
+        }
+        input["after"] = page.next.into();
+    }
+}
+
+pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
+    let (path, now) = (rooted(&args.path), UNIX_EPOCH.elapsed().unwrap_or_default());
+    let input = json!({
+        "path": path, "replace": args.replace, "version": args.id, "snapshot": args.snapshot,
+        "since_us": args.since.map(|span| now.saturating_sub(span).as_micros() as u64),
+    });
+    let done = steps(&context.patient_remote().await?, "action:trash.undelete.v1", input).await?;
+    let skipped = format!(
+        "{} with newer content stayed; to undo overwrites too, add --replace",
+        counted(done.skipped, "path")
+    );
+    match done {
+        TrashStep { capsules: 0, skipped: 0, .. } => Err(Error::not_found(format!(
+            "{path}: has no such version to bring back; see `althing capsule list --deleted`. An older file may be \
+             in a snapshot (--snapshot) or in a backup (`althing restore --path`)"
+        ))
+        .into()),
+        TrashStep { capsules: 0, .. } => Err(Error::conflict(format!("{path}: {skipped}")).into()),
+        _ => context.out.show(&done, || {
+            let back = format!("brought back {}, {}", counted(done.capsules, "capsule"), size(done.bytes));
+            if done.skipped == 0 { back } else { format!("{back}\n{skipped}") }
+        }),
+    }
+}
+
+pub(super) async fn empty(context: &Context, args: &Empty) -> Outcome {
+    let (remote, input) = (context.patient_remote().await?, json!({ "path": args.path }));
+    let mut done = count(&remote, input.clone()).await?;
+    if done.capsules > 0 || done.bytes > 0 {
+        if !args.yes {
+            let (count, size) = (counted(done.capsules, "version"), size(done.bytes));
+            confirm(&format!("Destroy {count} ({size}) under {:?} for good?", args.path), "--yes")?;
+        }
+        done = destroy(&remote, input).await?;
+    }
+    context.out.show(&done, || destroyed(&done))
+}
+
+/// The versions that [`destroy`] would take.
+pub(super) async fn count(remote: &Remote, mut input: Value) -> Result<TrashStep> {
+    input["dry_run"] = true.into();
+    destroy(remote, input).await
+}
+
+pub(super) async fn destroy(remote: &Remote, input: Value) -> Result<TrashStep> {
+    steps(remote, EMPTY, input).await.map_err(|error| match error.kind {
+        Kind::Denied => error.at("only an owner destroys files for good"),
+        _ => error,
+    })
+}
+
+pub(super) fn destroyed(done: &TrashStep) -> String {
+    let mut text = format!("destroyed {}", counted(done.capsules, "version"));
+    if done.capsules > 0 {
+        text += &format!(
+            ", {}; `althing capsule gc` frees the disk space. Backups keep their copies",
+            size(done.bytes)
+        );
+    }
+    if done.skipped > 0 {
+        text += &format!(
+            "\nsnapshots keep {}; see `althing capsule snapshot list`",
+            counted(done.skipped, "version")
+        );
+    }
+    text
+}
+
+/// Calls an action until it has no work left, and sums up its steps.
+async fn steps(remote: &Remote, action: &str, mut input: Value) -> Result<TrashStep> {
+    input["sign"] = remote.signs().into();
+    let mut sum = TrashStep::default();
+    loop {
+        let partly = |error: Error| match sum.capsules {
+            0 => error,
+            done => error.at(format_args!("after {}", counted(done, "capsule"))),
+        };
+        let step: TrashStep = remote.ask(action, input.clone()).await.map_err(partly)?;
+        let index = remote.conclude(step.change).await.map_err(partly)?;
+        sum.change.index = index.or(sum.change.index);
+        sum.capsules += step.capsules;
+        sum.bytes += step.bytes;
+        sum.skipped += step.skipped;
+        let Some(next) = step.next else { return Ok(sum) };
+        input["after"] = next.into();
+    }
+}

@@ -1,0 +1,60 @@
+//! The tokens, keys and extensions that lose a folder's files when these move.
+
+use crate::{
+    commands::{grant, names::Names},
+    context::{Context, Remote},
+    output::printable,
+};
+use althing_node::outputs::admin::{Grant, Grants, Roles};
+use althing_operations::text::shell_word;
+use althing_protocol::{Result, is_prefix};
+use serde_json::json;
+use std::collections::BTreeSet;
+
+/// A line for each grant that reaches files in the folder `from`, and not in `to`. Both end with a slash.
+pub(crate) async fn left_behind(
+    context: &Context,
+    remote: &Remote,
+    from: &str,
+    to: &str,
+) -> Result<Vec<String>> {
+    let Grants { grants } = remote.ask("query:grant.list.v1", json!({})).await?;
+    let Roles { members } = remote.ask("query:role.list.v1", json!({})).await?;
+    let (names, mut lines) = (Names::of(context, remote).await, BTreeSet::new());
+    for grant in &grants {
+        let path = match prefix(grant).strip_prefix(from) {
+            Some(inside) => format!("{to}{inside}"),
+            None if reaches(grant, from) => to.trim_end_matches('/').to_owned(),
+            None => continue,
+        };
+        let Grant { subject, program, method, exclusive, .. } = grant;
+        let is_alike = |it: &&Grant| {
+            (&it.subject, &it.program, &it.method, &it.exclusive)
+                == (subject, program, method, exclusive)
+        };
+        if grants.iter().filter(is_alike).any(|it| reaches(it, &path)) {
+            continue;
+        }
+        let mut roles = members.iter().filter(|it| subject.strip_prefix("key:") == Some(&it.key));
+        lines.insert(match roles.find_map(|it| it.role.strip_prefix("extension-")) {
+            Some(name) => format!("the extension {name}: goes on to work only in {from}"),
+            None => {
+                let name = grant::named(&names, subject);
+                let [word, method, path] =
+                    [&name, &format!("{program}/{method}"), &path].map(|it| shell_word(it));
+                let exclusive = if *exclusive { " --exclusive" } else { "" };
+                let expires = if grant.expires_us.is_some() { " --expires TIME" } else { "" };
+                format!("{name}: althing grant {word} {method} --prefix {path}{exclusive}{expires}")
+            }
+        });
+    }
+    Ok(lines.iter().map(|line| format!("  {}", printable(line))).collect())
+}
+
+fn prefix(grant: &Grant) -> &str {
+    grant.prefix.as_deref().unwrap_or_default()
+}
+
+fn reaches(grant: &Grant, path: &str) -> bool {
+    is_prefix(prefix(grant).as_bytes(), path.as_bytes())
+}

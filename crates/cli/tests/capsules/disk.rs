@@ -1,0 +1,48 @@
+//! The disk of the capsules is not mounted, is new, or is too small.
+
+use crate::{House, common::User};
+use std::{fs, os::unix::fs::symlink};
+
+#[test]
+fn a_bare_mount_point_takes_no_chunks_until_a_person_accepts_it() {
+    let user = User::new();
+    user.says(&["init"]);
+    let (disk, away) = (user.path("disk"), user.path("away"));
+    fs::create_dir(&disk).unwrap();
+    symlink(&disk, user.path("data/capsules")).unwrap();
+    let house = House::of(user, &[]);
+    house.put("/photo", "bytes");
+    let House { node, user, .. } = house;
+    node.interrupt();
+    fs::rename(&disk, &away).unwrap();
+    assert!(user.fails(&["doctor", "--accept-disk"]).2.contains("link to no folder"));
+    fs::create_dir(&disk).unwrap();
+    assert!(user.run(&["doctor"]).out.contains("capsules-disk"));
+
+    let house = House::of(user, &[]);
+    house.user.write("letter", "new");
+    house.ends("doctor", 1, "Mount the disk");
+    house.ends("capsule put letter /", 5, "mount the disk");
+    assert!(!disk.join("chunks").exists());
+    house.says("doctor --accept-disk");
+    house.says("capsule put letter /");
+    assert!(!house.user.run(&["doctor"]).out.contains("capsules-disk"));
+
+    // The old disk lacks the letter.
+    fs::remove_file(house.user.path("data/capsules")).unwrap();
+    symlink(away, house.user.path("data/capsules")).unwrap();
+    house.ends("doctor", 1, "capsules-disk");
+}
+
+#[test]
+fn a_known_size_beyond_the_free_space_is_refused_before_the_first_chunk() {
+    let user = User::new();
+    let disk = rustix::fs::statvfs(user.path("")).unwrap();
+    let reserve = (disk.f_bavail * disk.f_frsize).saturating_sub(100 << 30);
+    let house = House::of(user, &["--set", &format!("capsules.reserve_bytes={reserve}")]);
+    fs::File::create(house.user.path("large.img")).unwrap().set_len(1_000 << 30).unwrap();
+    let large = house.user.path("large.img").display().to_string();
+    let (_, kind, said) = house.user.fails(&["capsule", "put", &large, "/"]);
+    assert!(kind == "exhausted" && said.contains("of 1024000 MiB, and has room for"), "{said}");
+    assert!(!house.user.path("data/capsules/chunks").exists());
+}

@@ -1,0 +1,176 @@
+//! The trash, and snapshots of folders. The model test of the quick tier covers the routes into the trash.
+
+use crate::{
+    House,
+    common::{User, until},
+};
+
+fn trashed(house: &House, flags: &str) -> Vec<String> {
+    let page = house.json(format!("capsule list --deleted {flags}").trim_end());
+    let versions = page["versions"].as_array().unwrap().iter();
+    versions.map(|version| version["path"].as_str().unwrap().to_owned()).collect()
+}
+
+fn freed_chunks(house: &House) -> u64 {
+    house.json("capsule gc")["members"][0]["answer"]["freed_chunks"].as_u64().unwrap()
+}
+
+#[test]
+fn a_folder_of_many_transactions_comes_back_at_the_first_semantics_too() {
+    let user = User::new();
+    user.says(&["init", "--semantics", "1"]);
+    (0..150).for_each(|n| user.write(&format!("f/{n}"), &n.to_string()));
+    let house = House::of(user, &[]);
+    house.says("capsule put f /");
+    house.put("/f-beside", "stays deleted");
+    house.ends("capsule rm /f-beside", 0, "althing capsule undelete /f-beside");
+    for signer in ["", " --key founder"] {
+        house.says("kv del /f/ --prefix --yes");
+        assert_eq!(freed_chunks(&house), 0);
+        house.ends("capsule status", 0, "151 versions");
+        house.ends(&format!("capsule undelete /f{signer}"), 0, "brought back 150 capsules");
+        assert_eq!(trashed(&house, ""), ["/f-beside"]);
+        assert_eq!(house.says("capsule get /f/149"), "149");
+    }
+}
+
+#[test]
+fn an_overwrite_is_undone_only_on_request_and_that_can_be_undone() {
+    let house = House::new();
+    ["one", "two", "two", ""].iter().for_each(|text| house.put("/a", text));
+    assert_eq!(house.json("capsule versions /a")["versions"].as_array().unwrap().len(), 2);
+    house.ends("capsule undelete /a", 5, "--replace");
+    house.ends("capsule undelete /b", 3, "restore --path");
+    for (flags, text) in [("", "two"), ("", ""), (" --since 1h", "one")] {
+        house.says(&format!("capsule undelete /a --replace{flags}"));
+        assert_eq!(house.says("capsule get /a"), text);
+    }
+}
+
+#[test]
+fn entry_and_sidecars_come_back_with_their_file() {
+    let house = House::new();
+    house.put("/r/a", "receipt");
+    house.says("sidecar put /r/a note paid");
+    let id = house.json("entry show /r/a")["id"].clone();
+    house.put("/other", "other");
+    for line in [
+        "capsule rm /r/a",
+        "kv del /r/a",
+        "kv del /r/ --prefix --yes",
+        "capsule mv /other /r/a --replace",
+    ] {
+        house.says(line);
+        assert_eq!(freed_chunks(&house), 0, "{line}");
+        house.ends("capsule undelete /r --replace", 0, "1 capsule");
+        assert_eq!(house.says("sidecar get /r/a note"), "paid", "{line}");
+        assert_eq!(house.json("entry show /r/a")["id"], id, "{line}");
+    }
+}
+
+#[test]
+fn grants_and_transforms_of_the_old_path_hold_and_only_an_owner_destroys() {
+    let house = House::new();
+    house.take("target/transforms/uppercase.wasm", "loud.wasm");
+    house.user.write("p.yaml", "transform: [{name: loud, image: 'file://loud.wasm'}]");
+    house.says("policy set /open p.yaml");
+    house.says("token new bob --role writer --out bob");
+    house.says("grant local sys/* --prefix /private --exclusive");
+    ["/open/a", "/open/will", "/private/diary"].iter().for_each(|path| house.put(path, "text"));
+    house.says("capsule mv /open/will /private/");
+    house.says("capsule rm /private/diary");
+    house.ends("capsule rm /open/a --for-good --token-file bob", 4, "only an owner");
+    house.says("capsule rm /open/a --token-file bob");
+    house.ends("capsule empty-trash --yes --token-file bob", 4, "only an owner");
+    assert_eq!(trashed(&house, "--token-file bob"), ["/open/a"]);
+
+    let keys = house.json("kv list /.althing/nodes/trash/ --token-file bob");
+    let key = keys["items"][0]["key"].as_str().unwrap();
+    assert!(!house.bytes(&format!("kv get {key}")).windows(5).any(|bytes| bytes == b"diary"));
+    house.ends(&format!("capsule get {key} --token-file bob"), 3, "plain bytes");
+    house.ends(&format!("kv del {key} --token-file bob"), 4, "reserves");
+    house.ends("capsule undelete / --token-file bob", 0, "1 capsule");
+    assert_eq!(house.says("capsule get /open/a --token-file bob"), "TEXT");
+    house.ends("capsule empty-trash", 2, "--yes");
+    house.ends("capsule rm /private/diary --for-good", 0, "destroyed 1 version");
+    assert!(trashed(&house, "").is_empty());
+}
+
+#[test]
+fn a_policy_sets_the_time_of_later_deletions_in_a_field_that_older_nodes_ignore() {
+    let house = House::new();
+    let delete_under = |time: &str| {
+        house.user.write("p.yaml", &format!("trash: {time}"));
+        house.says("policy set /p p.yaml");
+        house.put(&format!("/p/{time}"), time);
+        house.says(&format!("capsule rm /p/{time}"))
+    };
+    delete_under("1d");
+    assert!(delete_under("off").contains("switches the trash off"));
+    assert_eq!(freed_chunks(&house), 1);
+    delete_under("1s");
+    until("the end of its time", || (freed_chunks(&house) == 1).then_some(()));
+    assert_eq!(trashed(&house, ""), ["/p/1d"]);
+
+    house.ends("policy get /p", 0, "1s");
+    let stored: serde_json::Value =
+        serde_json::from_str(&house.says("kv get /.althing/policies/p")).unwrap();
+    assert!(stored["trash"] == "1s" && stored["policy"].get("trash").is_none(), "{stored}");
+    house.user.write("p.yaml", "trash: 30");
+    house.ends("policy set /p p.yaml", 2, "30d");
+}
+
+#[test]
+fn a_snapshot_keeps_the_files_of_its_moment_without_the_trash() {
+    let house = House::new();
+    house.user.write("p.yaml", "trash: off");
+    house.says("policy set /p p.yaml");
+    let paths = ["/p/deleted", "/p/moved", "/p/replaced"];
+    paths.iter().for_each(|path| house.put(path, path));
+    house.ends("capsule snapshot take /typo monday", 3, "has no capsules");
+    house.says("capsule snapshot take /p monday");
+    house.ends("capsule snapshot take /p/ monday", 5, "exists");
+    house.says("capsule rm /p/deleted");
+    house.says("capsule mv /p/moved /elsewhere");
+    ["second", "third"].iter().for_each(|text| house.put("/p/replaced", text));
+    house.ends("capsule empty-trash --yes", 0, "snapshots keep 3 versions");
+    assert_eq!(freed_chunks(&house), 1, "only the second version is in no snapshot");
+    assert_eq!(trashed(&house, "/p --snapshot monday"), paths);
+
+    house.says("capsule undelete /p --snapshot monday --replace");
+    assert_eq!(paths.map(|path| house.says(&format!("capsule get {path}"))), paths);
+    house.says("capsule rm /p --recursive --yes");
+    assert_eq!(freed_chunks(&house), 1);
+    house.says("capsule snapshot rm /p monday --yes");
+    assert_eq!(freed_chunks(&house), 2);
+}
+
+#[test]
+fn a_schedule_removes_only_its_own_snapshots() {
+    let house = House::new();
+    house.put("/p/a", "a");
+    house.says("capsule snapshot take /p mine");
+    house.ends("capsule snapshot schedule /p --every 1s --keep 1001", 2, "keep");
+    house.says("capsule snapshot schedule /p --every 1s --keep 1");
+    let all = || house.json("capsule snapshot list")["snapshots"].as_array().unwrap().clone();
+    let first = until("a snapshot", || all().get(1).cloned());
+    let later = until("its removal", || Some(all()).filter(|all| !all.contains(&first)));
+    assert!(later[0]["name"] == "mine" && later[1]["scheduled"] == true, "{later:?}");
+}
+
+#[test]
+fn adopt_names_the_users_of_a_folder_and_a_dataset_has_the_trash() {
+    let house = House::with_datasets();
+    house.says("token new phone --role writer --prefix /photos --out phone");
+    house.put("/photos/a", "photo");
+    house.ends("zfs adopt /photos", 2, "althing grant phone");
+    assert_eq!(house.paths("/photos"), ["/photos/a"]);
+    house.says("zfs adopt /photos --yes");
+    for line in ["zfs rm photos/a", "zfs destroy photos --yes"] {
+        house.says(line);
+        assert_eq!(freed_chunks(&house), 0);
+        assert_eq!(trashed(&house, ""), ["/zfs/photos/a"]);
+        house.says("capsule undelete /zfs/photos");
+        assert_eq!(house.says("zfs get photos/a"), "photo");
+    }
+}

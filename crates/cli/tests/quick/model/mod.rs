@@ -1,0 +1,228 @@
+//! Random work and faults on the files of a real node, beside a plain map.
+//!
+//! The property: each acknowledged version can be read back, unless its folder has no trash or an owner destroyed it.
+//! `ALTHING_MODEL_SEED` names the first seed, and `ALTHING_MODEL_SECONDS` goes on with the next seeds for that long.
+
+mod faults;
+mod node;
+
+use node::Node;
+use rand::{
+    RngExt, SeedableRng,
+    rngs::StdRng,
+    seq::{IndexedRandom, SliceRandom},
+};
+use serde_json::Value;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    env, fs,
+    time::Instant,
+};
+
+const PATHS: [&str; 6] =
+    ["/docs/a", "/docs/b", "/docs/deep/c", "/photos/a", "/photos/b", "/scratch/a"];
+/// A policy switches the trash off here.
+const SCRATCH: &str = "/scratch/";
+/// This file has a list of chunks.
+const VIDEO: (&str, Content) = ("/video", 14 << 20);
+const STEPS_PER_FAULT: usize = 16;
+
+/// Each content has a size of its own, which also seeds its bytes.
+type Content = usize;
+
+fn bytes(content: Content) -> Vec<u8> {
+    let mut bytes = vec![0; content];
+    blake3::Hasher::new().update(&content.to_le_bytes()).finalize_xof().fill(&mut bytes);
+    bytes
+}
+
+#[derive(Clone, Default)]
+struct Model {
+    files: BTreeMap<String, Content>,
+    trash: BTreeSet<(String, Content)>,
+}
+
+impl Model {
+    fn set(&mut self, path: &str, new: Option<Content>) {
+        let old =
+            self.files.remove(path).filter(|old| Some(*old) != new && !path.starts_with(SCRATCH));
+        self.trash.extend(old.map(|old| (path.to_owned(), old)));
+        if let Some(new) = new {
+            self.trash.remove(&(path.to_owned(), new));
+            self.files.insert(path.to_owned(), new);
+        }
+    }
+}
+
+struct Run {
+    node: Node,
+    model: Model,
+    random: StdRng,
+    last_content: Content,
+}
+
+#[test]
+fn each_acknowledged_version_can_be_read_back() {
+    let number = |name| env::var(name).map_or(0, |text| text.parse::<u64>().unwrap());
+    let (begun, mut seed) = (Instant::now(), number("ALTHING_MODEL_SEED"));
+    loop {
+        eprintln!("seed {seed}");
+        Run::new(seed).play();
+        if begun.elapsed().as_secs() >= number("ALTHING_MODEL_SECONDS") {
+            return;
+        }
+        seed += 1;
+    }
+}
+
+impl Run {
+    fn new(seed: u64) -> Self {
+        let (node, mut model) = (Node::new(), Model::default());
+        node.user.write("policy.yaml", "trash: off");
+        node.json(&format!("policy set {SCRATCH} policy.yaml"));
+        node.http("PUT", VIDEO.0, &bytes(VIDEO.1)).unwrap();
+        model.set(VIDEO.0, Some(VIDEO.1));
+        Self { node, model, random: StdRng::seed_from_u64(seed), last_content: 0 }
+    }
+
+    fn play(mut self) {
+        let mut faults = faults::ALL;
+        faults.shuffle(&mut self.random);
+        for (name, fault) in faults {
+            (0..STEPS_PER_FAULT).for_each(|_| self.step());
+            eprintln!("  {name}");
+            fault(&mut self);
+            self.node.json("capsule gc");
+            self.check();
+        }
+        for version in self.model.trash.clone() {
+            self.undelete(version);
+        }
+    }
+
+    fn step(&mut self) {
+        let [path, other] = [(); 2].map(|()| *PATHS.choose(&mut self.random).unwrap());
+        let Some(&content) = self.model.files.get(path) else { return self.put(path) };
+        match self.random.random_range(0..16) {
+            0..3 => self.put(path),
+            3..6 => self.delete(path),
+            6..10 if path != other => self.transfer(path, other, content),
+            10 => self.ingest(),
+            11 => drop(self.node.json("capsule gc")),
+            12 => {
+                self.node.json(&format!("capsule rm {path} --for-good"));
+                self.model.files.remove(path);
+                self.model.trash.retain(|(old, _)| old != path);
+                assert_eq!(self.node.run(&format!("capsule undelete {path}")).code, 3);
+            }
+            _ => {
+                let all = Vec::from_iter(self.model.trash.clone());
+                all.choose(&mut self.random)
+                    .into_iter()
+                    .for_each(|version| self.undelete(version.clone()));
+            }
+        }
+    }
+
+    fn new_content(&mut self) -> Content {
+        self.last_content += self.random.random_range(1..4_000);
+        self.last_content
+    }
+
+    fn put(&mut self, path: &str) {
+        let content = self.new_content();
+        match self.random.random_range(0..3) {
+            0 => drop(self.node.http("PUT", path, &bytes(content)).unwrap()),
+            1 => drop(self.node.s3("PUT", path, &bytes(content)).unwrap()),
+            _ => assert_eq!(
+                self.node.user.run_with(&["capsule", "put", "-", path], &bytes(content)).code,
+                0
+            ),
+        }
+        self.model.set(path, Some(content));
+    }
+
+    fn delete(&mut self, path: &str) {
+        match self.random.random_range(0..5) {
+            0 => drop(self.node.http("DELETE", path, &[]).unwrap()),
+            1 => drop(self.node.s3("DELETE", path, &[]).unwrap()),
+            2 => drop(self.node.json(&format!("capsule rm {path}"))),
+            3 => drop(self.node.json(&format!("kv del {path} --key founder"))),
+            _ => {
+                self.node.json(&format!("kv put {path} text"));
+                self.node.json(&format!("kv del {path}"));
+            }
+        }
+        self.model.set(path, None);
+    }
+
+    fn transfer(&mut self, from: &str, to: &str, content: Content) {
+        let command = *["cp", "mv", "mv", "mv --replace"].choose(&mut self.random).unwrap();
+        let ran = self.node.run(&format!("capsule {command} {from} {to}"));
+        if command == "mv"
+            && let Some(&present) = self.model.files.get(to)
+        {
+            return self.check_file(to, present);
+        }
+        assert_eq!(ran.code, 0, "{command} {from} {to}: {ran:?}");
+        self.model.set(to, Some(content));
+        if command != "cp" {
+            self.model.files.remove(from);
+        }
+    }
+
+    /// Replaces one file of a folder on disk and deletes another. Then that disk is missing for one pass.
+    fn ingest(&mut self) {
+        const LINE: &str = "ingest nas --contents --prefix /scans --delete";
+        let [nas, away] = ["nas", "nas-away"].map(|name| self.node.user.path(name));
+        fs::create_dir_all(&nas).unwrap();
+        let [replaced, deleted] = [(); 2].map(|()| self.random.random_range(0..4));
+        for number in 0..4 {
+            let (path, file) = (format!("/scans/{number}"), nas.join(number.to_string()));
+            if number == deleted && fs::remove_file(&file).is_ok() {
+                self.model.set(&path, None);
+            } else if number == replaced || !file.exists() {
+                let content = self.new_content();
+                fs::write(file, bytes(content)).unwrap();
+                self.model.set(&path, Some(content));
+            }
+        }
+        self.node.json(LINE);
+        fs::rename(&nas, &away).unwrap();
+        self.node.user.write("nas/.DS_Store", "stray");
+        assert_ne!(self.node.run(LINE).code, 0);
+        fs::remove_dir_all(&nas).unwrap();
+        fs::rename(away, nas).unwrap();
+    }
+
+    fn undelete(&mut self, (path, content): (String, Content)) {
+        let trash = self.node.json("capsule list --deleted");
+        let id = find(&trash, &path, content)["id"].as_str().unwrap();
+        self.node.json(&format!("capsule undelete {path} --id {id} --replace"));
+        self.model.set(&path, Some(content));
+        self.check_file(&path, content);
+        if let Some(name) = path.strip_prefix("/scans/") {
+            fs::write(self.node.user.path("nas").join(name), bytes(content)).unwrap();
+        }
+    }
+
+    fn check(&self) {
+        self.model.files.iter().for_each(|(path, content)| self.check_file(path, *content));
+        let trash = self.node.json("capsule list --deleted");
+        self.model.trash.iter().for_each(|(path, content)| _ = find(&trash, path, *content));
+    }
+
+    fn check_file(&self, path: &str, content: Content) {
+        let read = self
+            .node
+            .http("GET", path, &[])
+            .unwrap_or_else(|answer| panic!("{path} is lost: {answer}"));
+        assert!(read == bytes(content), "{path} has version {}, not {content}", read.len());
+    }
+}
+
+fn find<'a>(trash: &'a Value, path: &str, content: Content) -> &'a Value {
+    let mut versions = trash["versions"].as_array().unwrap().iter();
+    let found = versions.find(|it| it["path"] == path && it["size"] == content);
+    found.unwrap_or_else(|| panic!("version {content} of {path} is not in the trash"))
+}

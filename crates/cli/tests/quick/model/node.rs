@@ -1,0 +1,125 @@
+//! A node whose capsules lie on a disk of their own, and the routes to its files.
+
+use crate::common::{Ran, Running, User};
+use data_encoding::HEXLOWER;
+use ring::{digest, hmac};
+use serde_json::Value;
+use std::{
+    fs,
+    io::{Read, Write},
+    net::TcpStream,
+    os::unix::fs::symlink,
+    time::SystemTime,
+};
+
+pub(super) struct Node {
+    /// The process, and the addresses that it has printed.
+    running: Option<(Running, Value)>,
+    pub(super) user: User,
+    credentials: Value,
+}
+
+impl Node {
+    pub(super) fn new() -> Self {
+        let mut node = Self { running: None, user: User::new(), credentials: Value::Null };
+        node.json("init --no-recovery");
+        node.link_disk();
+        node.start("");
+        node.json("key recovery --out words");
+        node.credentials = node.json("token new phone --s3 --role writer");
+        node
+    }
+
+    fn link_disk(&self) {
+        let [folder, disk] = ["data/capsules", "disk"].map(|name| self.user.path(name));
+        fs::create_dir_all(&folder).unwrap();
+        fs::rename(&folder, &disk).unwrap();
+        symlink(disk, folder).unwrap();
+    }
+
+    pub(super) fn kill(&mut self) {
+        self.running = None;
+    }
+
+    pub(super) fn start(&mut self, settings: &str) {
+        self.kill();
+        let settings = settings.split_whitespace().chain(["s3.listen=127.0.0.1:0"]);
+        self.running =
+            Some(self.user.up_with(&Vec::from_iter(settings.flat_map(|it| ["--set", it]))));
+    }
+
+    /// Destroys the machine, and restores a backup on a new one.
+    pub(super) fn replace_machine(&mut self, backup: &str) {
+        self.kill();
+        for folder in ["data", "disk"] {
+            fs::remove_dir_all(self.user.path(folder)).unwrap();
+        }
+        self.json(&format!("restore {backup} --words words"));
+        self.link_disk();
+        self.start("");
+    }
+
+    /// Runs a command in the user's home.
+    pub(super) fn run(&self, line: &str) -> Ran {
+        let mut command = self.user.command(&Vec::from_iter(line.split_whitespace()));
+        command.arg("--json").current_dir(self.user.path("")).output().unwrap().into()
+    }
+
+    #[track_caller]
+    pub(super) fn json(&self, line: &str) -> Value {
+        let ran = self.run(line);
+        assert_eq!(ran.code, 0, "{line}: {ran:?}");
+        serde_json::from_str(&ran.out).unwrap_or_default()
+    }
+
+    pub(super) fn http(&self, method: &str, path: &str, body: &[u8]) -> Result<Vec<u8>, String> {
+        let token = fs::read_to_string(self.user.path("data/callers/local.token")).unwrap();
+        let header = format!("authorization: Bearer {}\r\n", token.trim());
+        request(self.host("address"), &format!("{method} /v1/capsules{path}"), &header, body)
+    }
+
+    pub(super) fn s3(&self, method: &str, path: &str, body: &[u8]) -> Result<Vec<u8>, String> {
+        const NAMES: &str = "host;x-amz-content-sha256;x-amz-date";
+        let [access, secret] =
+            ["access_key", "secret_key"].map(|it| self.credentials[it].as_str().unwrap());
+        let time = humantime::format_rfc3339_seconds(SystemTime::now())
+            .to_string()
+            .replace(['-', ':'], "");
+        let (host, scope) = (self.host("s3"), format!("{}/us-east-1/s3/aws4_request", &time[..8]));
+        let headers = format!("x-amz-content-sha256:UNSIGNED-PAYLOAD\nx-amz-date:{time}\n");
+        let canonical =
+            format!("{method}\n{path}\n\nhost:{host}\n{headers}\n{NAMES}\nUNSIGNED-PAYLOAD");
+        let hash = HEXLOWER.encode(digest::digest(&digest::SHA256, canonical.as_bytes()).as_ref());
+        let text = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{hash}");
+        let sign = |key: Vec<u8>, part: &str| {
+            hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), part.as_bytes()).as_ref().to_vec()
+        };
+        let signature = HEXLOWER
+            .encode(&scope.split('/').chain([&*text]).fold(format!("AWS4{secret}").into(), sign));
+        let headers = format!(
+            "{headers}authorization: AWS4-HMAC-SHA256 Credential={access}/{scope}, SignedHeaders={NAMES}, \
+             Signature={signature}\n"
+        );
+        request(host, &format!("{method} {path}"), &headers.replace('\n', "\r\n"), body)
+    }
+
+    fn host(&self, listener: &str) -> &str {
+        let url = self.running.as_ref().unwrap().1[listener].as_str().unwrap();
+        url.trim_start_matches("http://").trim_end_matches('/')
+    }
+}
+
+/// The body of a success, or else the whole answer.
+fn request(host: &str, line: &str, headers: &str, body: &[u8]) -> Result<Vec<u8>, String> {
+    let head = format!(
+        "{line} HTTP/1.0\r\nhost: {host}\r\ncontent-length: {}\r\n{headers}\r\n",
+        body.len()
+    );
+    let (mut stream, mut answer) = (TcpStream::connect(host).unwrap(), Vec::new());
+    stream.write_all(&[head.as_bytes(), body].concat()).unwrap();
+    stream.read_to_end(&mut answer).map_err(|error| error.to_string())?;
+    match answer.windows(4).position(|bytes| bytes == b"\r\n\r\n") {
+        Some(end) if answer["HTTP/1.0 ".len()] == b'2' => Ok(answer.split_off(end + 4)),
+        _ => Err(String::from_utf8_lossy(&answer).into()),
+    }
+}

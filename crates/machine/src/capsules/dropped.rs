@@ -1,0 +1,88 @@
+//! The records that lost their paths in an entry. Nodes fill the trash from them.
+//!
+//! The machine only reports them, so no outcome depends on the trash, and each semantics number has it.
+
+use super::held_in_row;
+use crate::sys::decode_pair;
+use althing_protocol::{
+    SYS,
+    capsules::{attached, is_reserved, split},
+};
+use althing_state::{Key, Scope, Value};
+use prost::Message;
+use std::collections::BTreeSet;
+
+/// The effect of one entry on capsules. Nobody has checked a seal.
+#[derive(Clone, PartialEq, Message)]
+pub struct Dropped {
+    /// The time of the entry, in microseconds since the Unix epoch.
+    #[prost(uint64, tag = "1")]
+    pub time_us: u64,
+    /// The records that lost a path or their last hold, and the values that were attached to these paths.
+    #[prost(message, repeated, tag = "2")]
+    pub old: Vec<AtPath>,
+    /// The records that the entry wrote. They tell a move from a deletion.
+    #[prost(message, repeated, tag = "3")]
+    pub new: Vec<AtPath>,
+}
+
+/// The value of a key, or a held record.
+#[derive(Clone, PartialEq, Message)]
+pub struct AtPath {
+    /// The key, or the path that the record is sealed for.
+    #[prost(string, tag = "1")]
+    pub path: String,
+    /// The bytes.
+    #[prost(bytes, tag = "2")]
+    pub value: Vec<u8>,
+    /// Index of the entry that made the key. 0 for a held record.
+    #[prost(uint64, tag = "3")]
+    pub create: u64,
+    /// Index of the entry that wrote the value. 0 for a held record.
+    #[prost(uint64, tag = "4")]
+    pub modify: u64,
+}
+
+impl AtPath {
+    /// None unless the row has a record of a user, or is attached to a path.
+    fn of(key: &Key, row: &[u8]) -> Option<Self> {
+        if key.keyspace() != SYS {
+            let held = held_in_row(key.keyspace(), row).filter(|held| !is_reserved(&held.path))?;
+            return Some(Self { path: held.path, value: held.record, create: 0, modify: 0 });
+        }
+        let (path, pair) = (str::from_utf8(key.key()).ok()?, decode_pair(row).ok()?);
+        let is_record = split(pair.value).is_some() && !is_reserved(path);
+        (is_record || attached(path).is_some()).then(|| Self {
+            path: path.to_owned(),
+            value: pair.value.to_vec(),
+            create: pair.create,
+            modify: pair.modify,
+        })
+    }
+
+    fn is_record(&self) -> bool {
+        attached(&self.path).is_none()
+    }
+}
+
+/// Each writer calls this before it replaces or deletes the row `old` of a key of `sys`, or of a held capsule.
+pub(crate) fn note(scope: &mut Scope, key: &Key, old: Option<Value>) {
+    if let Some(old) = old.filter(|old| AtPath::of(key, old).is_some()) {
+        scope.set_aside(key, old);
+    }
+}
+
+impl Dropped {
+    /// None if no record was dropped in `scope`.
+    pub(crate) fn of(scope: &Scope, time_us: u64) -> Option<Self> {
+        let mut old = Vec::from_iter(scope.aside().filter_map(|(key, row)| AtPath::of(key, row)));
+        let paths =
+            BTreeSet::from_iter(old.iter().filter(|it| it.is_record()).map(|it| it.path.clone()));
+        if paths.is_empty() {
+            return None;
+        }
+        old.retain(|it| attached(&it.path).is_none_or(|(path, _)| paths.contains(path)));
+        let new = scope.writes().iter().filter_map(|(key, row)| AtPath::of(key, row?));
+        Some(Self { time_us, old, new: new.filter(AtPath::is_record).collect() })
+    }
+}

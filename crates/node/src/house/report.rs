@@ -1,0 +1,65 @@
+//! This node's needs for alarms. An alarm must tell a need that has ended from one that this node cannot see now.
+
+use super::{Facts, Need, Quorum, needs};
+use althing_alarms::{NeedReport, ReportedNeed};
+use althing_neighbours::credentials::CredentialState;
+
+/// Each machine may have these needs for itself, and their words name no machine.
+const OF_ONE_MACHINE: [&str; 2] = ["capsules-full", "hub"];
+/// A node keeps these needs in its memory, and finds them again a while after its start.
+pub(super) const FOUND_AFTER_START: [&str; 7] =
+    ["capsules-*", "extension-*", "history-*", "hub@*", "spoke-*", "mqtt", "mail-*"];
+
+pub(super) fn of(facts: &Facts) -> NeedReport {
+    let needs = needs::all(facts, Quorum::of(facts));
+    let needs = needs.into_iter().map(|need| reported(facts, need)).collect();
+    NeedReport { needs, unknown: unknown(facts) }
+}
+
+fn reported(facts: &Facts, need: Need) -> ReportedNeed {
+    let Need { mut id, mut title, reason, remedy, command, .. } = need;
+    if OF_ONE_MACHINE.contains(&id.as_str()) {
+        id = format!("{id}@{}", facts.me);
+        title = format!("{title} ({})", needs::name(facts, facts.me));
+    } else if id.starts_with("silent-") {
+        // The id names a plugin only while no other plugin of the node is silent.
+        id.truncate(id.find('/').unwrap_or(id.len()));
+    }
+    ReportedNeed { id, title, reason, remedy, command }
+}
+
+/// Beside unread facts: the needs that another need hides, and the faults whose time of grace may have begun anew.
+fn unknown(facts: &Facts) -> Vec<String> {
+    let mut ids: Vec<String> = facts.unknown.iter().map(|&id| id.into()).collect();
+    for member in &facts.members {
+        let id = member.shown.id;
+        let is_heard = member.shown.live.as_ref().is_some_and(|live| live.heard_ms_ago.is_some());
+        if member.silent_since_us.is_some() || !(is_heard || id == facts.me) {
+            ids.extend([
+                format!("member-{id}-*"),
+                "capsules-lost".into(),
+                "capsules-degraded".into(),
+            ]);
+        } else if member.unfit().is_some() {
+            // A member names only one of its faults.
+            ids.extend(["disk", "clock", "unfit"].map(|fault| format!("member-{id}-{fault}")));
+        }
+    }
+    for silence in &facts.silences {
+        ids.push(format!("failing-{}/{}", silence.node, silence.plugin));
+        ids.extend(silence.reason.is_none().then(|| format!("silent-{}", silence.node)));
+    }
+    let accounts = facts.mail.accounts.iter().filter(|account| account.trouble.is_some());
+    ids.extend(accounts.map(|account| format!("mail-{}", account.name)));
+    let credentials = facts.credentials.credentials.iter();
+    let failing = credentials.filter(|it| matches!(it.state, Some(CredentialState::Failing)));
+    ids.extend(failing.map(|credential| format!("credential-{}", credential.name)));
+    let faults = [
+        ("mqtt", facts.mqtt.trouble.is_some()),
+        ("hub@*", facts.spokes.link.as_ref().is_some_and(|link| link.reason.is_some())),
+        ("backup-schedule", facts.backups.schedule.as_ref().is_some_and(|it| it.trouble.is_some())),
+        ("capsules-damaged", facts.capsules.to_fill > 0),
+    ];
+    ids.extend(faults.into_iter().filter(|(_, lasts)| *lasts).map(|(id, _)| id.into()));
+    ids
+}

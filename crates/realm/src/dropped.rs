@@ -1,0 +1,24 @@
+//! The records that apply has dropped. They wait in this node's state file until the trash has them.
+
+use crate::{Realm, View, halt::internal};
+use althing_machine::capsules::Dropped;
+use althing_protocol::Result;
+use prost::Message;
+
+impl Realm {
+    /// The first entry from `index` on that dropped records when this node applied it, and these records. Blocks.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn dropped_from(&self, view: &View, index: u64) -> Result<Option<(u64, Dropped)>> {
+        let Some((index, bytes)) = view.dropped_from(index).map_err(internal)? else {
+            return Ok(None);
+        };
+        Ok(Some((index, Dropped::decode(bytes.as_slice()).map_err(internal)?)))
+    }
+
+    /// Lets go of the records that the entries before `index` dropped.
+    pub fn forget_dropped(&self, index: u64) {
+        self.core.store.prune_dropped(index);
+    }
+}

@@ -1,0 +1,78 @@
+import type { ComponentChildren } from "preact";
+import { useState } from "preact/hooks";
+import { useAnswer } from "../../answer.ts";
+import type { Version } from "../../capsules/types.ts";
+import { to } from "../../route.ts";
+import { useSender } from "../../send.ts";
+import { plain, size } from "../../words.ts";
+import { Failure } from "../failure.tsx";
+import { Problem } from "../problem.tsx";
+import { Time } from "../time.tsx";
+import { PageButtons } from "./pages.tsx";
+
+const PAGE_ITEMS = 50;
+/** A policy may name a time beyond the dates of JavaScript. */
+const LAST_DATE_MS = 8.64e15;
+
+interface Props {
+  path: string;
+  /** Whether `path` is one file. Its page says nothing if there is no version to show. */
+  exact?: boolean;
+  /** Stands above a list that has versions. */
+  children: ComponentChildren;
+}
+
+/** The versions of a file or a folder that lie in the trash. */
+export function Versions({ path, exact = false, children }: Props) {
+  const [after, setAfter] = useState<string | null>(null);
+  const input = { path, exact, after, limit: PAGE_ITEMS };
+  const { value, error } = useAnswer<{ versions: Version[]; next?: string }>(
+    "query:trash.list.v1",
+    input,
+  );
+  const versions = value?.versions ?? [];
+  return (
+    <>
+      {!exact && <Problem error={error} />}
+      {!exact && value && versions.length === 0 && (
+        <p class="empty">
+          Nothing lies here. Deleted and replaced files stay in the trash for 30 days, unless a
+          policy names another time.
+        </p>
+      )}
+      {versions.length > 0 && children}
+      <ul class="list versions">
+        {versions.map((version) => (
+          <Item key={`${version.path} ${version.id} ${version.deleted_us}`} {...version} />
+        ))}
+      </ul>
+      <PageButtons after={after} next={value?.next ?? null} open={setAfter} />
+    </>
+  );
+}
+
+function Item({ path, id, size: bytes, deleted_us, until_us, replaced }: Version) {
+  const { sending, send } = useSender();
+  const input = { path, version: id, replace: replaced };
+  return (
+    <li>
+      <div>
+        <a href={to.capsule(path)}>
+          <b>{plain(path)}</b>
+        </a>
+        <span class="soft">
+          {size(bytes)} · {replaced ? "replaced" : "deleted"} <Time ms={deleted_us / 1_000} /> ·
+          kept until <Time ms={Math.min(until_us / 1_000, LAST_DATE_MS)} />
+        </span>
+        <Failure sending={sending} />
+      </div>
+      <button
+        type="button"
+        disabled={sending.state === "waiting"}
+        onClick={() => send("action:trash.undelete.v1", input)}
+      >
+        {replaced ? "Go back to it" : "Bring back"}
+      </button>
+    </li>
+  );
+}

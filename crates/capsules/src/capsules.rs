@@ -65,6 +65,11 @@ pub struct Capsules {
     pub(crate) making_room: tokio::sync::Mutex<()>,
 }
 
+althing_realm::prove_send_sync! { Capsules {
+    realm, node, options, tasks, keyring, store, catalog, care, chains, decisions, cache, uploads, pending,
+    collecting, filling_trash, making_room,
+} }
+
 impl Capsules {
     /// Serves the other nodes, and starts the work in the background. `node` is this node's own key.
     ///

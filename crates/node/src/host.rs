@@ -49,6 +49,11 @@ pub(crate) struct Host {
     pub(crate) stopping: CancellationToken,
 }
 
+althing_realm::prove_send_sync! { Host {
+    realm, registry, callers, visitors, node, reach, admission, metrics, house, watches, features, tickets,
+    settings, stopping,
+} }
+
 /// What of a body is needed before it is verified.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Head {

@@ -50,6 +50,7 @@ mod realm;
 mod recover;
 mod repair;
 mod replica;
+mod send_sync;
 mod show;
 mod snapshot;
 mod start;

@@ -125,6 +125,8 @@ pub struct Realm {
     pub(crate) running: Mutex<Option<Running>>,
 }
 
+crate::prove_send_sync!(Realm { core, log, replica, running });
+
 /// A realm whose files are open, and which has not run yet what its state lacks.
 pub struct Opening(pub(crate) Parts);
 

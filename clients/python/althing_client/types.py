@@ -6572,7 +6572,7 @@ class ActionTrashEmptyV1Input(TypedDict):
     sign: NotRequired[bool]
     """Return the transaction for the client's own signature."""
     snapshots: NotRequired[bool]
-    """Destroy the versions that snapshots of folders have, too."""
+    """Destroy the versions that snapshots of folders have too, also under the earlier paths of these capsules."""
 
 
 class ActionTrashEmptyV1OutputUnsigned(TypedDict):
@@ -6597,8 +6597,12 @@ class ActionTrashEmptyV1Output(TypedDict):
     """Index of the entry that made the change."""
     next: NotRequired[str | None]
     """If work may be left, call again with this as `after`."""
+    paths: NotRequired[list[str]]
+    """The paths that came back."""
     skipped: int
     """Capsules that stay: their paths are taken, or a snapshot has them."""
+    taken: NotRequired[list[str]]
+    """The first 100 paths that are taken."""
     unsigned: NotRequired[ActionTrashEmptyV1OutputUnsigned | None]
     """Present if the input said `sign`. Nothing has changed yet."""
 
@@ -6644,8 +6648,12 @@ class ActionTrashUndeleteV1Output(TypedDict):
     """Index of the entry that made the change."""
     next: NotRequired[str | None]
     """If work may be left, call again with this as `after`."""
+    paths: NotRequired[list[str]]
+    """The paths that came back."""
     skipped: int
     """Capsules that stay: their paths are taken, or a snapshot has them."""
+    taken: NotRequired[list[str]]
+    """The first 100 paths that are taken."""
     unsigned: NotRequired[ActionTrashUndeleteV1OutputUnsigned | None]
     """Present if the input said `sign`. Nothing has changed yet."""
 

@@ -9168,7 +9168,7 @@ export interface components {
              */
             sign?: boolean;
             /**
-             * @description Destroy the versions that snapshots of folders have, too.
+             * @description Destroy the versions that snapshots of folders have too, also under the earlier paths of these capsules.
              * @default false
              */
             snapshots?: boolean;
@@ -9195,11 +9195,15 @@ export interface components {
             index?: number | null;
             /** @description If work may be left, call again with this as `after`. */
             next?: string | null;
+            /** @description The paths that came back. */
+            paths?: string[];
             /**
              * Format: uint64
              * @description Capsules that stay: their paths are taken, or a snapshot has them.
              */
             skipped: number;
+            /** @description The first 100 paths that are taken. */
+            taken?: string[];
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
                 /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */
@@ -9261,11 +9265,15 @@ export interface components {
             index?: number | null;
             /** @description If work may be left, call again with this as `after`. */
             next?: string | null;
+            /** @description The paths that came back. */
+            paths?: string[];
             /**
              * Format: uint64
              * @description Capsules that stay: their paths are taken, or a snapshot has them.
              */
             skipped: number;
+            /** @description The first 100 paths that are taken. */
+            taken?: string[];
             /** @description Present if the input said `sign`. Nothing has changed yet. */
             unsigned?: {
                 /** @description Present if another action must take `txn`: `action:capsule.write.v1`, for paths in a mount like `/zfs`. */

@@ -269,9 +269,13 @@ impl Census {
         from.take_while(move |(found, _)| *found == id).map(|(_, name)| name)
     }
 
-    /// Whether the capsule has neither a path nor a hold.
-    pub(crate) fn is_only_in_trash(&self, id: Uuid) -> bool {
-        self.names(id).all(|name| matches!(name.place, Place::Trash(_)))
+    /// The places of a capsule in the trash. None if the capsule still has a path or a hold.
+    pub(crate) fn only_in_trash(&self, id: Uuid) -> Option<Vec<Position>> {
+        let position = |name: &Name| match name.place {
+            Place::Trash(position) => Some(position),
+            Place::Path | Place::Hold(_) => None,
+        };
+        self.names(id).map(position).collect()
     }
 
     /// The capsules with a name at `prefix` or below it.

@@ -4,6 +4,7 @@ use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Change, Concluded, Selection,
     access::{may, need, write_need},
+    limits::PATHS_SHOWN_MAX,
     path::{RESERVED, rooted},
     trash::{Choice, Filter, Snapshots},
 };
@@ -13,7 +14,7 @@ use althing_realm::{Freshness, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::sync::Arc;
+use std::{collections::HashSet, sync::Arc};
 
 pub(super) fn operations(capsules: &Arc<Capsules>) -> Vec<Operation> {
     vec![
@@ -100,11 +101,14 @@ async fn list(
     let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
     capsules.catch_up_trash(context.read).await?;
     let page = capsules.look(Freshness::Local, move |this, view| {
-        let (mut versions, mut last) = (Vec::new(), None);
+        let (mut versions, mut last, mut listed) = (Vec::new(), None, HashSet::new());
         let all = this.restorable(view, &filter, input.snapshot.as_deref())?;
         for version in all.filter(|it| may(&context, "list", &it.path)) {
             let present = this.find(view, &version.path)?.map(|found| found.record.details.id);
-            if present == Some(version.id) {
+            // A version that came back may have lost its path again.
+            if present == Some(version.id)
+                || !listed.insert((Arc::clone(&version.path), version.id))
+            {
                 continue;
             }
             if versions.len() == limit {
@@ -135,6 +139,12 @@ pub struct TrashStep {
     pub bytes: u64,
     /// Capsules that stay: their paths are taken, or a snapshot has them.
     pub skipped: u64,
+    /// The paths that came back.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub paths: Vec<String>,
+    /// The first 100 paths that are taken.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub taken: Vec<String>,
     /// If work may be left, call again with this as `after`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
@@ -184,9 +194,11 @@ async fn undelete(
         tracing::debug!(%error, "trash: keeps versions that are back at their paths");
     }
     Ok(TrashStep {
-        capsules: plan.capsules,
+        capsules: plan.paths.len() as u64,
         bytes: plan.bytes,
-        skipped: plan.occupied,
+        skipped: plan.occupied.len() as u64,
+        paths: plan.paths,
+        taken: plan.occupied.into_iter().take(PATHS_SHOWN_MAX).collect(),
         next: plan.next,
         change,
     })
@@ -201,7 +213,7 @@ struct EmptyInput {
     /// Leave out the paths below `path`.
     #[serde(default)]
     exact: bool,
-    /// Destroy the versions that snapshots of folders have, too.
+    /// Destroy the versions that snapshots of folders have too, also under the earlier paths of these capsules.
     #[serde(default)]
     snapshots: bool,
     /// Only count all these versions.
@@ -229,6 +241,19 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
             if !input.snapshots && snapshots.have(&version) {
                 step.skipped += count;
                 continue;
+            }
+            if input.snapshots && !input.dry_run {
+                let places = this.catalog.index().census.only_in_trash(version.id);
+                // The version itself goes last, because it leads the next call to the rest.
+                for other in places.into_iter().flatten().filter(|it| *it != version.position) {
+                    if change.is_full() {
+                        return Ok((
+                            TrashStep { next: Some(version.cursor_of_path()), ..step },
+                            change,
+                        ));
+                    }
+                    change = change.delete(&other.key());
+                }
             }
             step.capsules += count;
             step.bytes += version.size;

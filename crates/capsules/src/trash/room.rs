@@ -78,7 +78,9 @@ impl Capsules {
         let candidates: Vec<_> = {
             let index = self.catalog.index();
             let free = index.trash.oldest_first().filter(|it| !snapshots.have(it));
-            free.filter(|it| index.census.is_only_in_trash(it.id)).map(|it| it.position).collect()
+            free.filter(|it| index.census.only_in_trash(it.id).is_some())
+                .map(|it| it.position)
+                .collect()
         };
         let mut oldest = Vec::new();
         for position in candidates {

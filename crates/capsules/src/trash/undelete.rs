@@ -13,6 +13,7 @@ use althing_operations::{Context, text::decode_base64};
 use althing_protocol::{Error, Result};
 use althing_realm::{Freshness, View, kv};
 use std::{collections::BTreeMap, sync::Arc};
+use uuid::Uuid;
 
 /// Chooses one version of each path. By default, that is the newest one.
 pub(crate) struct Choice {
@@ -25,15 +26,14 @@ pub(crate) struct Choice {
 }
 
 impl Choice {
-    fn among<'a>(
-        &self,
-        newest_first: impl DoubleEndedIterator<Item = &'a Version>,
-    ) -> Option<&'a Version> {
+    /// None if the path has the wanted version already.
+    fn among<'a>(&self, newest_first: &'a [Version], present: Option<Uuid>) -> Option<&'a Version> {
         let id = self.version.as_deref().unwrap_or_default();
-        let mut named = newest_first.filter(|it| it.id.to_string().starts_with(id));
+        let mut named = newest_first.iter().filter(|it| it.id.to_string().starts_with(id));
+        let is_other = |it: &&Version| Some(it.id) != present;
         match self.since_us {
-            Some(since_us) => named.rfind(|it| it.dropped_us >= since_us),
-            None => named.next(),
+            Some(since_us) => named.rfind(|it| it.dropped_us >= since_us).filter(is_other),
+            None => named.find(is_other),
         }
     }
 }
@@ -42,10 +42,10 @@ impl Choice {
 #[derive(Default)]
 pub(crate) struct Undeletion {
     pub(crate) change: Change,
-    pub(crate) capsules: u64,
+    pub(crate) paths: Vec<String>,
     pub(crate) bytes: u64,
     /// Paths that stay as they are, because they have another value.
-    pub(crate) occupied: u64,
+    pub(crate) occupied: Vec<String>,
     pub(crate) next: Option<String>,
     sources: Vec<Version>,
     /// The sources that the trash no longer needs after the change.
@@ -65,13 +65,11 @@ impl Capsules {
         let plan = self.look(Freshness::Local, move |this, view| {
             this.plan_undeletion(view, &context, &filter, &choice)
         });
-        let mut plan = plan.await?;
+        let plan = plan.await?;
         // The change holds the chunks now. If the sources are still there, no collection came before the holds.
         let checked = self.look(Freshness::Linearizable, move |_, view| {
-            let snapshots = Snapshots::of(view)?;
             for version in &plan.sources {
                 kv::get(view, &version.position.key())?.ok_or_else(|| gone(version))?;
-                plan.spent.extend((!snapshots.have(version)).then_some(version.position));
             }
             Ok(plan)
         });
@@ -85,7 +83,7 @@ impl Capsules {
         filter: &Filter,
         choice: &Choice,
     ) -> Result<Undeletion> {
-        let mut plan = Undeletion::default();
+        let (mut plan, snapshots) = (Undeletion::default(), Snapshots::of(view)?);
         let Some(keys) = self.keyring.get(view)? else { return Ok(plan) };
         let mut all = self.restorable(view, filter, choice.snapshot.as_deref())?.peekable();
         while let Some(newest) = all.next() {
@@ -99,17 +97,21 @@ impl Capsules {
                 Some(found) => (Some(found.record.details.id), found.revision),
                 None => (None, kv::revision(view, &path)?),
             };
-            let Some(version) = choice.among(versions.iter().filter(|it| Some(it.id) != present))
-            else {
+            let Some(version) = choice.among(&versions, present) else {
                 continue;
             };
             if revision != 0 && !choice.replace {
-                plan.occupied += 1;
+                plan.occupied.push(path.to_string());
                 continue;
             }
+            let first = plan.sources.len();
             let change = self.restore(view, &keys, version, revision == 0, &mut plan.sources)?;
+            // A longer history stays whole, or a later choice by time would take the wrong version.
+            if revision == 0 && versions.len() == 1 && !snapshots.have(version) {
+                plan.spent.extend(plan.sources[first..].iter().map(|source| source.position));
+            }
             plan.change = plan.change.and(change).expect(&path, Some(revision));
-            plan.capsules += 1;
+            plan.paths.push(path.to_string());
             plan.bytes += version.size;
             if plan.change.is_full() {
                 plan.next = versions.last().map(Version::cursor);

@@ -53,6 +53,11 @@ impl Version {
     pub(crate) fn cursor(&self) -> String {
         format!("{}{}", self.position, self.path)
     }
+
+    /// The `after` of the page that begins with this version's path.
+    pub(crate) fn cursor_of_path(&self) -> String {
+        format!("{}{}", Position::LAST, self.path)
+    }
 }
 
 #[derive(Default)]

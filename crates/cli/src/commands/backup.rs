@@ -123,7 +123,11 @@ async fn list(context: &Context, place: Place) -> Outcome {
             ]
         };
         let titles = ["BACKUP", "TIME", "ENTRY", "SIZE", "ADDED", "CAPSULES", "ENCRYPTED", "GAPS"];
-        output::table(&titles, backups.iter().map(row), "no backups")
+        output::table(
+            &titles,
+            backups.iter().map(row),
+            "no backups in this place; check its path and its disk",
+        )
     })
 }
 

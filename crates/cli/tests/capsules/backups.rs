@@ -66,6 +66,9 @@ fn a_backup_with_gaps_is_a_need_and_never_the_last_good_one() {
     assert_eq!(house.json("backup usb/ --list")["backups"][1]["gaps"], 1);
     let status = house.json("ops call query:backup.status.v1 {}");
     assert_eq!(status["last"]["id"], complete["backup"]["id"]);
+    let (refused, id) =
+        (restore(&house, &User::new(), &[]), complete["backup"]["id"].as_str().unwrap());
+    assert!(refused.code == 5 && refused.err.contains(&format!("--id {id}")), "{refused:?}");
     house.says("backup other/ --no-capsules");
     has_findings(&house, &["backup-incomplete"]);
 
@@ -175,4 +178,14 @@ fn only_a_good_backup_calls_the_heartbeat() {
     fs::remove_dir_all(house.user.path("data/capsules/chunks")).unwrap();
     assert_eq!(house.json("backup usb/")["backup"]["gaps"], 1);
     assert!(calls.try_recv().is_err());
+}
+
+#[test]
+fn doctor_misses_the_disk_of_the_backups_before_the_next_night() {
+    let user = User::new();
+    let [usb, away] = ["usb", "away"].map(|name| user.path(name));
+    let house = House::of(user, &["--set", &format!("backup.to={}", usb.display())]);
+    has_findings(&house, &["backup-clear"]);
+    fs::rename(usb, away).unwrap();
+    assert!(findings(&house).contains(&"backup-missing".to_owned()));
 }

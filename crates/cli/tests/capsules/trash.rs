@@ -45,6 +45,8 @@ fn an_overwrite_is_undone_only_on_request_and_that_can_be_undone() {
         house.says(&format!("capsule undelete /a --replace{flags}"));
         assert_eq!(house.says("capsule get /a"), text);
     }
+    house.ends("capsule undelete /a --replace --since 1h", 3, "no such version");
+    assert_eq!(house.json("capsule versions /a")["versions"].as_array().unwrap().len(), 2);
 }
 
 #[test]
@@ -143,6 +145,16 @@ fn a_snapshot_keeps_the_files_of_its_moment_without_the_trash() {
     assert_eq!(freed_chunks(&house), 1);
     house.says("capsule snapshot rm /p monday --yes");
     assert_eq!(freed_chunks(&house), 2);
+}
+
+#[test]
+fn a_file_that_is_destroyed_leaves_the_snapshots_of_its_earlier_paths() {
+    let house = House::new();
+    house.put("/p/a", "secret");
+    house.says("capsule snapshot take /p monday");
+    house.says("capsule mv /p/a /hidden/");
+    house.says("capsule rm /hidden/a --for-good");
+    assert_eq!(freed_chunks(&house), 1);
 }
 
 #[test]

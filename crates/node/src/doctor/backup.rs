@@ -2,11 +2,16 @@
 
 use super::{date, diagnosis::Notes, span, told};
 use crate::house;
-use althing_backup::schedule::{LastBackup, Status};
+use althing_backup::{
+    archive::{Archive, Place},
+    schedule::{LastBackup, Status},
+};
 use althing_protocol::Result;
+use std::path::Path;
 
-/// A realm without a schedule has no finding: its owner may back it up in another way.
-pub(super) fn check(status: Result<Status>, is_running: bool, now_us: u64) -> Notes {
+/// A realm without a schedule has no finding: its owner may back it up in another way. `to` is this node's setting.
+/// Blocks.
+pub(super) fn check(status: Result<Status>, to: &str, is_running: bool, now_us: u64) -> Notes {
     let mut notes = Notes::default();
     let status = match status {
         Ok(status) => status,
@@ -32,6 +37,18 @@ pub(super) fn check(status: Result<Status>, is_running: bool, now_us: u64) -> No
             ),
             "Once the realm has a recovery key, back up to a new place, and delete the old place.",
             status.recovery_key.is_none().then_some("althing key recovery"),
+        );
+    }
+    let folder = Path::new(to);
+    let present = || Archive::open(&Place::Folder(folder.into()))?.list();
+    let has_last = status.last.as_ref().is_some_and(|last| Path::new(&last.to) == folder);
+    if folder.is_absolute() && has_last && present().unwrap_or_default().is_empty() {
+        let finding = format!("This machine sees no backup at {to}.");
+        notes.find(
+            "backup-missing",
+            finding,
+            "Mount its disk. If the disk is new, back up now.",
+            Some("althing backup"),
         );
     }
     if let Some(schedule) = &status.schedule {

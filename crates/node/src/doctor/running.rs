@@ -123,10 +123,13 @@ impl Doctor {
             let status = self.capsules.look(Freshness::Local, |capsules, view| {
                 Status::of(view, &capsules.realm().grant_list(view)?)
             });
+            let (status, to) = (status.await, self.settings.backup.to.clone());
+            let backup =
+                althing_realm::blocking(move || Ok(backup::check(status, &to, true, now_us)));
             of_member = vec![
                 ("images", contents::images(&examined)),
                 ("capsules", contents::capsules(&self.capsules.report().await?)),
-                ("backup", backup::check(status.await, true, now_us)),
+                ("backup", backup.await?),
             ];
         }
         let of_each_node = [
@@ -183,7 +186,7 @@ fn check_of(id: &str) -> &'static str {
         ["member", _, "disk"] => "disk",
         ["member", _, "clock"] => "clocks",
         ["member", ..] | ["no", "leader"] => "quorum",
-        ["capsules" | "keys", ..] => "capsules",
+        ["capsules" | "keys" | "trash", ..] => "capsules",
         ["backup", ..] => "backup",
         _ => "house",
     }

@@ -63,7 +63,7 @@ pub fn diagnose(dir: &Path, overrides: &Overrides) -> Result<Diagnosis> {
     if let Some(found) = found.filter(|_| !data_dir::observed(dir).exists()) {
         diagnosis.add("images", contents::images(&found.examined));
         let status = found.realm.grant_list().and_then(|it| Status::of(&found.realm.view(), &it));
-        let backup = backup::check(status, false, now_us);
+        let backup = backup::check(status, &settings.backup.to, false, now_us);
         for (check, mut notes) in
             [("capsules", capsules(dir, &settings, &found)), ("backup", backup)]
         {

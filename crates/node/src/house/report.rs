@@ -5,7 +5,7 @@ use althing_alarms::{NeedReport, ReportedNeed};
 use althing_neighbours::credentials::CredentialState;
 
 /// Each machine may have these needs for itself, and their words name no machine.
-const OF_ONE_MACHINE: [&str; 2] = ["capsules-full", "hub"];
+const OF_ONE_MACHINE: [&str; 3] = ["capsules-disk", "capsules-full", "hub"];
 /// A node keeps these needs in its memory, and finds them again a while after its start.
 pub(super) const FOUND_AFTER_START: [&str; 7] =
     ["capsules-*", "extension-*", "history-*", "hub@*", "spoke-*", "mqtt", "mail-*"];

@@ -74,6 +74,9 @@ async fn fate(remote: &Remote, path: &str) -> String {
         Ok(time) if time.is_zero() => {
             "The policy of this folder switches the trash off.".to_owned()
         }
+        _ if path.starts_with("/zfs/") => {
+            format!("{undelete} brings it back, unless a snapshot or a clone still has it.")
+        }
         _ => format!("{undelete} brings it back from the trash."),
     }
 }

@@ -77,7 +77,8 @@ pub(super) async fn verify(context: &Context, path: &str) -> Outcome {
     let damaged = |checked: &Checked| {
         let line = |path| {
             format!(
-                "{path}: no machine gives all its chunks; put it again. If it is an old version, run `althing capsule empty-trash` for it"
+                "{path}: no machine gives all its chunks; get it from a backup, and put it again. \
+                 If it is an old version, run `althing capsule empty-trash` for it"
             )
         };
         checked.damaged_paths.iter().map(line).collect()

@@ -5,19 +5,21 @@ use crate::{
     commands::confirm,
     context::{Context, Remote},
     exit::Outcome,
-    output::{counted, printable, size, table, time},
+    output::{counted, number, printable, size, table, time},
     values,
 };
 use althing_capsules::{
     limits::PAGE_ITEMS_MAX,
     operations::trash::{TrashPage, TrashStep, TrashedVersion},
-    path::rooted,
+    path::{RESERVED, rooted},
 };
 use althing_protocol::{Error, Kind, Result};
 use clap::builder::NonEmptyStringValueParser;
 use serde_json::{Value, json};
 use std::time::{Duration, UNIX_EPOCH};
 
+/// Paths that an undelete names.
+const NAMED_MAX: usize = 20;
 const EMPTY: &str = "action:trash.empty.v1";
 
 /// Bring a file or a folder back from the trash, or from a snapshot
@@ -151,10 +153,19 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
         .into()),
         TrashStep { capsules: 0, .. } => Err(Error::conflict(format!("{path}: {skipped}")).into()),
         _ => context.out.show(&done, || {
-            let back = format!("brought back {}, {}", counted(done.capsules, "capsule"), size(done.bytes));
-            if done.skipped == 0 { back } else { format!("{back}\n{skipped}") }
+            let (count, size) = (counted(done.capsules, "capsule"), size(done.bytes));
+            let back = format!("brought back {count}, {size}{}", named(&done.paths, done.capsules));
+            let taken = named(&done.taken, done.skipped);
+            if done.skipped == 0 { back } else { format!("{back}\n{skipped}{taken}") }
         }),
     }
+}
+
+/// A line for each of the first paths among `count`.
+fn named(paths: &[String], count: u64) -> String {
+    let lines = paths.iter().take(NAMED_MAX).map(|path| format!("\n  {}", printable(path)));
+    let more = count.saturating_sub(NAMED_MAX as u64);
+    lines.chain((more > 0).then(|| format!("\n  and {} more", number(more)))).collect()
 }
 
 pub(super) async fn empty(context: &Context, args: &Empty) -> Outcome {
@@ -178,7 +189,10 @@ pub(super) async fn count(remote: &Remote, mut input: Value) -> Result<TrashStep
 
 pub(super) async fn destroy(remote: &Remote, input: Value) -> Result<TrashStep> {
     steps(remote, EMPTY, input).await.map_err(|error| match error.kind {
-        Kind::Denied => error.at("only an owner destroys files for good"),
+        // The node's own refusal would advise the grant that makes the caller an owner.
+        Kind::Denied if error.message.contains(RESERVED) => {
+            Error::denied("trash: only an owner of the realm destroys files for good; ask an owner")
+        }
         _ => error,
     })
 }
@@ -215,6 +229,8 @@ async fn steps(remote: &Remote, action: &str, mut input: Value) -> Result<TrashS
         sum.capsules += step.capsules;
         sum.bytes += step.bytes;
         sum.skipped += step.skipped;
+        sum.paths.extend(step.paths);
+        sum.taken.extend(step.taken);
         let Some(next) = step.next else { return Ok(sum) };
         input["after"] = next.into();
     }

@@ -81,7 +81,13 @@ pub(crate) struct Args {
 pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let place = place(context, Some(&args.place))?;
     let (at, id, is_dry_run) = (place.clone(), args.id, args.dry_run);
-    let backup = off_the_reactor(move || Archive::open(&at)?.find(id.as_deref())).await?;
+    let takes_gaps = id.is_some() || args.partial || is_dry_run || args.path.is_some();
+    let find = move || {
+        let archive = Archive::open(&at)?;
+        let backup = archive.find(id.as_deref())?;
+        if takes_gaps { Ok(backup) } else { refuse_gaps(&archive, backup) }
+    };
+    let backup = off_the_reactor(find).await?;
     let needs_words = backup.recipient.is_some();
     let key = || needs_words.then(|| words::read(args.words.as_deref())).transpose();
     if let Some((top, to)) = args.path.as_deref().map(rooted).zip(args.to) {
@@ -120,6 +126,20 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
         lines.extend(outcome(&restored));
         format!("{}\n\n{}", fields(&lines), next_steps(&restored, &data, is_dry_run))
     })
+}
+
+/// After the loss of a disk, the newest backup lacks the very files that the person wants back.
+fn refuse_gaps(archive: &Archive, newest: Backup) -> Result<Backup, Error> {
+    let ids = if newest.gaps > 0 { archive.list()? } else { Vec::new() };
+    let mut older = ids.iter().rev().filter_map(|id| archive.find(Some(id)).ok());
+    let Some(Backup { id, .. }) = older.find(|it| it.gaps == 0 && it.header.capsules) else {
+        return Ok(newest);
+    };
+    Err(Error::conflict(format!(
+        "backup {}: has gaps, so nothing was restored; for the newest complete backup, add --id {id}. To take \
+         the one with gaps, add --partial",
+        newest.id
+    )))
 }
 
 /// If state or log is damaged, `--partial` cannot help. The remedy is then the newest backup that has both.

@@ -40,6 +40,8 @@ fn bytes(content: Content) -> Vec<u8> {
 struct Model {
     files: BTreeMap<String, Content>,
     trash: BTreeSet<(String, Content)>,
+    /// Each content that a path ever had. To destroy the path may destroy deleted copies of these.
+    history: BTreeSet<(String, Content)>,
 }
 
 impl Model {
@@ -49,6 +51,7 @@ impl Model {
         self.trash.extend(old.map(|old| (path.to_owned(), old)));
         if let Some(new) = new {
             self.trash.remove(&(path.to_owned(), new));
+            self.history.insert((path.to_owned(), new));
             self.files.insert(path.to_owned(), new);
         }
     }
@@ -112,7 +115,10 @@ impl Run {
             12 => {
                 self.node.json(&format!("capsule rm {path} --for-good"));
                 self.model.files.remove(path);
-                self.model.trash.retain(|(old, _)| old != path);
+                let of_path = self.model.history.iter().filter(|(old, _)| old == path);
+                let mut gone = BTreeSet::from_iter(of_path.map(|(_, old)| *old));
+                gone.retain(|old| self.model.files.values().all(|present| present != old));
+                self.model.trash.retain(|(old, content)| old != path && !gone.contains(content));
                 assert_eq!(self.node.run(&format!("capsule undelete {path}")).code, 3);
             }
             _ => {

@@ -9,7 +9,7 @@ const PASS: &[(&str, &str)] = &[("other", "pass")];
 
 #[track_caller]
 fn refused(args: &[(&str, &str)], input: &[u8], reason: &str) {
-    let error = run::<Redact>(args, input, 7).unwrap_err().into_text();
+    let error = run::<Redact>(args, input, 7).unwrap_err().to_string();
     assert!(error.contains(reason), "{error}");
 }
 

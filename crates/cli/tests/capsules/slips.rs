@@ -78,9 +78,8 @@ fn no_remedy_for_a_missing_file_leads_away_from_the_data() {
         std::fs::rename(away, path).unwrap();
     }
     std::fs::remove_file(user.path("data/callers/local.token")).unwrap();
-    let node = user.up();
-    assert!(user.fails(&["status"]).2.contains("local.toml and start the node again"));
-    node.interrupt();
+    let refused = user.run(&["up", "--listen", "127.0.0.1:0"]);
+    assert!(refused.err.contains("local.toml and start the node again"), "{refused:?}");
     std::fs::remove_file(user.path("data/callers/local.toml")).unwrap();
     let _node = user.up();
     assert_eq!(user.says(&["capsule", "get", "/photo"]), "bytes");

@@ -137,7 +137,7 @@ fn actor_in_python() {
     let dir = user.path("my-book");
     let at = dir.to_str().unwrap();
     user.json(&["actor", "new", "my-book", "--lang", "python", "--dir", at]);
-    share(IMAGES, &dir.join("build/compiled"));
+    share(IMAGES, &user.path(".cache/althing/compiled"));
     let tested = user.json(&["test", at]);
     assert_eq!((&tested["passed"], &tested["unit"]["passed"]), (&json!(true), &json!(true)));
     assert_eq!(tested["scenarios"][0]["passed"], true, "{tested}");

@@ -229,7 +229,7 @@ async fn a_missing_backup_disk_and_a_killed_leader_are_each_sent_once() {
     let keeper = cluster.add(Machine::new(&[&to, "backup.interval=5s"])).await;
     cluster.hand_over(0).await;
     let user = &cluster.machines[keeper].user;
-    let webhook = Webhook::stored_by(user);
+    let webhook = Webhook::stored_by(&cluster.machines[0].user);
     says(user, ON_NEEDS);
     let backup = webhook.takes("on", "backup-schedule");
     let remedy = backup["need"]["remedy"].as_str().unwrap();

@@ -132,6 +132,7 @@ async fn a_kill_at_any_stage_of_puts_and_gc_leaves_the_last_capsule_or_the_next(
     let mut node = alone(&[]).await;
     let version = |number: u64| noise(number, 7 * MIB);
     let (http, mut acknowledged) = (node.http(), 0);
+    http.set_policy("/", json!({"trash": "off"}));
     http.put("/a", &version(0)).ok();
     for stage in ["put_bytes_total", "stored_bytes_total", "freed_bytes_total"].repeat(2) {
         let (client, before) = (http.clone(), http.metric(stage));

@@ -59,7 +59,8 @@ async fn a_put_at_one_node_keeps_the_chunks_that_it_found_from_the_collections_o
         let writer = scope.spawn(|| {
             for _ in 0..20 {
                 assert!(one.get("/new").ok() == bytes);
-                two.remove("/new");
+                two.capsule("/new", &["-X", "DELETE"]).ok();
+                one.empty_trash();
                 two.put("/new", &bytes).ok();
             }
         });
@@ -82,8 +83,10 @@ async fn a_put_at_one_node_keeps_the_chunks_that_it_found_from_the_collections_o
 #[tokio::test]
 async fn a_deletion_reaches_the_trash_once_although_its_leader_dies() {
     let mut cluster = Cluster::of(3).await;
-    let (leader, bytes) = (cluster.leader().await, noise(4, MIB));
-    let [first, other] = [leader, (leader + 1) % 3].map(|place| cluster.machines[place].http());
+    // Only the first machine has an owner, so another one must lead and die.
+    let (leader, bytes) = (1, noise(4, MIB));
+    cluster.hand_over(leader).await;
+    let [first, other] = [leader, 0].map(|place| cluster.machines[place].http());
     for path in ["/kept", "/destroyed"] {
         first.put(path, &bytes).ok();
     }

@@ -64,7 +64,7 @@ async fn a_chain_runs_at_the_keeper_and_only_its_result_travels() {
     cluster.machines[1].start().await;
     until("the node keeps no copy", async || small.metric("keeps") == 0).await;
     small.settle().await;
-    small.gc();
+    small.sum("action:capsule.gc.v1", "freed_bytes");
     assert_eq!(cluster.machines[1].stored(), 0);
 
     let before = small.metric("peer_received_bytes_total");

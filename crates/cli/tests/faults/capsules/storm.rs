@@ -124,9 +124,11 @@ async fn after_random_kills_each_acknowledged_capsule_is_whole_and_no_disk_keeps
     cluster.machines.iter_mut().for_each(Machine::kill);
     futures::future::join_all(cluster.machines.iter_mut().map(Machine::start)).await;
     cluster.agree_on_leader().await;
+    // The deleted files stay in the trash, and must get their shards too.
+    nodes[0].call("query:trash.list.v1", json!({}));
     place(&cluster, "/", "4+2").await;
     let health = wait(&cluster.machines[0]);
-    nodes[0].gc();
+    nodes[0].sum("action:capsule.gc.v1", "freed_bytes");
     let capsules = health["capsules"].as_u64().unwrap() as usize;
     assert_eq!(census(&cluster), [("4+2".to_owned(), capsules)].into());
     assert!(

@@ -141,9 +141,14 @@ proptest! {
         chunk_bytes in 1..40_usize,
     ) {
         let text = parts.concat();
-        let whole = run::<Redact>(&[], text.as_bytes(), 64 << 10).unwrap();
-        prop_assert_eq!(whole.len(), text.len());
-        prop_assert_eq!(&run::<Redact>(&[], text.as_bytes(), chunk_bytes).unwrap(), &whole);
+        let cut = |bytes| run::<Redact>(&[], text.as_bytes(), bytes).map_err(|it| it.to_string());
+        let whole = cut(64 << 10);
+        match &whole {
+            Ok(masked) => prop_assert_eq!(masked.len(), text.len()),
+            // An escape may hide an address. Nothing else in these texts is a reason to refuse.
+            Err(reason) => prop_assert!(["\\@", "\\.", "\\-"].iter().any(|it| text.contains(it)), "{}", reason),
+        }
+        prop_assert_eq!(cut(chunk_bytes), whole);
     }
 
     #[test]

@@ -44,7 +44,7 @@ fn an_encoding_is_refused_at_each_place_and_none_of_it_comes_out() {
         ("Subject: =?utf-8?Q?ann?=", "header"),
         ("begin 644 a.txt", "uuencode"),
         ("to=YW5uQGV4YW1wbGUub3Jn", "base64"),
-        (&format!("{}\r\n", "q83v".repeat(19)).repeat(11), "base64"),
+        (&format!("{}\r\n", "q8Zv".repeat(19)).repeat(11), "base64"),
         ("616e6e406578616d706c652e6f7267", "hexadecimal"),
         ("ann%40example.org", "escapes"),
         ("ann%2540example.org", "escapes"),

@@ -51,7 +51,7 @@ export function previews(shelf: Shelf): void {
     await page.getByText("A picture over 24 MiB has no preview.").waitFor();
     await pretend(page, { size: 2 ** 30 + 1 });
     await goTo(page, "#/capsules/large/text");
-    await page.getByText("1 GiB").waitFor();
+    await page.getByText("1 GiB", { exact: true }).waitFor();
     await press(page, "Download");
     await page.getByText("The page saves at most 1 GiB.").waitFor();
   });

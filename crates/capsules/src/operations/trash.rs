@@ -237,7 +237,10 @@ async fn empty(capsules: Arc<Capsules>, context: Context, input: EmptyInput) -> 
         let (snapshots, mut step, mut change) =
             (Snapshots::of(view)?, TrashStep::default(), Change::default());
         for version in this.versions(&filter)? {
-            let count = u64::from(!version.is_sidecar());
+            // Lists hide a version that is back at its path, and no file is lost with it.
+            let present = this.find(view, &version.path).ok().flatten();
+            let is_back = present.is_some_and(|found| found.record.details.id == version.id);
+            let count = u64::from(!version.is_sidecar() && !is_back);
             if !input.snapshots && snapshots.have(&version) {
                 step.skipped += count;
                 continue;

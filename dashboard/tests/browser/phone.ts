@@ -31,7 +31,8 @@ export function phone(_: World): void {
       skip,
     }, async () => {
       const made = await node.run<{ page: string }>("token", "new", "phone", "--role", "reader");
-      assert.match(made.page, /^https:\/\/10\.62\.0\.1:\d+\/#token=althing_\w+$/);
+      assert.match(made.page, /^https:\/\/[\d.]+:\d+\/#token=althing_\w+$/);
+      assert.equal(new URL(made.page).hostname, elsewhere.address);
       if (browser === null) throw new Error("the browser has not started");
       // The person has read the warning.
       const options = { ignoreHTTPSErrors: true };
@@ -47,7 +48,7 @@ export function phone(_: World): void {
       await page.getByText("/notes/hall").first().waitFor();
       await node.run("token", "revoke", "phone");
       await page.getByText("It may have been revoked, or its time is over.").waitFor();
-      await page.getByText("althing token new phone --role reader --qr").waitFor();
+      await page.getByText("althing token new phone --role household --qr").waitFor();
       await context.close();
     });
 
@@ -63,7 +64,7 @@ export function phone(_: World): void {
     test("is told to encrypt, and not served", { skip }, () => {
       const { port } = new URL(node.address);
       const answer = elsewhere.run("curl", "-s", `http://${elsewhere.address}:${port}/`);
-      assert.match(answer, /use https:\/\/10\.62\.0\.1:/);
+      assert.ok(answer.includes(`use https://${elsewhere.address}:`), answer);
     });
   });
 }

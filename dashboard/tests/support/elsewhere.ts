@@ -2,16 +2,23 @@
 
 import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { find } from "./browser.ts";
 
-const HERE = "10.62.0.1";
-const THERE = "10.62.0.2";
+/** A run that was killed leaves its cable behind, and that cable would take the packets of its network. */
+function freeNetwork(): string {
+  const taken = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  const networks = Array.from({ length: 256 }, (_, number) => `10.62.${number}.`);
+  const free = networks.find((it) => !taken.some(({ address }) => address.startsWith(it)));
+  if (free === undefined) throw new Error("all of 10.62.0.0/16 is taken; see `ip netns`");
+  return free;
+}
 
 export class Elsewhere {
+  private readonly network = freeNetwork();
   /** The address of this machine for the other one. */
-  readonly address = HERE;
+  readonly address = `${this.network}1`;
   private readonly name = `ph${process.pid}`;
   private readonly home = mkdtempSync(join(tmpdir(), "althing-phone-"));
 
@@ -21,9 +28,9 @@ export class Elsewhere {
     try {
       ip(`netns add ${name}`);
       ip(`link add ${name}v type veth peer name eth0 netns ${name}`);
-      ip(`address add ${HERE}/24 dev ${name}v`);
+      ip(`address add ${this.address}/24 dev ${name}v`);
       ip(`link set ${name}v up`);
-      ip(`-n ${name} address add ${THERE}/24 dev eth0`);
+      ip(`-n ${name} address add ${this.network}2/24 dev eth0`);
       ip(`-n ${name} link set eth0 up`);
       ip(`-n ${name} link set lo up`);
       return null;

@@ -1,11 +1,19 @@
 import { useEffect, useErrorBoundary, useRef } from "preact/hooks";
+import { access, useAccess, useFollowedAccess } from "./access.ts";
 import { forgetActors } from "./actors.ts";
 import { forgetAnswers } from "./answer.ts";
 import { Away, isDenied } from "./api.ts";
 import { forgetUploads } from "./capsules/uploads.ts";
 import { useCell } from "./cell.ts";
-import { Navigation, OF_CAPSULES, OF_JOBS, OF_RECEIPTS } from "./components/navigation.tsx";
+import {
+  Navigation,
+  OF_CAPSULES,
+  OF_JOBS,
+  OF_RECEIPTS,
+  partsFor,
+} from "./components/navigation.tsx";
 import { Old } from "./components/old.tsx";
+import { TabOnly } from "./components/tab-only.tsx";
 import { Warned } from "./components/warned.tsx";
 import { house, link } from "./live.ts";
 import { forgetLog } from "./log.ts";
@@ -41,15 +49,16 @@ import { SignInPage } from "./pages/sign-in.tsx";
 import { StorePage } from "./pages/store.tsx";
 import { TrashPage } from "./pages/trash.tsx";
 import { forgetReceipts } from "./receipts/store.ts";
-import { type Route, route } from "./route.ts";
+import { parse, type Route, route } from "./route.ts";
 import { signOut, token } from "./session.ts";
 import { plain } from "./words.ts";
 
 export function App() {
-  const isSignedIn = useCell(token) !== null;
+  const used = useCell(token);
   useEffect(
     () =>
       token.watch(() => {
+        access.value = null;
         forgetActors();
         forgetAnswers();
         forgetLog();
@@ -59,15 +68,32 @@ export function App() {
       }),
     [],
   );
-  return isSignedIn ? <Signed /> : <SignInPage />;
+  return used === null ? <SignInPage /> : <Session key={used} />;
+}
+
+function Session() {
+  useFollowedAccess();
+  // A node that never answers must not leave the page blank.
+  const { state } = useCell(link);
+  const isKnown = useCell(access) !== null || state === "away";
+  return isKnown ? <Signed /> : null;
+}
+
+/** A token that may not see the house begins with the first part that it may see. */
+function useRoute(): Route {
+  const asked = useCell(route);
+  const [first] = partsFor(useAccess());
+  return asked.page === "house" && first !== undefined ? parse(first.href) : asked;
 }
 
 function Signed() {
-  const here = useCell(route);
+  const here = useRoute();
   const content = useRef<HTMLElement>(null);
   const connection = useCell(link);
-  // A token for one folder or for jobs gets no news. Its answers are not old: each new try for news asks for them again.
-  const needsNoNews = [...OF_JOBS, ...OF_CAPSULES, ...OF_RECEIPTS].includes(here.page);
+  // A token for one folder, for sensors or for jobs gets no news. Its answers are not old: each new try for news asks for them again.
+  const needsNoNews = [...OF_JOBS, ...OF_CAPSULES, ...OF_RECEIPTS, "sensors", "series"].includes(
+    here.page,
+  );
   const isOld = connection.state === "away" && !(isDenied(connection.error) && needsNoNews);
   return (
     <>
@@ -77,6 +103,7 @@ function Signed() {
       <Navigation here={here} />
       <main ref={content} tabIndex={-1} class={isOld ? "old" : ""}>
         {isOld && <Old />}
+        <TabOnly />
         <Guarded key={JSON.stringify(here)} here={here} />
         <footer>
           <Warned key={here.page} />

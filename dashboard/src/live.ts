@@ -1,6 +1,6 @@
 // The news of the node: one stream while the tab is seen, none while it is hidden.
 
-import { call } from "./api.ts";
+import { call, isDenied } from "./api.ts";
 import { Cell } from "./cell.ts";
 import { readAnswer } from "./json.ts";
 import { catchUp, forgetReadings, takeReadings } from "./readings.ts";
@@ -80,6 +80,8 @@ async function run(signal: AbortSignal): Promise<void> {
       }
     } catch (error) {
       if (signal.aborted) return;
+      // A token without news may still have readings.
+      if (isDenied(asError(error))) catchUp();
       failures += 1;
       isFirst = true;
       // A node that restarts is back before anybody has read that it was away.

@@ -10,15 +10,31 @@ export const token = new Cell<string | null>(null);
 /** Why a person has to sign in again. */
 export const refusal = new Cell<string | null>(null);
 
+/** Whether the token holds for this tab alone, because the browser has another one. */
+export const isTabOnly = new Cell(false);
+
+type Store = "localStorage" | "sessionStorage";
+const BROWSER: Store = "localStorage";
+const TAB: Store = "sessionStorage";
+
 /** Takes the token out of the address, or out of what this browser keeps. */
 export function start(): void {
-  token.value = stored();
+  restore();
   takeFromAddress();
   window.addEventListener("hashchange", takeFromAddress);
   // Another tab signed in or out.
   window.addEventListener("storage", (event) => {
-    if (event.key === KEY || event.key === null) token.value = stored();
+    if (event.key === KEY || event.key === null) restore();
   });
+}
+
+function restore(): void {
+  use(stored(TAB) ?? stored(BROWSER));
+}
+
+function use(next: string | null): void {
+  isTabOnly.value = next !== null && (stored(BROWSER) ?? next) !== next;
+  token.value = next;
 }
 
 export function signIn(given: string): void {
@@ -27,24 +43,25 @@ export function signIn(given: string): void {
     return;
   }
   refusal.value = null;
-  token.value = given;
-  try {
-    localStorage.setItem(KEY, given);
-  } catch {
-    // The browser keeps nothing: the token lasts as long as this tab.
-  }
+  store(TAB, null);
+  store((stored(BROWSER) ?? given) === given ? BROWSER : TAB, given);
+  use(given);
+}
+
+/** Lets the token of this tab replace the browser's. */
+export function keepForBrowser(): void {
+  store(BROWSER, token.value);
+  store(TAB, null);
+  use(token.value);
 }
 
 /** Forgets `refused`, unless somebody has signed in with another token in the meantime. */
 export function signOut(reason: string | null, refused = token.value): void {
   if (token.value !== refused) return;
   refusal.value = reason;
-  token.value = null;
-  try {
-    if (localStorage.getItem(KEY) === refused) localStorage.removeItem(KEY);
-  } catch {
-    // Nothing was kept.
-  }
+  for (const place of [TAB, BROWSER]) if (stored(place) === refused) store(place, null);
+  // A link that was refused must not seem to show the things of the browser's token.
+  use(reason === null ? stored(BROWSER) : null);
 }
 
 /** The token in what a person pasted: the token itself, or an address that carries it. */
@@ -61,10 +78,19 @@ function takeFromAddress(): void {
   signIn(given);
 }
 
-function stored(): string | null {
+function stored(place: Store): string | null {
   try {
-    return localStorage.getItem(KEY);
+    return window[place].getItem(KEY);
   } catch {
     return null;
+  }
+}
+
+function store(place: Store, value: string | null): void {
+  try {
+    if (value === null) window[place].removeItem(KEY);
+    else window[place].setItem(KEY, value);
+  } catch {
+    // The browser keeps nothing: the token lasts until the page is loaded again.
   }
 }

@@ -7146,6 +7146,95 @@ class Outcome(TypedDict):
     """When to try again, in milliseconds."""
 
 
+class QueryAccessKeyV1Input(TypedDict):
+    """A key."""
+
+    key: NotRequired[str | None]
+    """The public key, in hexadecimal. Default: the caller's key."""
+
+
+class QueryAccessKeyV1OutputGrant(TypedDict):
+    """A permission to use a method."""
+
+    exclusive: bool
+    """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
+    expires_us: NotRequired[int | None]
+    """When the grant ends, in microseconds since the Unix epoch."""
+    id: int
+    """The grant's number. `action:grant.revoke.v1` needs it."""
+    method: str
+    """A method, several with `|` between, or `*`."""
+    prefix: NotRequired[str | None]
+    """Path prefix. Present if it is text. Without any prefix the grant holds everywhere."""
+    prefix_base64: NotRequired[str | None]
+    """Path prefix in base64. Present if it is not text."""
+    program: str
+    """A program, or `*`."""
+    subject: str
+    """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
+
+
+QueryAccessKeyV1Output = TypedDict(
+    'QueryAccessKeyV1Output',
+    {
+        'ends_us': NotRequired[int | None],
+        'except': list[str],
+        'grants': list[QueryAccessKeyV1OutputGrant],
+        'manages_node': bool,
+    },
+)
+
+
+class QueryAccessPathV1Input(TypedDict):
+    """A place in the tree."""
+
+    path: str
+    """A key, a file or a folder."""
+
+
+class QueryAccessPathV1OutputRightGrant(TypedDict):
+    """The grant. Its prefix may lie below the path."""
+
+    exclusive: bool
+    """Whether the grant reserves its path: grants for shorter prefixes do not apply there."""
+    expires_us: NotRequired[int | None]
+    """When the grant ends, in microseconds since the Unix epoch."""
+    id: int
+    """The grant's number. `action:grant.revoke.v1` needs it."""
+    method: str
+    """A method, several with `|` between, or `*`."""
+    prefix: NotRequired[str | None]
+    """Path prefix. Present if it is text. Without any prefix the grant holds everywhere."""
+    prefix_base64: NotRequired[str | None]
+    """Path prefix in base64. Present if it is not text."""
+    program: str
+    """A program, or `*`."""
+    subject: str
+    """`key:HEX`, `role:NAME`, `program:ID` or `any`."""
+
+
+class QueryAccessPathV1OutputRight(TypedDict):
+    """The methods that one grant gives to one key or program."""
+
+    detour: NotRequired[str | None]
+    """Present if the method shows contents without a grant for the path: its effect, in words."""
+    grant: QueryAccessPathV1OutputRightGrant
+    """The grant. Its prefix may lie below the path."""
+    methods: list[str]
+    """The methods, each as `PROGRAM/METHOD`."""
+    subject: str
+    """`key:HEX` or `program:ID`."""
+
+
+class QueryAccessPathV1Output(TypedDict):
+    """The rights at a path and below it."""
+
+    private: list[str]
+    """The reserved paths above, at and below the path."""
+    rights: list[QueryAccessPathV1OutputRight]
+    """The rights, by subject."""
+
+
 class QueryActorDescribeV1Input(TypedDict):
     """Names a program."""
 
@@ -9482,7 +9571,10 @@ class QueryEventsSubscribeV1Output(TypedDict):
     events: list[QueryEventsSubscribeV1OutputEvent]
     """The events, in the order of the log."""
     gap: bool
-    """Whether the log has lost entries between `after` and `next`. They may have held events."""
+    """
+    Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
+    caller's grant.
+    """
     next: int
     """The `after` of the next call, at any member."""
 
@@ -13172,7 +13264,7 @@ class QueryTokenListV1OutputToken(TypedDict):
     created_us: int
     """When it was made, in microseconds since 1970, UTC. 0 if every node takes the token: nobody notes it."""
     ends_us: int | None
-    """When the last grant of the key ends, in microseconds since 1970, UTC. 0: never. Null: it may do nothing."""
+    """The end of the token, or else of its last grant, in microseconds since 1970, UTC. 0: never. Null: it may do nothing."""
     has_ended: bool
     """Whether every node took the token, and none does any more."""
     is_everywhere: bool
@@ -13251,6 +13343,23 @@ class QueryTrustListV1Output(TypedDict):
 
     publishers: list[QueryTrustListV1OutputPublisher]
     """The publishers, in the order of their keys."""
+
+
+QueryVdfsCountUnreadV1Input = TypedDict(
+    'QueryVdfsCountUnreadV1Input',
+    {
+        'except': NotRequired[list[str]],
+        'namespace': str,
+        'path': str,
+    },
+)
+
+
+class QueryVdfsCountUnreadV1Output(TypedDict):
+    """A number of entries."""
+
+    count: int
+    """The unread entries that the caller may list."""
 
 
 class QueryVdfsGetEntryV1Input(TypedDict):

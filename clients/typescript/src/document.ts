@@ -617,6 +617,16 @@ export interface Operations {
     input: components["schemas"]["ActionVdfsWriteSidecarV1Input"];
     output: components["schemas"]["ActionVdfsWriteSidecarV1Output"];
   };
+  /** Lists the grants that count for the caller. To name a key takes sys/grants. Needs no grant. */
+  "query:access.key.v1": {
+    input: components["schemas"]["QueryAccessKeyV1Input"];
+    output: components["schemas"]["QueryAccessKeyV1Output"];
+  };
+  /** Lists the keys and programs that can read or change a path, each with its grant. Needs the grant sys/grants. */
+  "query:access.path.v1": {
+    input: components["schemas"]["QueryAccessPathV1Input"];
+    output: components["schemas"]["QueryAccessPathV1Output"];
+  };
   /** Describes the messages and states of a program's actors, as the active version defines them. Needs the grant {program}/describe. */
   "query:actor.describe.v1": {
     input: components["schemas"]["QueryActorDescribeV1Input"];
@@ -1051,6 +1061,11 @@ export interface Operations {
   "query:trust.list.v1": {
     input: components["schemas"]["QueryTrustListV1Input"];
     output: components["schemas"]["QueryTrustListV1Output"];
+  };
+  /** Counts the entries below a folder whose hash is not the field content of a namespace. Needs the grant sys/list at the path in path. */
+  "query:vdfs.count_unread.v1": {
+    input: components["schemas"]["QueryVdfsCountUnreadV1Input"];
+    output: components["schemas"]["QueryVdfsCountUnreadV1Output"];
   };
   /** Describes an entry of the tree. Needs the grant sys/get at the path in entry. */
   "query:vdfs.get_entry.v1": {
@@ -9854,6 +9869,104 @@ export interface components {
             retry_after_ms?: number | null;
         };
         /**
+         * KeyInput
+         * @description A key.
+         */
+        QueryAccessKeyV1Input: {
+            /** @description The public key, in hexadecimal. Default: the caller's key. */
+            key?: string | null;
+        };
+        /**
+         * KeyAccess
+         * @description The rights of a key.
+         */
+        QueryAccessKeyV1Output: {
+            /**
+             * Format: uint64
+             * @description The end of the token or of its last grant, in microseconds since the Unix epoch.
+             */
+            ends_us?: number | null;
+            /** @description The needs within these grants that are reserved for others. Empty unless the input names the key. */
+            except: string[];
+            /** @description The live grants of the key, of its roles and of `any`. A token that has ended has none. */
+            grants: {
+                /** @description Whether the grant reserves its path: grants for shorter prefixes do not apply there. */
+                exclusive: boolean;
+                /**
+                 * Format: uint64
+                 * @description When the grant ends, in microseconds since the Unix epoch.
+                 */
+                expires_us?: number | null;
+                /**
+                 * Format: uint64
+                 * @description The grant's number. `action:grant.revoke.v1` needs it.
+                 */
+                id: number;
+                /** @description A method, several with `|` between, or `*`. */
+                method: string;
+                /** @description Path prefix. Present if it is text. Without any prefix the grant holds everywhere. */
+                prefix?: string | null;
+                /** @description Path prefix in base64. Present if it is not text. */
+                prefix_base64?: string | null;
+                /** @description A program, or `*`. */
+                program: string;
+                /** @description `key:HEX`, `role:NAME`, `program:ID` or `any`. */
+                subject: string;
+            }[];
+            /** @description Whether the key is that of the caller, and the caller manages this node without a grant. */
+            manages_node: boolean;
+        };
+        /**
+         * PathInput
+         * @description A place in the tree.
+         */
+        QueryAccessPathV1Input: {
+            /** @description A key, a file or a folder. */
+            path: string;
+        };
+        /**
+         * PathAccess
+         * @description The rights at a path and below it.
+         */
+        QueryAccessPathV1Output: {
+            /** @description The reserved paths above, at and below the path. */
+            private: string[];
+            /** @description The rights, by subject. */
+            rights: {
+                /** @description Present if the method shows contents without a grant for the path: its effect, in words. */
+                detour?: string | null;
+                /** @description The grant. Its prefix may lie below the path. */
+                grant: {
+                    /** @description Whether the grant reserves its path: grants for shorter prefixes do not apply there. */
+                    exclusive: boolean;
+                    /**
+                     * Format: uint64
+                     * @description When the grant ends, in microseconds since the Unix epoch.
+                     */
+                    expires_us?: number | null;
+                    /**
+                     * Format: uint64
+                     * @description The grant's number. `action:grant.revoke.v1` needs it.
+                     */
+                    id: number;
+                    /** @description A method, several with `|` between, or `*`. */
+                    method: string;
+                    /** @description Path prefix. Present if it is text. Without any prefix the grant holds everywhere. */
+                    prefix?: string | null;
+                    /** @description Path prefix in base64. Present if it is not text. */
+                    prefix_base64?: string | null;
+                    /** @description A program, or `*`. */
+                    program: string;
+                    /** @description `key:HEX`, `role:NAME`, `program:ID` or `any`. */
+                    subject: string;
+                };
+                /** @description The methods, each as `PROGRAM/METHOD`. */
+                methods: string[];
+                /** @description `key:HEX` or `program:ID`. */
+                subject: string;
+            }[];
+        };
+        /**
          * ProgramInput
          * @description Names a program.
          */
@@ -12434,7 +12547,10 @@ export interface components {
                 /** @description The topic, like `orders/new`. */
                 topic: string;
             }[];
-            /** @description Whether the log has lost entries between `after` and `next`. They may have held events. */
+            /**
+             * @description Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
+             *     caller's grant.
+             */
             gap: boolean;
             /**
              * Format: uint64
@@ -16929,7 +17045,7 @@ export interface components {
                 created_us: number;
                 /**
                  * Format: uint64
-                 * @description When the last grant of the key ends, in microseconds since 1970, UTC. 0: never. Null: it may do nothing.
+                 * @description The end of the token, or else of its last grant, in microseconds since 1970, UTC. 0: never. Null: it may do nothing.
                  */
                 ends_us: number | null;
                 /**
@@ -17024,6 +17140,32 @@ export interface components {
                 /** @description The name for people. It may be empty. */
                 name: string;
             }[];
+        };
+        /**
+         * UnreadInput
+         * @description A folder and a namespace.
+         */
+        QueryVdfsCountUnreadV1Input: {
+            /**
+             * @description Endings of names that do not count, in lower case and without the dot.
+             * @default []
+             */
+            except?: string[];
+            /** @description The namespace of the metadata. */
+            namespace: string;
+            /** @description The folder, with all folders in it. Names that begin with a dot do not count. */
+            path: string;
+        };
+        /**
+         * Unread
+         * @description A number of entries.
+         */
+        QueryVdfsCountUnreadV1Output: {
+            /**
+             * Format: uint64
+             * @description The unread entries that the caller may list.
+             */
+            count: number;
         };
         /**
          * EntryInput

@@ -221,6 +221,10 @@ fn encode(message: &Message) -> Result<Vec<u8>> {
 struct OwnState;
 
 impl Authority for OwnState {
+    fn exempts(&self, _: &Caller, _: &Need) -> bool {
+        true
+    }
+
     fn allow(&self, _: &Caller, _: &Need) -> Result<()> {
         Ok(())
     }

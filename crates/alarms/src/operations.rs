@@ -13,6 +13,7 @@ use crate::{Alarms, receivers, words};
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation, text::on_one_line, with};
 use althing_protocol::{Error, Result, SYS};
 use althing_readings::Series;
+use althing_realm::access::ReadCheck;
 use althing_realm::{Freshness, blocking};
 use futures::future::join_all;
 use schemars::JsonSchema;
@@ -94,7 +95,7 @@ async fn set(alarms: Arc<Alarms>, context: Context, input: SetInput) -> Result<A
         context.allow(&Need::new(SYS, SEE)).await?;
     } else {
         let series = rule.condition.series.parse()?;
-        context.allow(&althing_readings::need(&rule.condition.series)).await?;
+        allow_series(&alarms, &context, &rule.condition.series).await?;
         rule.condition.unit = unit(&alarms, context, series).await?;
     }
     for to in &rule.receivers {
@@ -144,6 +145,7 @@ async fn set_on_series(alarms: &Alarms, rule: Rule) -> Result<AlarmShown> {
 /// The present unit of `series`, which must have a reading.
 async fn unit(alarms: &Alarms, context: Context, series: Series) -> Result<String> {
     let view = alarms.actors.realm.view(Freshness::Linearizable).await?;
+    let may_see = series_check(alarms, &context)?;
     blocking(move || {
         if let Some(reading) = althing_readings::reading(&view, &series)? {
             if on_one_line(&reading.unit, UNIT_CHARS_MAX) == reading.unit {
@@ -158,7 +160,7 @@ async fn unit(alarms: &Alarms, context: Context, series: Series) -> Result<Strin
         althing_readings::each_series(&view, |known| {
             let known = known.to_string();
             let share = strsim::normalized_damerau_levenshtein(&wanted, &known);
-            if share >= NEAR_SHARE && may_see(&context, &known) {
+            if share >= NEAR_SHARE && may_see(&known) {
                 near.push((share, known));
                 near.sort_by(|a, b| b.0.total_cmp(&a.0));
                 near.truncate(NEAR_MAX);
@@ -240,7 +242,8 @@ async fn send_trial(
 
 async fn list(alarms: Arc<Alarms>, context: Context, _: Nothing) -> Result<AlarmList> {
     let mut list = alarms.list(context.read).await?;
-    list.alarms.retain(|alarm| alarm.needs || may_see(&context, &alarm.series));
+    let may_see = series_check(&alarms, &context)?;
+    list.alarms.retain(|alarm| alarm.needs || may_see(&alarm.series));
     Ok(list)
 }
 
@@ -254,10 +257,11 @@ async fn show(
     }
     let roster = alarms.actors.roster(context.read).await?;
     let (state, alarm) = find(&roster, check_name(&name)?)?;
-    context.allow(&althing_readings::need(&alarm.series)).await?;
+    allow_series(&alarms, &context, &alarm.series).await?;
+    let may_see = series_check(&alarms, &context)?;
     let mut history = Vec::new();
     // An earlier rule may have watched another series.
-    for firing in state.firings.iter().filter(|it| may_see(&context, &it.condition.series)) {
+    for firing in state.firings.iter().filter(|it| may_see(&it.condition.series)) {
         history
             .extend(firing.notices().map(|it| AlarmNotice::of(it, words::text(&name, firing, it))));
     }
@@ -274,8 +278,20 @@ fn unknown(name: &str) -> Error {
     Error::not_found(format!("alarm {name}: is not set; `althing alarm list` shows all alarms"))
 }
 
-fn may_see(context: &Context, series: &str) -> bool {
-    context.authority.allow(&context.caller, &althing_readings::need(series)).is_ok()
+/// Tells whether the caller sees the readings of a series.
+fn series_check(alarms: &Alarms, context: &Context) -> Result<impl Fn(&str) -> bool + use<>> {
+    let check = ReadCheck::of(&alarms.actors.realm, context, althing_readings::need(""))?;
+    Ok(move |series: &str| check.present(althing_readings::need(series).path).is_some())
+}
+
+async fn allow_series(alarms: &Alarms, context: &Context, series: &str) -> Result<()> {
+    let need = althing_readings::need(series);
+    context.allow(&need).await?;
+    match series_check(alarms, context)?(series) {
+        true => Ok(()),
+        // The denial names the reserved method.
+        false => context.allow(&Need::new(SYS, "get").at(need.path)).await,
+    }
 }
 
 fn check_is_member(alarms: &Alarms) -> Result<()> {

@@ -2,7 +2,7 @@
 
 use crate::{
     Capsules, Found,
-    access::{self, need},
+    access::need,
     attached,
     limits::PAGE_ITEMS_MAX,
     mount::{self, Mounted},
@@ -10,7 +10,10 @@ use crate::{
 };
 use althing_operations::Context;
 use althing_protocol::{Result, limits::within};
-use althing_realm::{Freshness, View};
+use althing_realm::{
+    Freshness, View,
+    access::{ReadCheck, Visible},
+};
 use std::{ops::Bound, sync::Arc};
 
 const PAGE_ITEMS_DEFAULT: usize = 100;
@@ -48,9 +51,9 @@ impl Selection {
 #[derive(Default)]
 pub struct Listing {
     /// The capsules.
-    pub capsules: Vec<Found>,
+    pub capsules: Visible<Found>,
     /// The folders.
-    pub folders: Vec<String>,
+    pub folders: Visible<String>,
     /// If there is another page, its `after`.
     pub next: Option<String>,
 }
@@ -72,8 +75,8 @@ impl Capsules {
         let page = move |this: &Self, view: &_| this.page(&caller, view, &selection);
         let mut listing = self.look(Freshness::Local, page).await?;
         if is_raw {
-            for found in std::mem::take(&mut listing.capsules) {
-                listing.capsules.push(found.raw(context).await?);
+            for (clearance, found) in std::mem::take(&mut listing.capsules).into_cleared() {
+                listing.capsules.push(clearance, found.raw(context).await?);
             }
         }
         Ok(listing)
@@ -102,6 +105,7 @@ impl Capsules {
     }
 
     fn page(&self, context: &Context, view: &View, selection: &Selection) -> Result<Listing> {
+        let check = ReadCheck::of_list(&self.realm, context, selection.prefix.as_str())?;
         let after = selection.after.as_deref().unwrap_or_default();
         let mut start = Bound::Included(after.max(&selection.prefix).to_owned());
         let mut mounted = Mounted::new(self, view, selection)?;
@@ -122,10 +126,9 @@ impl Capsules {
             };
             let folder = selection.folder(&path);
             let item = folder.unwrap_or(&path);
-            // The prefix /a matches /ab too, and a grant for /a does not.
+            let Some(clearance) = check.present(item) else { continue };
             if item <= last.as_deref().unwrap_or(after)
-                || !access::may(context, "list", item)
-                || live.is_some_and(|live| !access::may(context, "list", &live))
+                || live.is_some_and(|live| check.present(live).is_none())
             {
                 continue;
             }
@@ -133,12 +136,14 @@ impl Capsules {
             {
                 return Ok(Listing { next: last, ..listing });
             }
-            match (folder, &from_mount) {
-                (Some(folder), _) => listing.folders.push(folder.to_owned()),
-                (None, Some((mount, it))) => {
-                    listing.capsules.extend(self.open_item(view, mount, it)?)
-                }
-                (None, None) => listing.capsules.extend(self.find(view, &path)?),
+            let open = || match &from_mount {
+                Some((mount, it)) => self.open_item(view, mount, it),
+                None => self.find(view, &path),
+            };
+            if let Some(folder) = folder {
+                listing.folders.push(clearance, folder.to_owned());
+            } else if let Some(found) = open()? {
+                listing.capsules.push(clearance, found);
             }
             last = Some(item.to_owned());
         }

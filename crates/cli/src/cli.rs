@@ -2,12 +2,13 @@
 
 use crate::{
     commands::{
-        actor, ai, alarm, audit, board, build, capsule, command, completions, credentials, deploy,
-        describe, doctor, entry, events, explain, extension, grant, ingest, init, inspect, invite,
-        job, join, key, keys, kv, leases, leave, lifecycle, lock, log, mail, man, mcp, members,
-        models, mqtt, new, observe, ocr, ops, outbox, packages, page, placement, plugins, policy,
-        program, programs, readings, receipts, recover, repair, role, search, semantics, service,
-        sidecar, sign, snapshot, spokes, status, test, token, transform, trust, up, worker, zfs,
+        access, actor, ai, alarm, audit, board, build, capsule, command, completions, credentials,
+        deploy, describe, doctor, entry, events, explain, extension, grant, ingest, init, inspect,
+        invite, job, join, key, keys, kv, leases, leave, lifecycle, lock, log, mail, man, mcp,
+        members, models, mqtt, new, observe, ocr, ops, outbox, packages, page, placement, plugins,
+        policy, private, program, programs, readings, receipts, recover, repair, role, search,
+        semantics, service, sidecar, sign, snapshot, spokes, status, test, token, transform, trust,
+        up, worker, zfs,
     },
     context::{Context, Globals},
     diagnostics::Format,
@@ -128,6 +129,9 @@ enum Command {
     Grant(grant::Grant),
     Revoke(grant::Revoke),
     Grants(grant::Grants),
+    Access(access::Args),
+    #[command(subcommand)]
+    Private(private::Command),
     #[command(subcommand)]
     Role(role::Command),
     #[command(subcommand)]
@@ -252,6 +256,8 @@ async fn run(cli: Cli) -> Outcome {
         Command::Audit(args) => audit::run(&context, args).await,
         Command::Grant(args) => grant::grant(&context, args).await,
         Command::Revoke(args) => grant::revoke(&context, args).await,
+        Command::Access(args) => access::run(&context, args).await,
+        Command::Private(command) => private::run(&context, command).await,
         Command::Grants(args) => grant::grants(&context, args).await,
         Command::Role(command) => role::run(&context, command).await,
         Command::Token(command) => token::run(&context, command).await,

@@ -68,6 +68,6 @@ impl<'a> Pages<'a> {
             }
             None => self.more = false,
         }
-        Ok(Some(items))
+        Ok(Some(items.into()))
     }
 }

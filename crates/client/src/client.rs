@@ -15,7 +15,7 @@ use althing_protocol::{
     Batch, Error, Kind, PublicKey, RealmId, Result, SecretKey, limits, sign, sys as instructions,
     v1,
 };
-use althing_rpc::{INDEX, from_status, v1 as rpc};
+use althing_rpc::{FROM, INDEX, from_status, v1 as rpc};
 use futures::{Stream, StreamExt, stream::BoxStream};
 use prost::Message;
 use serde_json::{Value, json};
@@ -307,8 +307,11 @@ impl Client {
     ) -> Result<BoxStream<'static, Result<rpc::KeyChange>>> {
         let mut stub = self.stub.clone();
         let response = self.response(stub.watch(watch.clone())).await?;
-        let index = response.metadata().get(INDEX).and_then(|index| index.to_str().ok());
-        if let (0, Some(Ok(index))) = (watch.from, index.map(str::parse::<u64>)) {
+        let number = |name| response.metadata().get(name)?.to_str().ok()?.parse::<u64>().ok();
+        if let Some(first) = number(FROM) {
+            // The caller had no right to the earlier entries.
+            (watch.from, watch.after) = (first, None);
+        } else if let (0, Some(index)) = (watch.from, number(INDEX)) {
             watch.from = index + 1;
         }
         Ok(results(response.into_inner()))

@@ -5,8 +5,10 @@
 
 use crate::Permit;
 use althing_capsules::Capsules;
-use althing_protocol::{EXTENSION_ROLE, Error, Need, PublicKey, Result, SecretKey, sys, v1};
-use althing_realm::{GrantTable, Realm, View};
+use althing_protocol::{
+    EXTENSION_ROLE, Error, Need, PublicKey, Result, SecretKey, grant::reservations, sys, v1,
+};
+use althing_realm::{GrantTable, Realm, View, access::is_shown};
 use std::sync::Arc;
 
 /// All grants of the realm, with their ids.
@@ -69,7 +71,7 @@ impl Signer {
     /// Tells whether the extension has a grant.
     pub(crate) fn asker(&self) -> impl Fn(&Need) -> bool {
         let key = self.key().public();
-        move |need| self.table.allow(&key, need, self.now_us).is_ok()
+        move |need| is_shown(&self.table, &key, need, self.now_us)
     }
 
     /// Whether a key from before the last rotation still counts.
@@ -101,6 +103,12 @@ impl Signer {
         };
         let role = (!self.has_role(&key)).then(|| sys::role_add(&member(&self.role, &key)));
         role.into_iter().chain(permits.iter().cloned().map(grant)).collect()
+    }
+
+    /// Revokes the grants `ids`. The paths that they reserve stay private.
+    pub(crate) fn revoking(&self, grants: &Grants, ids: &[u64]) -> Vec<v1::Instruction> {
+        let kept = reservations(grants, ids, self.now_us);
+        kept.iter().map(sys::grant).chain(ids.iter().copied().map(sys::revoke)).collect()
     }
 
     /// Takes all grants and roles from `key`.

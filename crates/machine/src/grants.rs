@@ -4,14 +4,15 @@
 //! one grant can say that only the desktop's key writes `/processed_photos`, also against keys that may do
 //! everything.
 
+mod reads;
+mod tokens;
+
 use crate::{
     Halt,
     cached::{self, Cached},
     keyspace,
 };
-use althing_protocol::{
-    Error, Need, ProgramId, PublicKey, Result, TOKEN_ROLE, is_prefix, limits, v1,
-};
+use althing_protocol::{Error, Need, ProgramId, PublicKey, Result, limits, v1};
 use althing_state::{Key, Scope, StateError, Value, View, decode_semantics};
 use prost::Message;
 use std::{
@@ -106,6 +107,12 @@ struct Held {
     grant: v1::Grant,
 }
 
+impl Held {
+    fn reaches(&self, need: &Need, now_us: u64) -> bool {
+        self.grant.is_live(now_us) && self.grant.covers(need)
+    }
+}
+
 /// All grants and roles of one state, ready to be asked.
 #[derive(Debug, Default)]
 pub struct GrantTable {
@@ -113,7 +120,7 @@ pub struct GrantTable {
     by_role: BTreeMap<String, Vec<Held>>,
     by_program: BTreeMap<String, Vec<Held>>,
     to_any: Vec<Held>,
-    exclusive: Vec<v1::Grant>,
+    exclusive: Vec<Held>,
     roles: BTreeMap<PublicKey, BTreeSet<String>>,
     /// Here because the door and apply hold the table for every entry: the number costs them no read.
     semantics: u32,
@@ -126,7 +133,7 @@ impl GrantTable {
         for (key, bytes) in state.pairs(keyspace::GRANT, b"", usize::MAX)? {
             let grant: v1::Grant = decode_stored("grant", &bytes)?;
             if grant.exclusive {
-                table.exclusive.push(grant.clone());
+                table.exclusive.push(Held { id: id_of(&key), grant: grant.clone() });
             }
             table.list_for(&grant.subject)?.push(Held { id: id_of(&key), grant });
         }
@@ -194,14 +201,8 @@ impl GrantTable {
         self.find(subject, need, now_us).map_err(|reserved| denial(subject, need, reserved))
     }
 
-    /// The same as [`allow`](Self::allow), for who does not want to know why not: that text is made of
-    /// the path, which can be long.
-    pub(crate) fn allows<'a>(
-        &self,
-        subject: impl Into<Subject<'a>>,
-        need: &Need,
-        now_us: u64,
-    ) -> bool {
+    /// The same as [`allow`](Self::allow), without the cost of a denial's text.
+    pub fn allows<'a>(&self, subject: impl Into<Subject<'a>>, need: &Need, now_us: u64) -> bool {
         self.find(subject.into(), need, now_us).is_ok()
     }
 
@@ -212,10 +213,9 @@ impl GrantTable {
         need: &Need,
         now_us: u64,
     ) -> std::result::Result<&Held, bool> {
-        let reaches = |grant: &&v1::Grant| is_live(grant, now_us) && covers(grant, need);
-        let floor = self.exclusive.iter().filter(reaches).map(|grant| grant.prefix.len()).max();
+        let floor = self.reserving(need, now_us).map(|held| held.grant.prefix.len()).max();
         self.grants_of(subject)
-            .filter(|held| reaches(&&held.grant))
+            .filter(|held| held.reaches(need, now_us))
             .filter(|held| held.grant.prefix.len() >= floor.unwrap_or(0))
             .max_by_key(|held| held.grant.prefix.len())
             .ok_or(floor.is_some())
@@ -223,33 +223,21 @@ impl GrantTable {
 
     /// Whether an exclusive grant reserves `need` at time `now_us`.
     pub fn is_reserved(&self, need: &Need, now_us: u64) -> bool {
-        self.exclusive.iter().any(|grant| is_live(grant, now_us) && covers(grant, need))
+        self.reserving(need, now_us).next().is_some()
+    }
+
+    fn reserving(&self, need: &Need, now_us: u64) -> impl Iterator<Item = &Held> {
+        self.exclusive.iter().filter(move |held| held.reaches(need, now_us))
     }
 
     /// Whether anything at all is granted to `key`.
     pub fn knows(&self, key: &PublicKey, now_us: u64) -> bool {
-        self.grants_of(Subject::Key(key)).any(|held| is_live(&held.grant, now_us))
-    }
-
-    /// Whether somebody gave `key` itself a role, or a grant that holds. What is granted to everybody does not
-    /// count. The role that names a token counts until the token's grants have ended.
-    pub fn names(&self, key: &PublicKey, now_us: u64) -> bool {
-        let own = self.by_key.get(key);
-        let own = own.map_or(&[][..], Vec::as_slice);
-        let is_more = |role: &str| own.is_empty() || !role.starts_with(TOKEN_ROLE);
-        own.iter().any(|held| is_live(&held.grant, now_us)) || self.roles(key).any(is_more)
+        self.grants_of(Subject::Key(key)).any(|held| held.grant.is_live(now_us))
     }
 
     /// The roles of `key`.
     pub fn roles(&self, key: &PublicKey) -> impl Iterator<Item = &str> {
         self.roles.get(key).into_iter().flatten().map(String::as_str)
-    }
-
-    /// When the last grant that `key` itself has ends, in microseconds since 1970; 0 for never, none without one.
-    pub fn ends_us(&self, key: &PublicKey) -> Option<u64> {
-        let own = self.by_key.get(key)?.iter();
-        let ends = own.map(|held| held.grant.expires_us);
-        ends.max_by_key(|ends| if *ends == 0 { u64::MAX } else { *ends })
     }
 
     /// All keys with a role that begins with `prefix`, by role.
@@ -278,7 +266,7 @@ impl GrantTable {
     /// Whether a key could still change the grants at `now_us`: nobody may lock everybody out.
     pub(crate) fn has_grantor(&self) -> bool {
         let need = Need::new(althing_protocol::SYS, "grant");
-        let lasting = |held: &Held| held.grant.expires_us == 0 && covers(&held.grant, &need);
+        let lasting = |held: &Held| held.grant.expires_us == 0 && held.grant.covers(&need);
         let is_held = |role: &str| self.roles.values().any(|roles| roles.contains(role));
         self.by_key.values().flatten().any(lasting)
             || self.by_role.iter().any(|(role, grants)| grants.iter().any(lasting) && is_held(role))
@@ -288,16 +276,6 @@ impl GrantTable {
 /// The id of the grant that is stored under `key`.
 pub(crate) fn id_of(key: &[u8]) -> u64 {
     key.try_into().map_or(0, u64::from_be_bytes)
-}
-
-fn is_live(grant: &v1::Grant, now_us: u64) -> bool {
-    grant.expires_us == 0 || now_us < grant.expires_us
-}
-
-fn covers(grant: &v1::Grant, need: &Need) -> bool {
-    (grant.program == "*" || grant.program == need.program)
-        && grant.method.split('|').any(|method| method == "*" || method == need.method)
-        && is_prefix(&grant.prefix, &need.path)
 }
 
 fn denial(subject: Subject<'_>, need: &Need, reserved: bool) -> Error {

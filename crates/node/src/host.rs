@@ -19,7 +19,7 @@ use crate::visitors::{Visitors, by_name};
 use crate::watch;
 use althing_operations::{Authority, Caller, Context, Freshness, Need, Registry};
 use althing_protocol::{AccessToken, Error, PublicKey, Result, SYS, v1};
-use althing_realm::Realm;
+use althing_realm::{Realm, access::ReadCheck};
 use futures::{FutureExt, future::BoxFuture};
 use prost::Message;
 use serde_json::Value;
@@ -122,6 +122,11 @@ impl Host {
         self.callers.knows(caller) || self.visitors.knows(&self.realm, caller)
     }
 
+    /// The check for the items of a stream or a route.
+    pub(crate) fn read_check(&self, caller: &Caller, asked: Need) -> Result<ReadCheck> {
+        ReadCheck::of_caller(&self.realm, self, caller, asked)
+    }
+
     /// Runs an operation in the name of `caller`.
     pub(crate) async fn call(
         self: &Arc<Self>,
@@ -193,6 +198,11 @@ impl Host {
             let author = author.unwrap_or(caller.key);
             let cost = head.map_or(1, |head| head.payloads.len().max(1));
             self.rate(caller, &author, cost)?;
+            // The holder of a token can make its key, and could sign with it behind another token.
+            let (grants, now_us) = self.realm.grants()?;
+            if grants.token_end_us(&author).is_some_and(|end_us| end_us <= now_us) {
+                return Err(revoked(&author.to_string()));
+            }
             self.realm.submit(envelope).await
         };
         self.metrics.observe("submit", run).await
@@ -297,11 +307,15 @@ impl Authority for Host {
             return Err(revoked(&caller.name));
         }
         self.check_is_kept(need)?;
-        // An observer changes nothing, and all that it tells lies in its directory.
-        if caller.name == LOCAL && (is_of_node(need) || self.realm.observes()) {
+        if self.exempts(caller, need) {
             return Ok(());
         }
         self.realm.allow(&caller.key, need).map_err(|error| by_name(caller, error))
+    }
+
+    fn exempts(&self, caller: &Caller, need: &Need) -> bool {
+        // An observer changes nothing, and all that it tells lies in its directory.
+        caller.name == LOCAL && (is_of_node(need) || self.realm.observes())
     }
 
     fn reach(&self, read: Freshness) -> BoxFuture<'_, Result<()>> {

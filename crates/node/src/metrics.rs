@@ -8,6 +8,7 @@ use althing_operations::Freshness;
 use althing_operations::jobs::{JobCounts, JobsOverview};
 use althing_protocol::{Error, Result};
 use althing_readings::Reading;
+use althing_realm::access::{ReadCheck, Visible};
 use prometheus_client::encoding::{EncodeLabelSet, text::encode};
 use prometheus_client::metrics::{
     counter::{ConstCounter, Counter},
@@ -92,20 +93,20 @@ impl Metrics {
 
 /// The parts of the metrics that must be awaited. A realm that has stopped tells only some of them.
 pub(crate) struct Facts {
-    capsules: althing_capsules::Report,
+    capsules: Option<althing_capsules::Report>,
     jobs: Option<JobsOverview>,
-    pub(crate) readings: Vec<Reading>,
+    readings: Visible<Reading>,
     house: Option<Arc<House>>,
     backups: Option<schedule::Status>,
 }
 
 impl Facts {
-    pub(crate) async fn of(host: &Host) -> Self {
+    pub(crate) async fn of(host: &Host, readings: ReadCheck) -> Self {
         let capsules = &host.features.capsules;
         Self {
-            capsules: capsules.report().await.unwrap_or_default(),
+            capsules: capsules.report().await.ok(),
             jobs: host.realm.jobs_overview().await.ok(),
-            readings: althing_readings::current(&host.realm).await.unwrap_or_default(),
+            readings: althing_readings::current(&host.realm, readings).await.unwrap_or_default(),
             house: host.house.lately().await.ok().map(|seen| seen.house),
             backups: host.features.schedule.status(Freshness::Local).await.ok(),
         }

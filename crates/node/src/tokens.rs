@@ -3,7 +3,7 @@
 use crate::callers::Callers;
 use crate::visitors;
 use althing_operations::{GrantNeeded, Need, Nothing, Operation};
-use althing_protocol::{PublicKey, Result, TOKEN_ROLE};
+use althing_protocol::Result;
 use althing_realm::{Realm, blocking};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -57,7 +57,7 @@ pub struct Listed {
     /// Whether every node of the realm takes the token. Otherwise only this one does.
     #[serde(default)] // An older node lacks the field.
     pub is_everywhere: bool,
-    /// When the last grant of the key ends, in microseconds since 1970, UTC. 0: never. Null: it may do nothing.
+    /// The end of the token, or else of its last grant, in microseconds since 1970, UTC. 0: never. Null: it may do nothing.
     pub ends_us: Option<u64>,
     /// Whether every node took the token, and none does any more.
     #[serde(default)] // An older node lacks the field.
@@ -122,14 +122,12 @@ fn list(callers: &Callers, realm: &Realm) -> Result<List> {
     let (grants, now_us) = realm.grants()?;
     let own = callers.list().into_iter().map(|own| (own.name, own.key, own.created_us, false));
     let everywhere = visitors::named(&grants).into_iter().map(|(name, key)| (name, key, 0, true));
-    // A role has no end.
-    let has_role = |key: &PublicKey| grants.roles(key).any(|role| !role.starts_with(TOKEN_ROLE));
     let tokens = own.chain(everywhere).map(|(name, key, created_us, is_everywhere)| Listed {
         name,
         key: key.to_string(),
         created_us,
         is_everywhere,
-        ends_us: if has_role(&key) { Some(0) } else { grants.ends_us(&key) },
+        ends_us: grants.ends_us(&key),
         has_ended: is_everywhere && !grants.names(&key, now_us),
     });
     Ok(List { tokens: tokens.collect() })

@@ -4,7 +4,9 @@
 //! grants of the key. So a token lasts as long as the realm knows its key, and ends everywhere at once.
 
 use althing_operations::Caller;
-use althing_protocol::{AccessToken, BEARER_PREFIX, Error, PublicKey, SecretKey, TOKEN_ROLE};
+use althing_protocol::{
+    AccessToken, BEARER_PREFIX, Error, PublicKey, SecretKey, TOKEN_ROLE, TokenRole,
+};
 use althing_realm::{GrantTable, Realm};
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -29,8 +31,15 @@ pub(crate) fn by_name(caller: &Caller, mut refusal: Error) -> Error {
 
 /// The names and keys of all such tokens.
 pub(crate) fn named(grants: &GrantTable) -> Vec<(String, PublicKey)> {
-    let name = |role: &str| role.strip_prefix(TOKEN_ROLE).unwrap_or(role).to_owned();
-    grants.with_role(TOKEN_ROLE).into_iter().map(|(role, key)| (name(role), key)).collect()
+    let roles = grants.with_role(TOKEN_ROLE).into_iter();
+    roles.filter_map(|(role, key)| Some((name_in(role)?.to_owned(), key))).collect()
+}
+
+fn name_in(role: &str) -> Option<&str> {
+    match TokenRole::parse(role)? {
+        TokenRole::Name(name) => Some(name),
+        TokenRole::End(_) => None,
+    }
 }
 
 #[derive(Default)]
@@ -57,7 +66,7 @@ impl Visitors {
             self.keys().remember(hash, key, secret);
         }
         // No caller of the node has such a name.
-        let role = grants.roles(&key).find(|role| role.starts_with(TOKEN_ROLE));
+        let role = grants.roles(&key).find(|role| name_in(role).is_some());
         let name = role.map_or_else(|| format!("key:{key}"), str::to_owned);
         Some(Caller { key, name })
     }

@@ -1,7 +1,7 @@
 //! Who asks, how fresh the answer must be, and what decides whether they may.
 
 pub use althing_protocol::Need;
-use althing_protocol::{Error, Kind, PublicKey, Result, SYS, is_prefix, v1};
+use althing_protocol::{Error, Kind, PublicKey, Result, v1};
 use futures::future::BoxFuture;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -67,10 +67,10 @@ pub trait Authority: Send + Sync {
     /// `denied`, naming the grant that is missing and the command that gives it.
     fn allow(&self, caller: &Caller, need: &Need) -> Result<()>;
 
-    /// Whether `caller`, who may list `prefix`, may see `key` there. The prefix `/a` matches `/ab` too, and a grant
-    /// for `/a` does not.
-    fn shows(&self, caller: &Caller, prefix: &[u8], key: &[u8]) -> bool {
-        is_prefix(prefix, key) || self.allow(caller, &Need::new(SYS, "list").at(key)).is_ok()
+    /// Whether `caller` needs no grant for `need`, because it could read the node's disk anyway.
+    fn exempts(&self, caller: &Caller, need: &Need) -> bool {
+        let _ = (caller, need);
+        false
     }
 
     /// Waits until what `allow` judges by is as fresh as `read`. Where it always is of now, there is

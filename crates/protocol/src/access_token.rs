@@ -15,6 +15,33 @@ pub const BEARER_PREFIX: &str = "althing_";
 /// The key of the token NAME has the role `token-NAME`, so every node knows its name.
 pub const TOKEN_ROLE: &str = "token-";
 
+/// A fact about a token, which the realm keeps as a role of the token's key. No change of grants touches it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TokenRole<'a> {
+    /// The name.
+    Name(&'a str),
+    /// The end, in microseconds since the Unix epoch. This role begins with [`TOKEN_ROLE`] too, because released
+    /// nodes let a token with any other role live for ever.
+    End(u64),
+}
+
+impl<'a> TokenRole<'a> {
+    /// None for an ordinary role.
+    pub fn parse(role: &'a str) -> Option<Self> {
+        let name = role.strip_prefix(TOKEN_ROLE)?;
+        let digits = name.strip_prefix("until-").filter(|digits| digits.len() >= 16);
+        Some(digits.and_then(|digits| digits.parse().ok()).map_or(Self::Name(name), Self::End))
+    }
+
+    /// The name of the role.
+    pub fn role(self) -> String {
+        match self {
+            Self::Name(name) => format!("{TOKEN_ROLE}{name}"),
+            Self::End(us) => format!("{TOKEN_ROLE}until-{us:016}"),
+        }
+    }
+}
+
 const KEY_DOMAIN: &str = "althing key of an access token v1";
 const CHECKSUM: &str = "althing access token v1";
 const CHECKSUM_BYTES: usize = 4;

@@ -11,6 +11,7 @@ mod chain;
 mod checkpoint;
 mod envelope;
 mod error;
+pub mod grant;
 mod head;
 mod identity;
 mod instruction;
@@ -31,7 +32,7 @@ pub mod v1 {
     include!(concat!(env!("OUT_DIR"), "/althing.v1.rs"));
 }
 
-pub use access_token::{AccessToken, BEARER_PREFIX, TOKEN_ROLE};
+pub use access_token::{AccessToken, BEARER_PREFIX, TOKEN_ROLE, TokenRole};
 pub use actor::{ACTOR, ActorId};
 pub use backoff::Backoff;
 pub use certificate::CertificateClaim;

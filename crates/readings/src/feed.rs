@@ -6,7 +6,7 @@ use crate::series::Series;
 use crate::store;
 use althing_operations::Freshness;
 use althing_protocol::Result;
-use althing_realm::{Realm, View, changed_keys};
+use althing_realm::{Realm, View, access::ReadCheck, changed_keys};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -24,6 +24,23 @@ pub struct Feed {
     stale_us: BTreeMap<Series, u64>,
 }
 
+/// The news of a [`Feed`]. No grant is checked yet.
+#[derive(Debug)]
+pub struct NewReadings {
+    /// This machine's time, in microseconds since the Unix epoch.
+    pub now_us: u64,
+    /// The readings, by series.
+    pub readings: Vec<Reading>,
+}
+
+impl NewReadings {
+    /// The part for one caller.
+    pub fn visible(self, check: &ReadCheck) -> Readings {
+        let readings = check.filter(self.readings, |reading| list::need(&reading.series).path);
+        Readings { now_us: self.now_us, readings }
+    }
+}
+
 impl Feed {
     /// For a reader that knows nothing yet.
     pub fn new(realm: Arc<Realm>) -> Self {
@@ -34,10 +51,10 @@ impl Feed {
     ///
     /// # Errors
     /// `unavailable` when the realm has stopped.
-    pub async fn next(&mut self) -> Result<Readings> {
+    pub async fn next(&mut self) -> Result<NewReadings> {
         let view = self.realm.view(Freshness::Local).await?;
         let (index, now_us) = (view.applied().index, store::now_us());
-        let changed = self.changed(index).await;
+        let changed = changed_series(&self.realm, self.told, index).await;
         let told = std::mem::replace(&mut self.told, index);
         let due = self.due(now_us);
         let wanted =
@@ -52,7 +69,7 @@ impl Feed {
                 readings.push(Reading::new(series, newest, now_us));
             }
         }
-        Ok(Readings { now_us, readings })
+        Ok(NewReadings { now_us, readings })
     }
 
     /// The readings that are stale by now, unless newer ones have come.
@@ -60,12 +77,16 @@ impl Feed {
         let due = self.stale_us.extract_if(.., |_, stale_us| *stale_us < now_us);
         due.map(|(series, _)| series).collect()
     }
+}
 
-    /// The series that entries up to `index` changed; none if these are too many to look at.
-    async fn changed(&self, index: u64) -> Option<BTreeSet<Series>> {
-        let keys = changed_between(&self.realm, self.told, index).await?;
-        Some(keys.iter().filter_map(|key| Series::of_newest(key)).collect())
-    }
+/// The series among the keys of [`changed_between`].
+pub(crate) async fn changed_series(
+    realm: &Realm,
+    told: u64,
+    index: u64,
+) -> Option<BTreeSet<Series>> {
+    let keys = changed_between(realm, told, index).await?;
+    Some(keys.iter().filter_map(|key| Series::of_newest(key)).collect())
 }
 
 /// The keys that the entries after `told` changed, up to `index`. None if the log has lost these entries, or
@@ -93,7 +114,7 @@ pub(crate) async fn changed_between(realm: &Realm, told: u64, index: u64) -> Opt
 type Found = (Series, Newest, u64);
 
 /// The readings of the `wanted` series, or all.
-fn read(view: &View, wanted: Option<BTreeSet<Series>>) -> Result<Vec<Found>> {
+pub(crate) fn read(view: &View, wanted: Option<BTreeSet<Series>>) -> Result<Vec<Found>> {
     let mut found = Vec::new();
     let Some(wanted) = wanted else {
         list::each(view, "", |series, newest, modify| {

@@ -6,9 +6,12 @@ use crate::run::{self, Head, Item, Point, Row, Run};
 use crate::series::{DAY_US, HISTORY, HOUR_US, Level, MINUTE_US, Series};
 use crate::store;
 use crate::varint::Damaged;
-use althing_operations::{GrantNeeded, Need, Operation};
+use althing_operations::{Context, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
-use althing_realm::Realm;
+use althing_realm::{
+    Realm,
+    access::{ReadCheck, is_private},
+};
 use althing_state::{Order, View};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -72,12 +75,28 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
                 let realm = Arc::clone(&realm);
                 async move {
                     let view = realm.view(context.read).await?;
+                    check_is_open(&realm, &context, &input.series.parse()?)?;
                     store::blocking(move || history(&view, &input, store::now_us())).await
                 }
             },
         )
         .example(json!({"series": "kitchen/bme680/temperature", "points": 100})),
     ]
+}
+
+/// The history of a series is as private as its newest reading.
+fn check_is_open(realm: &Realm, context: &Context, series: &Series) -> Result<()> {
+    let (table, now_us) = realm.grants()?;
+    for path in [series.newest_key(), series.history()] {
+        if is_private(&table, path.as_bytes(), now_us)
+            && ReadCheck::of_list(realm, context, path.as_str())?.present(&path).is_none()
+        {
+            return Err(Error::denied(format!(
+                "series {series}: an exclusive grant reserves it for others; `althing access {path}` names them"
+            )));
+        }
+    }
+    Ok(())
 }
 
 fn history(view: &View, input: &HistoryInput, now_us: u64) -> Result<HistoryOutput> {

@@ -49,7 +49,7 @@ mod waiting;
 
 pub use access::{grant_at, grants, missing_grant_at, missing_grants};
 pub use claim::{MQTT_IN, node_name};
-pub use feed::Feed;
+pub use feed::{Feed, NewReadings};
 pub use history::HistoryOutput;
 pub use import::Imported;
 pub use keep::{Keep, Kept};
@@ -59,7 +59,7 @@ pub use measurement::{Measurement, Quality};
 pub use newest::{QualityShown, Reading};
 pub use recorder::Recorder;
 pub use series::Series;
-pub use silence::{Silence, silences};
+pub use silence::{Silence, Silences};
 
 use althing_operations::Operation;
 use althing_realm::Realm;

@@ -5,7 +5,10 @@ use crate::series::{READINGS, Series, is_name, shown};
 use crate::store;
 use althing_operations::{Freshness, GrantNeeded, Need, Operation};
 use althing_protocol::{Error, Result, SYS};
-use althing_realm::Realm;
+use althing_realm::{
+    Realm,
+    access::{ReadCheck, Visible},
+};
 use althing_state::View;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -30,7 +33,7 @@ pub struct Readings {
     /// Time of the machine that answers, in microseconds since the Unix epoch.
     pub now_us: u64,
     /// The readings, by series.
-    pub readings: Vec<Reading>,
+    pub readings: Visible<Reading>,
 }
 
 /// The grant that a reading takes: `sys/list` at its key.
@@ -50,7 +53,8 @@ pub(crate) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {
                 let realm = Arc::clone(&realm);
                 async move {
                     let view = realm.view(context.read).await?;
-                    store::blocking(move || all(&view, input.prefix()?)).await
+                    let check = ReadCheck::of(&realm, &context, need(input.prefix()?))?;
+                    store::blocking(move || all(&view, &check, input.prefix()?)).await
                 }
             },
         )
@@ -76,14 +80,15 @@ impl ListInput {
 ///
 /// # Errors
 /// `unavailable` when the realm has stopped.
-pub async fn current(realm: &Realm) -> Result<Vec<Reading>> {
+pub async fn current(realm: &Realm, check: ReadCheck) -> Result<Visible<Reading>> {
     let view = realm.view(Freshness::Local).await?;
     store::blocking(move || {
-        let (now_us, mut readings) = (store::now_us(), Vec::new());
+        let (now_us, mut readings) = (store::now_us(), Visible::default());
         each(&view, "", |series, newest, _| {
+            let Some(clearance) = check.present(series.newest_key()) else { return Ok(()) };
             let reading = Reading::new(series, newest, now_us);
             if reading.value.is_some() && !reading.stale && readings.len() < READINGS_MAX {
-                readings.push(reading);
+                readings.push(clearance, reading);
             }
             Ok(())
         })?;
@@ -93,16 +98,17 @@ pub async fn current(realm: &Realm) -> Result<Vec<Reading>> {
 }
 
 /// The readings below `prefix`, which is made of whole names.
-pub(crate) fn all(view: &View, prefix: &str) -> Result<Readings> {
+fn all(view: &View, check: &ReadCheck, prefix: &str) -> Result<Readings> {
     let now_us = store::now_us();
-    let mut readings = Vec::new();
+    let mut readings = Visible::default();
     each(view, prefix, |series, newest, _| {
+        let Some(clearance) = check.present(series.newest_key()) else { return Ok(()) };
         if readings.len() == READINGS_MAX {
             return Err(Error::exhausted(format!(
                 "readings: there are more than {READINGS_MAX}; ask for those of one node"
             )));
         }
-        readings.push(Reading::new(series, newest, now_us));
+        readings.push(clearance, Reading::new(series, newest, now_us));
         Ok(())
     })?;
     Ok(Readings { now_us, readings })

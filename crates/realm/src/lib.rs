@@ -12,6 +12,7 @@
 //! verdict at apply counts. Threads of our own do what must not run on a reactor: the door
 //! and the verifier (signatures), apply (guests), the flusher (disk).
 
+pub mod access;
 mod apply;
 mod audit;
 mod authors;

@@ -3,6 +3,11 @@
 //! Each type is declared beside its operation. `althing_operations` has the output types of
 //! replicated actions.
 
+/// Outputs of `access.*`.
+pub mod access {
+    pub use crate::operations::access::{KeyAccess, PathAccess, PathRight};
+}
+
 /// Outputs of `actor.*`.
 pub mod actors {
     pub use crate::operations::actors::{

@@ -2,6 +2,7 @@
 
 use crate::{
     FetchResults, Founding, Options,
+    access::JoinCache,
     authors::Authors,
     cluster::Cluster,
     disk::Disk,
@@ -79,6 +80,7 @@ pub(crate) struct Core {
     pub(crate) images: Arc<NodeImages>,
     pub(crate) blobs: Arc<Blobs>,
     pub(crate) logs: Logs,
+    pub(crate) joins: JoinCache,
     pub(crate) verified: Verified,
     /// Of an observer that runs no entry. A full observer becomes one if it lacks the realm keys.
     pub(crate) light: OnceLock<Light>,

@@ -126,6 +126,7 @@ impl Parts {
             images,
             blobs,
             logs: Logs::default(),
+            joins: Default::default(),
             verified: Verified::default(),
             light: light.map_or_else(OnceLock::new, OnceLock::from),
             contents,

@@ -22,7 +22,7 @@ mod walk;
 
 pub use entry::{Entry, Metadata};
 pub use events::{Event, EventType, events, owner};
-pub use operations::{Changed, EntryPage, Sidecar, Sidecars, operations};
+pub use operations::{Changed, EntryPage, Sidecar, Sidecars, Unread, operations};
 pub use tree::Tree;
 
 /// Limits of entries. Units come last.

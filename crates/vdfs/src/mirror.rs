@@ -1,4 +1,4 @@
-//! Facts about all entries, in the memory of this node.
+//! Facts about all entries of a folder, in the memory of this node.
 //!
 //! A caller's grants end at its folder, so no caller could write an index for the whole realm. The first question
 //! scans the tree, and later questions read the log since then. A node that nobody asks pays nothing.
@@ -21,8 +21,12 @@ pub(crate) trait Facts: Default + Send + 'static {
     fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()>;
 }
 
-#[derive(Default)]
-pub(crate) struct Mirror<T>(Arc<Mutex<State<T>>>);
+#[derive(Clone)]
+pub(crate) struct Mirror<T> {
+    /// The facts are about the entries below this folder. It ends with a slash.
+    pub(crate) folder: Arc<str>,
+    state: Arc<Mutex<State<T>>>,
+}
 
 #[derive(Default)]
 pub(crate) struct State<T> {
@@ -34,6 +38,10 @@ pub(crate) struct State<T> {
 }
 
 impl<T: Facts> Mirror<T> {
+    pub(crate) fn of(folder: &str) -> Self {
+        Self { folder: folder.into(), state: Arc::default() }
+    }
+
     /// The facts of a state that is as fresh as `read`. Other questions wait while the guard lives.
     pub(crate) async fn facts(
         &self,
@@ -41,11 +49,14 @@ impl<T: Facts> Mirror<T> {
         read: Freshness,
     ) -> Result<OwnedMappedMutexGuard<State<T>, T>> {
         let goal = capsules.realm().view(read).await?.applied().index;
-        let (mut state, capsules) = (Arc::clone(&self.0).lock_owned().await, Arc::clone(capsules));
+        let (mut state, capsules) =
+            (Arc::clone(&self.state).lock_owned().await, Arc::clone(capsules));
+        let folder = Arc::clone(&self.folder);
         // A task, because a client that hangs up must not throw a scan away.
         let advanced = spawn(async move {
             while state.position < goal {
-                *state = mem::take(&mut *state).advance(&capsules, goal).await?;
+                *state =
+                    mem::take(&mut *state).advance(&capsules, Arc::clone(&folder), goal).await?;
             }
             Ok(OwnedMutexGuard::map(state, |state| &mut state.facts))
         });
@@ -54,9 +65,10 @@ impl<T: Facts> Mirror<T> {
 }
 
 impl<T: Facts> State<T> {
-    async fn advance(self, capsules: &Arc<Capsules>, goal: u64) -> Result<Self> {
+    async fn advance(self, capsules: &Arc<Capsules>, folder: Arc<str>, goal: u64) -> Result<Self> {
         let log_is_shorter = goal - self.position <= ENTRIES_MAX.max(self.scanned);
         if self.position > 0 && log_is_shorter {
+            let folder = Arc::clone(&folder);
             let followed = async {
                 let entries = capsules
                     .realm()
@@ -64,7 +76,7 @@ impl<T: Facts> State<T> {
                     .await?;
                 capsules
                     .look(Freshness::Local, move |capsules, view| {
-                        self.follow(capsules, view, &entries)
+                        self.follow(capsules, view, &folder, &entries)
                     })
                     .await
             };
@@ -74,16 +86,25 @@ impl<T: Facts> State<T> {
                 followed => return followed,
             }
         }
-        capsules.look(Freshness::Local, Self::scan).await
+        capsules
+            .look(Freshness::Local, move |capsules, view| Self::scan(capsules, view, &folder))
+            .await
     }
 
-    fn follow(mut self, capsules: &Capsules, view: &View, entries: &[LogEntry]) -> Result<Self> {
+    fn follow(
+        mut self,
+        capsules: &Capsules,
+        view: &View,
+        folder: &str,
+        entries: &[LogEntry],
+    ) -> Result<Self> {
         let mut paths = BTreeSet::new();
         for entry in entries {
             paths.extend(
                 changed_keys(entry)?
                     .iter()
                     .filter_map(|change| owner(&change.key))
+                    .filter(|path| path.starts_with(folder))
                     .map(str::to_owned),
             );
         }
@@ -94,9 +115,9 @@ impl<T: Facts> State<T> {
         Ok(self)
     }
 
-    fn scan(capsules: &Capsules, view: &View) -> Result<Self> {
+    fn scan(capsules: &Capsules, view: &View, folder: &str) -> Result<Self> {
         let mut state = Self { position: view.applied().index, ..Self::default() };
-        kv::each(view, "/", None, |key, _| {
+        kv::each(view, folder, None, |key, _| {
             if let Some(path) = owner(&key).filter(|path| path.len() == key.len()) {
                 state.facts.note(capsules, view, path)?;
                 state.scanned += 1;

@@ -1,11 +1,12 @@
 //! Finding the entry that a caller means, and changing it beside other writers.
 
-use crate::{entry::Loaded, ids::Ids, mirror::Mirror, similar::Vectors};
+use crate::{entry::Loaded, ids::Ids, mirror::Mirror, operations::Reads, similar::Vectors};
 use althing_capsules::{Capsules, Change, mount, path};
 use althing_operations::{Context, Need};
 use althing_protocol::{Error, Kind, Result, SYS};
 use althing_realm::{Freshness, View, kv};
 use std::{sync::Arc, time::Duration};
+use tokio::sync::Mutex;
 use uuid::Uuid;
 
 /// Times that a change is prepared anew because another writer came first.
@@ -16,6 +17,8 @@ pub struct Tree {
     pub(crate) capsules: Arc<Capsules>,
     ids: Mirror<Ids>,
     pub(crate) vectors: Mirror<Vectors>,
+    /// Of the folder of the last question alone, so that callers cannot fill the memory.
+    pub(crate) reads: Mutex<Mirror<Reads>>,
 }
 
 /// A path at which the caller has the grants. If the caller named an id, no other entry at the path counts.
@@ -30,8 +33,9 @@ impl Tree {
     pub fn new(capsules: &Arc<Capsules>) -> Arc<Self> {
         Arc::new(Self {
             capsules: Arc::clone(capsules),
-            ids: Mirror::default(),
-            vectors: Mirror::default(),
+            ids: Mirror::of("/"),
+            vectors: Mirror::of("/"),
+            reads: Mutex::new(Mirror::of("/")),
         })
     }
 

@@ -6,12 +6,11 @@ use crate::{
     limits::{PAGE_BYTES_MAX, PAGE_ITEMS_MAX, PAGE_LOOKS_MAX},
     owner,
     similar::Embedding,
-    tree::need,
 };
 use althing_capsules::{Capsules, attached, mount, path};
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
-use althing_realm::{View, kv};
+use althing_realm::{View, access::ReadCheck, kv};
 
 const PAGE_ITEMS_DEFAULT: usize = 100;
 
@@ -54,14 +53,13 @@ impl Walk {
             return Err(Error::invalid(format!("limit {limit}: use 1 to {PAGE_ITEMS_MAX}")));
         }
         mount::check_may_have_entry(view, &self.folder)?;
-        let may_list =
-            |path: &&str| context.authority.allow(&context.caller, &need("list", path)).is_ok();
+        let check = ReadCheck::of_list(capsules.realm(), context, self.folder.as_str())?;
         let mut start = self.behind(self.after.as_deref().unwrap_or_default().max(&self.folder));
         let (mut page, mut last, mut looks, mut bytes) = (EntryPage::default(), None, 0, 0);
         while let Some(key) = kv::first(view, &self.folder, &start)? {
             looks += 1;
-            let Some(path) = owner(&key).filter(|path| path.len() == key.len()).filter(may_list)
-            else {
+            let path = owner(&key).filter(|path| path.len() == key.len());
+            let Some((clearance, path)) = check.present(&key).zip(path) else {
                 start = behind_hidden(key);
                 continue;
             };
@@ -72,12 +70,12 @@ impl Walk {
             }
             (start, last) = (self.behind(path), Some(path.to_owned()));
             if let Some(folder) = self.subfolder(path) {
-                page.folders.push(folder.to_owned());
+                page.folders.push(clearance, folder.to_owned());
             } else if let Some(mut loaded) = Loaded::at(capsules, view, path)? {
                 let (embedding, entry) = (loaded.head.embedding.take(), loaded.show(context));
                 if takes(&entry, embedding.as_ref()) {
                     bytes += encode(&entry).len();
-                    page.entries.push(entry);
+                    page.entries.push(clearance, entry);
                 }
             }
         }

@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
+import { type Access, useAccess } from "../access.ts";
 import { useCell } from "../cell.ts";
 import { house } from "../live.ts";
 import { type Route, to } from "../route.ts";
@@ -16,24 +17,48 @@ export const OF_CAPSULES: Route["page"][] = [
 export const OF_JOBS: Route["page"][] = ["jobs", "job", "job-group"];
 export const OF_RECEIPTS: Route["page"][] = ["receipts", "receipt"];
 
-/** A phone has room for five names. It shows the rare parts behind "More". */
-const PARTS: { name: string; href: string; pages: Route["page"][]; isRare?: true }[] = [
-  { name: "House", href: to.house, pages: ["house"] },
-  { name: "Sensors", href: to.sensors, pages: ["sensors", "series"] },
-  { name: "Alarms", href: to.alarms, pages: ["alarms", "alarm", "new-alarm"], isRare: true },
-  { name: "Devices", href: to.devices, pages: ["devices", "plugin"], isRare: true },
-  { name: "Capsules", href: to.capsule("/"), pages: OF_CAPSULES },
-  { name: "Receipts", href: to.receipts, pages: OF_RECEIPTS },
-  { name: "Jobs", href: to.jobs, pages: OF_JOBS, isRare: true },
-  { name: "Programs", href: to.programs, pages: ["programs", "program", "actor"], isRare: true },
-  { name: "Extensions", href: to.extensions, pages: ["extensions", "extension"], isRare: true },
-  { name: "Accounts", href: to.accounts, pages: ["accounts"], isRare: true },
-  { name: "Care", href: to.care, pages: ["care"], isRare: true },
-  { name: "Log", href: to.log, pages: ["log", "entry"], isRare: true },
-];
+/** A phone has room for so many names. If there are more, it shows the rare parts behind "More". */
+const NAMES_MAX = 5;
+
+interface Part {
+  name: string;
+  href: string;
+  pages: Route["page"][];
+  isOffered: boolean;
+  isRare?: true;
+}
+
+/** The parts that show something to a token. */
+export function partsFor(access: Access): Part[] {
+  const [status, programs] = [access.may("status"), access.may("programs")];
+  const readings = access.may("list", "/readings");
+  const part = (name: string, href: string, pages: Route["page"][], isOffered: boolean): Part => ({
+    name,
+    href,
+    pages,
+    isOffered,
+  });
+  const rare = (...all: Parameters<typeof part>): Part => ({ ...part(...all), isRare: true });
+  return [
+    part("House", to.house, ["house"], status),
+    part("Sensors", to.sensors, ["sensors", "series"], readings),
+    rare("Alarms", to.alarms, ["alarms", "alarm", "new-alarm"], status),
+    rare("Devices", to.devices, ["devices", "plugin"], status),
+    part("Capsules", to.capsule(access.home ?? "/"), OF_CAPSULES, access.home !== null),
+    part("Receipts", to.receipts, OF_RECEIPTS, access.may("list", "/receipts/")),
+    rare("Jobs", to.jobs, OF_JOBS, access.may("jobs.read")),
+    rare("Programs", to.programs, ["programs", "program", "actor"], programs),
+    rare("Extensions", to.extensions, ["extensions", "extension"], programs),
+    rare("Accounts", to.accounts, ["accounts"], access.may("list", "/.althing/credentials")),
+    rare("Care", to.care, ["care"], status),
+    rare("Log", to.log, ["log", "entry"], access.may("log_read")),
+  ].filter(({ isOffered }) => isOffered);
+}
 
 export function Navigation({ here }: { here: Route }) {
   const now = useCell(house);
+  const parts = partsFor(useAccess());
+  const hasMore = parts.length > NAMES_MAX;
   const needs = now?.needs.length ?? 0;
   const [isOpen, setOpen] = useState(false);
   const bar = useRef<HTMLElement>(null);
@@ -44,11 +69,11 @@ export function Navigation({ here }: { here: Route }) {
   return (
     <nav ref={bar} aria-label="Pages" class={isOpen ? "open" : ""}>
       <strong>{plain(now?.name ?? "Althing")}</strong>
-      {PARTS.map(({ name, href, pages, isRare }) => (
+      {parts.map(({ name, href, pages, isRare }) => (
         <a
           key={name}
           href={href}
-          class={isRare ? "rare" : ""}
+          class={isRare && hasMore ? "rare" : ""}
           aria-current={pages.includes(here.page) ? "page" : undefined}
           onClick={() => setOpen(false)}
         >
@@ -61,9 +86,11 @@ export function Navigation({ here }: { here: Route }) {
           )}
         </a>
       ))}
-      <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
-        {isOpen ? "Less" : "More"}
-      </button>
+      {hasMore && (
+        <button type="button" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
+          {isOpen ? "Less" : "More"}
+        </button>
+      )}
     </nav>
   );
 }

@@ -1,4 +1,5 @@
 import { Fragment } from "preact";
+import { useAccess } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import { isDenied, isKind } from "../api.ts";
 import { nameIn } from "../capsules/path.ts";
@@ -20,6 +21,7 @@ import { count, number, plain } from "../words.ts";
 export function CapsulePage({ path }: { path: string }) {
   const { value, error } = useAnswer<Stat>("query:capsule.stat.v1", { path });
   const { value: rule, error: ruleError } = useAnswer<Rule>("query:policy.get.v1", { path });
+  const changes = useAccess().may("delete", path);
   const isMissing = isKind(error, "not-found");
   const stat = isMissing || isDenied(error) ? null : value;
   return (
@@ -32,7 +34,7 @@ export function CapsulePage({ path }: { path: string }) {
       ) : (
         <Problem error={error ?? ruleError} />
       )}
-      <Changes path={path} isGone={stat === null} />
+      {changes && <Changes path={path} isGone={stat === null} />}
       {stat && rule && (
         <>
           <Sides key={stat.capsule.revision} capsule={stat.capsule} rule={rule} />
@@ -64,6 +66,7 @@ function Sides({ capsule, rule }: { capsule: Capsule; rule: Rule }) {
 }
 
 function Facts({ capsule, paths }: Stat) {
+  const readsLog = useAccess().may("log_read");
   const metadata = Object.entries(capsule.metadata).filter(([name]) => name !== UPLOAD);
   return (
     <>
@@ -78,10 +81,14 @@ function Facts({ capsule, paths }: Stat) {
         <dd>
           <Time ms={capsule.modified_us / 1_000} />
         </dd>
-        <dt>Log</dt>
-        <dd>
-          <a href={to.entry(capsule.revision)}>Entry {number(capsule.revision)}</a>
-        </dd>
+        {readsLog && (
+          <>
+            <dt>Log</dt>
+            <dd>
+              <a href={to.entry(capsule.revision)}>Entry {number(capsule.revision)}</a>
+            </dd>
+          </>
+        )}
         <dt>Paths</dt>
         <dd>
           <Paths paths={paths} />

@@ -1,3 +1,4 @@
+import { useAccess } from "../access.ts";
 import { useAnswer } from "../answer.ts";
 import { isDenied } from "../api.ts";
 import { nameIn } from "../capsules/path.ts";
@@ -20,21 +21,37 @@ interface Props {
 }
 
 export function FolderPage({ folder, after }: Props) {
+  const access = useAccess();
+  const title = folder === "/" ? "Capsules" : nameIn(folder);
+  const [own, writes] = [access.foldersIn(folder), access.may("put", folder)];
+  if (own.length > 0 && !own.includes(folder)) {
+    return (
+      <Frame title={title} path={folder}>
+        <ul class="list files">
+          {own.map((path) => (
+            <FolderItem key={path} path={path} name={path.slice(folder.length, -1)} />
+          ))}
+        </ul>
+      </Frame>
+    );
+  }
   return (
-    <Frame title={folder === "/" ? "Capsules" : nameIn(folder)} path={folder}>
-      {folder === "/" && (
+    <Frame title={title} path={folder}>
+      {folder === "/" && access.may("status") && (
         <p class="lead">
           The files of this house. <a href={to.policies}>Policies</a> say how they are kept and
           changed. <a href={to.store}>The store</a> shows whether they are whole.{" "}
           <a href={to.datasets}>Datasets</a> are folders with snapshots.
         </p>
       )}
-      <AddFiles folder={folder} />
+      {writes && <AddFiles folder={folder} />}
       <UploadList />
       <Contents folder={folder} after={after} />
-      <p>
-        <a href={to.trash(folder)}>Trash</a>
-      </p>
+      {writes && (
+        <p>
+          <a href={to.trash(folder)}>Trash</a>
+        </p>
+      )}
     </Frame>
   );
 }
@@ -42,16 +59,7 @@ export function FolderPage({ folder, after }: Props) {
 function Contents({ folder, after }: Props) {
   const input = { prefix: folder, after, limit: PAGE_ITEMS };
   const { value, error } = useAnswer<Listing>("query:capsule.list.v1", input);
-  if (value === null || isDenied(error)) {
-    return (
-      <>
-        <Problem error={error} />
-        {isDenied(error) && (
-          <p class="soft">If the token has a folder of its own, open it with “Folder…”.</p>
-        )}
-      </>
-    );
-  }
+  if (value === null || isDenied(error)) return <Problem error={error} />;
   // Clients of S3 mark a folder with an empty capsule at its path.
   const capsules = value.capsules.filter(({ path }) => path !== folder);
   return (
@@ -60,7 +68,7 @@ function Contents({ folder, after }: Props) {
       {capsules.length + value.folders.length === 0 && <Empty folder={folder} after={after} />}
       <ul class="list files">
         {value.folders.map((path) => (
-          <FolderItem key={path} path={path} />
+          <FolderItem key={path} path={path} name={nameIn(path)} />
         ))}
         {capsules.map((capsule) => (
           <CapsuleItem key={capsule.path} capsule={capsule} />
@@ -77,7 +85,9 @@ function Contents({ folder, after }: Props) {
 }
 
 function Empty({ folder, after }: Props) {
+  const writes = useAccess().may("put", folder);
   if (after !== null) return <p class="empty">This folder has no more capsules.</p>;
+  if (!writes) return <p class="empty">This folder is empty.</p>;
   if (folder !== "/")
     return <p class="empty">This folder is empty. Files that you add appear here.</p>;
   return (
@@ -91,11 +101,11 @@ function Empty({ folder, after }: Props) {
   );
 }
 
-function FolderItem({ path }: { path: string }) {
+function FolderItem({ path, name }: { path: string; name: string }) {
   return (
     <li>
       <a href={to.capsule(path)}>
-        <b>{plain(nameIn(path))}/</b>
+        <b>{plain(name)}/</b>
         <span />
         <span class="soft">folder</span>
       </a>

@@ -1,4 +1,5 @@
 import { useEffect, useId, useState } from "preact/hooks";
+import { useAccess } from "../access.ts";
 import { Away, isDenied } from "../api.ts";
 import { useCell } from "../cell.ts";
 import { BackupLine } from "../components/care/backup.tsx";
@@ -20,6 +21,7 @@ const CHANGES_SHOWN = 6;
 const ENTRIES_READ_MAX = 500;
 
 export function HousePage() {
+  const readsLog = useAccess().may("log_read");
   const now = useCell(house);
   const isAway = useCell(link).state === "away";
   if (now === null) return isAway ? <Unheard /> : <Title tab="House">Asking the node…</Title>;
@@ -46,7 +48,7 @@ export function HousePage() {
           {isMember && <BackupLine />}
         </div>
       </div>
-      <Lately />
+      {readsLog && <Lately />}
     </>
   );
 }

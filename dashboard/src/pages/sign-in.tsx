@@ -65,7 +65,7 @@ function Way() {
       <p>
         On the machine that this node runs on, this command shows a code for this device to scan:
       </p>
-      <Command>althing token new phone --role reader --qr</Command>
+      <Command>althing token new phone --role household --qr</Command>
     </>
   );
 }

@@ -51,10 +51,13 @@ export function signIn(world: World): void {
       const context = await visitor(world.browser, "phone");
       const page = await context.newPage();
       await page.goto(`${home.address}/#token=${made.token}`);
-      await page.getByRole("heading", { name: "Lately" }).waitFor();
-      await page.getByText("This token may not read the log.").waitFor();
+      await page.getByRole("heading", { name: "Machines" }).waitFor();
       await page.getByRole("button", { name: "More" }).click();
-      await page.getByRole("link", { name: "Log" }).click();
+      const parts = await page
+        .locator("#page > nav a")
+        .evaluateAll((all) => all.map((it) => it.firstChild?.textContent));
+      assert.deepEqual(parts, ["House", "Alarms", "Devices", "Programs", "Extensions", "Care"]);
+      await page.goto(`${home.address}/#/log`);
       await page.getByText("This token may not read the log.").waitFor();
       assert.equal(await page.getByLabel("Search the log").count(), 0);
       await page.goto(`${home.address}/#/programs/counter`);
@@ -66,6 +69,24 @@ export function signIn(world: World): void {
       await page.getByText("How to allow it").click();
       await page.getByText(`althing grant key:guest counter/increment`).waitFor();
       await context.close();
+    });
+
+    test("a link, good or not, replaces a sign-in only if the person says so", async () => {
+      const { home } = world;
+      const grants = ["--role", "guest", "--prefix", "/album"];
+      const { token } = await home.run<{ token: string }>("token", "new", "aunt", ...grants);
+      const owner = await world.open(home);
+      const other = await owner.context().newPage();
+      await other.goto(`${home.address}/#token=althing_wrong`);
+      await other.getByText("This node does not know the token.").waitFor();
+      await other.goto(`${home.address}/#token=${token}`);
+      await other.getByRole("heading", { name: "album" }).waitFor();
+      await Promise.all([owner.reload(), other.reload()]);
+      await other.getByRole("heading", { name: "album" }).waitFor();
+      await owner.getByRole("heading", { name: "Machines" }).waitFor();
+      await other.getByRole("button", { name: "Replace it" }).click();
+      await owner.getByRole("heading", { name: "album" }).waitFor();
+      await owner.context().close();
     });
 
     test("a page of another origin gets nothing", async (context) => {

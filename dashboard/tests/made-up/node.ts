@@ -114,6 +114,8 @@ export class MadeUpNode {
     switch (operation) {
       case "query:house.show.v1":
         return home.house();
+      case "query:access.key.v1":
+        return { grants: [], manages_node: true };
       case "query:name.list.v1":
         return { names: [] };
       case "query:program.list.v1":

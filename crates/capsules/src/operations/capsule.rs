@@ -154,7 +154,7 @@ async fn list(capsules: Arc<Capsules>, context: Context, input: ListInput) -> Re
         Selection { prefix: input.prefix, delimiter, after: input.after, limit, raw: false };
     let listing = capsules.list(&context, selection).await?;
     let shown = listing.capsules.iter().map(|found| found.show(&context)).collect();
-    Ok(CapsulePage { capsules: shown, folders: listing.folders, next: listing.next })
+    Ok(CapsulePage { capsules: shown, folders: listing.folders.into(), next: listing.next })
 }
 
 /// An upload of the caller at this node.

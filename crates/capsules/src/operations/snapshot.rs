@@ -5,7 +5,7 @@ pub use crate::trash::{FolderSnapshot, SnapshotSchedule};
 use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Change, Concluded,
-    access::{may, need, write_need},
+    access::{need, write_need},
     json,
     limits::SNAPSHOTS_MAX,
     mount,
@@ -14,7 +14,10 @@ use crate::{
 };
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, Result, is_prefix, limits::within};
-use althing_realm::{Freshness, View};
+use althing_realm::{
+    Freshness, View,
+    access::{ReadCheck, Visible},
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -205,9 +208,9 @@ struct ListInput {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct FolderSnapshots {
     /// The snapshots, the oldest of a folder first.
-    pub snapshots: Vec<FolderSnapshot>,
+    pub snapshots: Visible<FolderSnapshot>,
     /// The schedules.
-    pub schedules: Vec<SnapshotSchedule>,
+    pub schedules: Visible<SnapshotSchedule>,
 }
 
 async fn list(
@@ -216,16 +219,20 @@ async fn list(
     input: ListInput,
 ) -> Result<FolderSnapshots> {
     let path = path::prefix(&input.path)?;
-    let listed = capsules.look(context.read, move |_, view| {
-        let is_shown = |folder: &str| {
-            let is_below = is_prefix(path.as_bytes(), folder.as_bytes());
-            is_prefix(folder.as_bytes(), path.as_bytes())
-                || (is_below && may(&context, "list", folder))
+    let listed = capsules.look(context.read, move |this, view| {
+        let check = ReadCheck::of_list(&this.realm, &context, path.as_str())?;
+        // The snapshot of a folder above the path has the path's files too.
+        let clear = |folder: &str| match is_prefix(folder.as_bytes(), path.as_bytes()) {
+            true => check.present(&path),
+            false => {
+                check.present(folder).filter(|_| is_prefix(path.as_bytes(), folder.as_bytes()))
+            }
         };
+        let snapshots = Snapshots::of(view)?;
         let snapshots =
-            Snapshots::of(view)?.iter().filter(|it| is_shown(&it.folder)).cloned().collect();
-        let schedules =
-            SnapshotSchedule::all(view)?.into_iter().filter(|it| is_shown(&it.folder)).collect();
+            snapshots.iter().filter_map(|it| Some((clear(&it.folder)?, it.clone()))).collect();
+        let schedules = SnapshotSchedule::all(view)?.into_iter();
+        let schedules = schedules.filter_map(|it| Some((clear(&it.folder)?, it))).collect();
         Ok(FolderSnapshots { snapshots, schedules })
     });
     listed.await

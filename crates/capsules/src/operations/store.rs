@@ -9,7 +9,7 @@ use crate::{
 };
 use althing_operations::{Context, GrantNeeded, Need, Nothing, Operation};
 use althing_protocol::{Result, SYS};
-use althing_realm::Freshness;
+use althing_realm::{Freshness, access::is_private};
 use futures::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -153,11 +153,23 @@ struct VerifyInput {
 
 async fn verify(
     capsules: Arc<Capsules>,
-    _: Context,
+    context: Context,
     input: VerifyInput,
 ) -> Result<Answers<Checked>> {
     let prefix = path::prefix(&input.prefix)?;
-    ask_all(&capsules, Question::Verify { prefix }, Duration::MAX).await
+    let mut answers =
+        ask_all::<Checked>(&capsules, Question::Verify { prefix }, Duration::MAX).await?;
+    let (table, now_us) = capsules.realm.grants()?;
+    // A reader of the log knows all names, and an owner needs them to get the files from a backup.
+    let is_known = |path: &String| {
+        !is_private(&table, path.as_bytes(), now_us)
+            || may(&context, "get", path)
+            || may(&context, "log_read", "")
+    };
+    for checked in answers.members.iter_mut().filter_map(|member| member.answer.as_mut()) {
+        checked.damaged_paths.retain(is_known);
+    }
+    Ok(answers)
 }
 
 async fn collect(capsules: Arc<Capsules>, _: Context, _: Nothing) -> Result<Answers<Collected>> {

@@ -3,14 +3,14 @@
 use super::{of_owner, on_sys, with};
 use crate::{
     Capsules, Change, Concluded, Selection,
-    access::{may, need, write_need},
+    access::{need, write_need},
     limits::PATHS_SHOWN_MAX,
     path::{RESERVED, rooted},
     trash::{Choice, Filter, Snapshots},
 };
 use althing_operations::{Context, Operation};
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, kv};
+use althing_realm::{Freshness, access::Visible, kv};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -86,7 +86,7 @@ pub struct TrashedVersion {
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct TrashPage {
     /// The versions whose paths the caller may list.
-    pub versions: Vec<TrashedVersion>,
+    pub versions: Visible<TrashedVersion>,
     /// If there is another page, its `after`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
@@ -100,10 +100,11 @@ async fn list(
     let limit = Selection::limit(input.limit)?;
     let filter = Filter { path: rooted(&input.path), exact: input.exact, after: input.after };
     capsules.catch_up_trash(context.read).await?;
+    let check = capsules.trash_check(&context, "list", &filter).await?;
     let page = capsules.look(Freshness::Local, move |this, view| {
-        let (mut versions, mut last, mut listed) = (Vec::new(), None, HashSet::new());
-        let all = this.restorable(view, &filter, input.snapshot.as_deref())?;
-        for version in all.filter(|it| may(&context, "list", &it.path)) {
+        let (mut versions, mut last, mut listed) = (Visible::default(), None, HashSet::new());
+        let all = this.restorable(view, &filter, input.snapshot.as_deref(), &check)?;
+        for (clearance, version) in all {
             let present = this.find(view, &version.path)?.map(|found| found.record.details.id);
             // A version that came back may have lost its path again.
             if present == Some(version.id)
@@ -115,15 +116,18 @@ async fn list(
                 return Ok(TrashPage { versions, next: last });
             }
             last = Some(version.cursor());
-            versions.push(TrashedVersion {
-                path: version.path.to_string(),
-                id: version.id.to_string(),
-                size: version.size,
-                modified_us: version.modified_us,
-                deleted_us: version.dropped_us,
-                until_us: version.until_us,
-                replaced: present.is_some() || kv::get(view, &version.path)?.is_some(),
-            });
+            versions.push(
+                clearance,
+                TrashedVersion {
+                    path: version.path.to_string(),
+                    id: version.id.to_string(),
+                    size: version.size,
+                    modified_us: version.modified_us,
+                    deleted_us: version.dropped_us,
+                    until_us: version.until_us,
+                    replaced: present.is_some() || kv::get(view, &version.path)?.is_some(),
+                },
+            );
         }
         Ok(TrashPage { versions, next: None })
     });

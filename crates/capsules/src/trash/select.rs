@@ -1,9 +1,14 @@
 //! Finds versions in the trash.
 
 use super::{Position, Snapshots, Version, file_of};
-use crate::{Capsules, catalog::Path};
+use crate::{Capsules, access::need, catalog::Path};
+use althing_operations::Context;
 use althing_protocol::{Error, Result, is_prefix};
-use althing_realm::{Freshness, View, now_us};
+use althing_realm::{
+    Freshness, View,
+    access::{Clearance, ReadCheck},
+    now_us,
+};
 use std::{iter, sync::Arc};
 
 /// The part of the trash that a caller means.
@@ -42,16 +47,37 @@ impl Capsules {
         }))
     }
 
-    /// The files among these versions that are still in their time, or else those that `snapshot` has. Blocks.
+    /// The check for a caller that wants to use `method` on versions.
+    pub(crate) async fn trash_check(
+        &self,
+        context: &Context,
+        method: &str,
+        filter: &Filter,
+    ) -> Result<ReadCheck> {
+        let first = self
+            .catalog
+            .index()
+            .trash
+            .oldest_first()
+            .next()
+            .map_or(u64::MAX, |it| it.position.index);
+        let check = ReadCheck::of(&self.realm, context, need(method, &filter.path))?;
+        check.with_past(&self.realm, first).await
+    }
+
+    /// The files among these versions that pass `check`, and that are still in their time or else in `snapshot`. Blocks.
     pub(crate) fn restorable(
         &self,
         view: &View,
         filter: &Filter,
         snapshot: Option<&str>,
-    ) -> Result<impl Iterator<Item = Version>> {
+        check: &ReadCheck,
+    ) -> Result<impl Iterator<Item = (Clearance, Version)>> {
         let find = |name| Snapshots::of(view)?.find(&filter.path, name).map(|it| it.index);
         let (index, now_us) = (snapshot.map(find).transpose()?, now_us());
         let files = self.versions(filter)?.filter(|version| !version.is_sidecar());
-        Ok(files.filter(move |it| index.map_or(it.until_us > now_us, |index| it.lived_at(index))))
+        let kept =
+            files.filter(move |it| index.map_or(it.until_us > now_us, |index| it.lived_at(index)));
+        Ok(kept.filter_map(|it| Some((check.past(&*it.path, it.position.index)?, it))))
     }
 }

@@ -11,7 +11,7 @@ use crate::{
 };
 use althing_operations::{Context, text::decode_base64};
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, View, kv};
+use althing_realm::{Freshness, View, access::ReadCheck, kv};
 use std::{collections::BTreeMap, sync::Arc};
 use uuid::Uuid;
 
@@ -61,9 +61,10 @@ impl Capsules {
         choice: Choice,
     ) -> Result<Undeletion> {
         self.catch_up_trash(Freshness::Linearizable).await?;
+        let check = self.trash_check(context, "get", &filter).await?;
         let context = context.clone();
         let plan = self.look(Freshness::Local, move |this, view| {
-            this.plan_undeletion(view, &context, &filter, &choice)
+            this.plan_undeletion(view, &context, &check, &filter, &choice)
         });
         let plan = plan.await?;
         // The change holds the chunks now. If the sources are still there, no collection came before the holds.
@@ -80,17 +81,19 @@ impl Capsules {
         &self,
         view: &View,
         context: &Context,
+        check: &ReadCheck,
         filter: &Filter,
         choice: &Choice,
     ) -> Result<Undeletion> {
         let (mut plan, snapshots) = (Undeletion::default(), Snapshots::of(view)?);
         let Some(keys) = self.keyring.get(view)? else { return Ok(plan) };
-        let mut all = self.restorable(view, filter, choice.snapshot.as_deref())?.peekable();
+        let all = self.restorable(view, filter, choice.snapshot.as_deref(), check)?;
+        let mut all = all.map(|(_, version)| version).peekable();
         while let Some(newest) = all.next() {
             let (path, mut versions) = (Arc::clone(&newest.path), vec![newest]);
             versions.extend(std::iter::from_fn(|| all.next_if(|it| it.path == path)));
             let may = |method| may(context, method, &path);
-            if !may("get") || !(may("put") || may(SEAL)) {
+            if !may("put") && !may(SEAL) {
                 continue;
             }
             let (present, revision) = match self.find(view, &path)? {

@@ -7,7 +7,7 @@ use althing_protocol::SYS;
 use serde_json::json;
 
 /// Methods of `sys` whose grants hold at keys.
-const ON_KEYS: [&str; 6] = ["get", "put", "list", "delete", "get_raw", "put_raw"];
+pub(super) const ON_KEYS: [&str; 6] = ["get", "put", "list", "delete", "get_raw", "put_raw"];
 
 /// A name of the keystore hides a token or a machine of the same name.
 pub(super) fn of_subject(names: &Names, subject: &str) -> Option<String> {
@@ -37,10 +37,19 @@ pub(super) fn of_prefix(program: &str, methods: &str, prefix: &str) -> Option<St
 
 /// The realm takes any name of a role.
 pub(super) async fn of_role(remote: &Remote, role: &str) -> Option<String> {
-    let (grants, _) = presets::grants_of(remote, role).await.ok()?;
-    grants.is_empty().then(|| {
-        format!("role {role} has no grants yet; `althing token new --help` names the roles that are ready to use")
+    presets::lacks_grants(remote, role).await.ok()?.then(|| match role {
+        presets::GUEST => presets::GUEST_NEEDS_FOLDER.into(),
+        _ => format!("role {role} has no grants yet; `althing role --help` names the roles that are ready to use"),
     })
+}
+
+/// Readings lie at more paths than one, and the nodes write them.
+pub(super) fn of_private_readings(path: &str) -> Option<String> {
+    let node = path.strip_prefix("/readings/")?.split('/').next()?;
+    Some(format!(
+        "the keys of past values lie below /readings-history/{node}, so make that private too; role:node must be a \
+         holder of both paths, or it records nothing"
+    ))
 }
 
 /// The operations do not name every method. So only a method that is nearly one of theirs is a slip.

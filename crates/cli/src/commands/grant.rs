@@ -1,6 +1,6 @@
 //! `althing grant`, `revoke`, `grants`: who may do what, and where.
 
-use super::{doubts, names::Names};
+use super::{doubts, names::Names, private, rights::Rights, token::lifetime};
 use crate::{
     answer::Answer,
     context::{Context, Remote},
@@ -8,9 +8,9 @@ use crate::{
     output::{self, table},
     values,
 };
-use althing_node::outputs::{admin, tokens};
+use althing_node::outputs::admin;
 use althing_operations::{sys::AddOutput, text::optional_bytes};
-use althing_protocol::{ACTOR, Error, Kind, Result, SYS};
+use althing_protocol::{ACTOR, Error, Kind, Result, SYS, grant::NOBODY, v1};
 use serde_json::{Map, json};
 use std::time::Duration;
 
@@ -34,7 +34,7 @@ pub(crate) struct Grant {
     /// Only at this path and below it
     #[arg(long, value_name = "PATH")]
     prefix: Option<String>,
-    /// Reserve this path: grants for shorter paths no longer apply here
+    /// Reserve this path: grants for shorter paths no longer apply here, until `althing private open`
     #[arg(long)]
     exclusive: bool,
     /// End the grant after this time: 90s, 12h, 30d
@@ -71,18 +71,18 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
     input.insert("program".into(), program.into());
     input.insert("method".into(), method.into());
     input.insert("exclusive".into(), args.exclusive.into());
-    if let Some(prefix) = args.prefix {
-        input.insert("prefix".into(), prefix.into());
+    if let Some(prefix) = &args.prefix {
+        input.insert("prefix".into(), prefix.as_str().into());
     }
     let mut notes = Vec::new();
     let expires_us = match args.expires {
-        Some(lifetime) => {
-            let expires_us = values::from_now_us(&remote, lifetime).await?;
+        Some(span) => {
+            let expires_us = values::from_now_us(&remote, span).await?;
             Some(expires_us.ok_or_else(|| {
                 Error::invalid("--expires: too far away; leave it out for a grant without end")
             })?)
         }
-        None => end_of_token(&remote, &subject).await?.inspect(|ends_us| {
+        None => lifetime::of_new_right(&remote, &subject).await?.inspect(|ends_us| {
             notes.push(format!("it ends with the token: {}", output::time(*ends_us)));
         }),
     };
@@ -97,6 +97,14 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
             output.id
         ));
     }
+    if let Some(expires_us) = expires_us.filter(|_| args.expires.is_some()) {
+        notes.extend(lifetime::extend(&remote, &subject, expires_us).await?);
+    }
+    if let Some(prefix) = args.prefix.filter(|_| args.exclusive) {
+        let (program, method, prefix) = (program.into(), method.into(), prefix.into());
+        let grant = v1::Grant { subject, program, method, prefix, exclusive: true, expires_us: 0 };
+        notes.extend(private::reserve(&remote, &names, output.id, grant).await?);
+    }
     if !notes.is_empty() {
         output.json["note"] = notes.join("\n").into();
     }
@@ -104,31 +112,6 @@ pub(crate) async fn grant(context: &Context, args: Grant) -> Outcome {
         let grant = format!("grant {}", output.id);
         std::iter::once(grant).chain(notes.iter().cloned()).collect::<Vec<_>>().join("\n")
     })
-}
-
-/// When the token of `subject` ends, if it is one that every node takes and that has an end. A grant without end
-/// would make it last for good.
-///
-/// # Errors
-/// `conflict` when it has ended: a grant would bring it back.
-async fn end_of_token(remote: &Remote, subject: &str) -> Result<Option<u64>> {
-    // A caller that may give grants may not always see the tokens.
-    let Some(list) = remote.ask_if_offered::<tokens::List>("query:token.list.v1").await? else {
-        return Ok(None);
-    };
-    let is_it = |token: &&tokens::Listed| {
-        token.is_everywhere && subject.strip_prefix("key:") == Some(&token.key)
-    };
-    let Some(token) = list.tokens.iter().find(is_it) else { return Ok(None) };
-    let ends_us = token.ends_us.unwrap_or(0);
-    if token.has_ended {
-        return Err(Error::conflict(format!(
-            "token {}: has ended, at {}; make a new one, or bring it back with --expires",
-            token.name,
-            output::time(ends_us)
-        )));
-    }
-    Ok((ends_us > 0).then_some(ends_us))
 }
 
 /// A grant without path and end, which the realm does not have yet.
@@ -168,7 +151,7 @@ pub(super) fn split(method: &str) -> Result<(&str, &str)> {
 }
 
 /// `NAME` and `key:NAME` become `key:HEX`; anything else is the realm's to judge.
-fn subject(names: &Names, subject: &str) -> Result<String> {
+pub(super) fn subject(names: &Names, subject: &str) -> Result<String> {
     match subject.split_once(':') {
         Some(("key", name)) => Ok(format!("key:{}", names.key(name)?)),
         None if subject != "any" => Ok(format!("key:{}", names.key(subject)?)),
@@ -181,6 +164,7 @@ pub(super) fn named(names: &Names, subject: &str) -> String {
     match subject.strip_prefix("key:").and_then(|key| names.find(key)) {
         Some(name) if name == "any" || name.contains(':') => format!("key:{name}"),
         Some(name) => name,
+        None if subject == NOBODY => "(nobody)".to_owned(),
         None => subject.to_owned(),
     }
 }
@@ -208,8 +192,32 @@ pub(crate) async fn revoke(context: &Context, args: Revoke) -> Outcome {
         let table = listed(std::slice::from_ref(grant), &names)?;
         return context.out.show(&json!(grant), || table);
     }
-    let output = remote.call("action:grant.revoke.v1", json!({ "id": args.id })).await?;
-    context.out.show(&output, || format!("revoked grant {}", args.id))
+    let rights = Rights::if_shown(&remote).await?;
+    if let Some((id, grant)) = rights.grants.iter().find(|(id, _)| *id == args.id) {
+        private::refuse_reservation(*id, grant)?;
+        lifetime::keep_ended(&remote, &rights, &grant.subject).await?;
+    }
+    let notes = private::keep(&remote, &rights, &[args.id]).await;
+    let mut output = remote.call("action:grant.revoke.v1", json!({ "id": args.id })).await?;
+    if !notes.is_empty() {
+        output["note"] = notes.join("\n").into();
+    }
+    context
+        .out
+        .show(&output, || [vec![format!("revoked grant {}", args.id)], notes].concat().join("\n"))
+}
+
+/// Revokes the grants `ids`. Gives notes on their private paths, which stay closed.
+pub(super) async fn revoke_all(
+    remote: &Remote,
+    rights: &Rights,
+    ids: &[u64],
+) -> Result<Vec<String>> {
+    let notes = private::keep(remote, rights, ids).await;
+    for id in ids {
+        remote.call("action:grant.revoke.v1", json!({ "id": id })).await?;
+    }
+    Ok(notes)
 }
 
 /// The grants that keys still have whose owner is gone, in words. With `revokes`, they go as well.
@@ -221,25 +229,22 @@ pub(super) async fn left(
     keys: &[String],
     revokes: bool,
 ) -> Result<Option<String>> {
-    // Who may not see the grants cannot revoke them either.
-    let Some(list) = remote.ask_if_offered::<admin::Grants>(LIST).await? else { return Ok(None) };
-    let subjects: Vec<String> = keys.iter().map(|key| format!("key:{key}")).collect();
-    let is_left = |grant: &&admin::Grant| subjects.contains(&grant.subject);
-    let left: Vec<u64> = list.grants.iter().filter(is_left).map(|grant| grant.id).collect();
+    // The caller may lack the grant, or may just have removed its own node.
+    let Ok(rights) = Rights::of(remote).await else { return Ok(None) };
+    let grants = keys.iter().flat_map(|key| rights.granted_to(format!("key:{key}")));
+    let left: Vec<u64> = grants.map(|(id, _)| *id).collect();
     if left.is_empty() {
         return Ok(None);
-    }
-    if revokes {
-        for id in &left {
-            remote.call("action:grant.revoke.v1", json!({ "id": id })).await?;
-        }
     }
     let listed = |command: &str, between: &str| {
         let each = left.iter().map(|id| format!("{command}{id}"));
         each.collect::<Vec<_>>().join(between)
     };
     Ok(Some(match revokes {
-        true => format!("revoked its grants: {}", listed("", ", ")),
+        true => {
+            let done = format!("revoked its grants: {}", listed("", ", "));
+            [vec![done], revoke_all(remote, &rights, &left).await?].concat().join("\n")
+        }
         false => format!(
             "its grants stay, and count again if somebody has the key: {}\nto revoke them: {}",
             listed("", ", "),
@@ -256,7 +261,7 @@ pub(crate) async fn grants(context: &Context, _: Grants) -> Outcome {
     context.out.show(&output, || table)
 }
 
-fn listed(grants: &[admin::Grant], names: &Names) -> Result<String> {
+pub(super) fn listed(grants: &[admin::Grant], names: &Names) -> Result<String> {
     let row = |grant: &admin::Grant| {
         let prefix = prefix(grant)?;
         let place = if prefix.is_empty() {

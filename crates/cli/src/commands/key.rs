@@ -3,7 +3,6 @@
 mod founders;
 pub(super) mod recovery;
 mod revoke;
-mod rights;
 mod rotate;
 pub(crate) mod words;
 

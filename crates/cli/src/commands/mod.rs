@@ -1,5 +1,6 @@
 //! The commands, a file per group: their flags, the operations they call, how people see the answer.
 
+pub(crate) mod access;
 pub(crate) mod actor;
 pub(crate) mod ai;
 pub(crate) mod alarm;
@@ -55,6 +56,7 @@ pub(crate) mod plugins;
 pub(crate) mod policy;
 mod prepare;
 mod presets;
+pub(crate) mod private;
 pub(crate) mod program;
 pub(crate) mod programs;
 pub(crate) mod readings;
@@ -62,6 +64,7 @@ pub(crate) mod receipts;
 pub(crate) mod recover;
 pub(crate) mod repair;
 pub(crate) mod restore;
+mod rights;
 pub(crate) mod role;
 pub(crate) mod search;
 pub(crate) mod semantics;

@@ -45,7 +45,7 @@ pub(crate) async fn run(context: &Context, args: &Args) -> Outcome {
     }
     if args.qr && !endpoint.url.starts_with("https://") {
         return Err(Error::conflict(
-            "--qr: this address works on this machine only; `althing token new NAME --role reader --qr` makes one \
+            "--qr: this address works on this machine only; `althing token new NAME --role household --qr` makes one \
              for a phone",
         )
         .into());

@@ -1,10 +1,18 @@
 //! Roles that a realm gets when somebody first has them.
 
-use super::grant;
-use crate::context::Remote;
-use althing_node::outputs::admin::{Grant, Grants};
-use althing_protocol::{ACTOR, Kind, Result, SYS, is_prefix, jobs::TASKS};
-use serde_json::json;
+use super::{
+    doubts::ON_KEYS,
+    rights::{self, Rights},
+};
+use crate::{context::Remote, output::preview};
+use althing_protocol::{
+    ACTOR, Error, Kind, Need, Result, SYS, is_prefix, jobs::TASKS, sys, v1::Grant,
+};
+
+/// This role reads one folder. It has no preset, because its members would read all folders.
+pub(super) const GUEST: &str = "guest";
+pub(super) const GUEST_NEEDS_FOLDER: &str =
+    "role guest: may do nothing without a folder; make the token with --role guest --prefix FOLDER";
 
 /// A grant: program, methods, and perhaps a path.
 type May = (&'static str, &'static str, Option<&'static str>);
@@ -33,6 +41,7 @@ const LOCKS: May = (SYS, "leases.hold|leases.read", None);
 /// Each role with the grants that it begins with.
 fn preset(role: &str) -> Vec<May> {
     match role {
+        "household" => vec![(SYS, "get|list|put|delete", None), SIGNS],
         "reader" => READS.to_vec(),
         "writer" => [&READS[..], &WRITES].concat(),
         "operator" => vec![("*", "*", None)],
@@ -43,22 +52,15 @@ fn preset(role: &str) -> Vec<May> {
     }
 }
 
-/// The grants of `role`: those that the realm has, else those of the preset.
-///
-/// # Errors
-/// When the realm does not show its grants.
-pub(super) async fn grants_of(remote: &Remote, role: &str) -> Result<(Vec<Grant>, bool)> {
-    let subject = format!("role:{role}");
-    let list: Grants = remote.ask("query:grant.list.v1", json!({})).await?;
-    let there = Vec::from_iter(list.grants.into_iter().filter(|grant| grant.subject == subject));
-    if !there.is_empty() {
-        return Ok((there, true));
-    }
+fn drafts(role: &str, preset: Vec<May>) -> Vec<Grant> {
     let draft = |(program, method, path): May| Grant {
-        prefix: path.map(Into::into),
-        ..grant::draft(&subject, program, method)
+        subject: format!("role:{role}"),
+        program: program.into(),
+        method: method.into(),
+        prefix: path.unwrap_or_default().into(),
+        ..Grant::default()
     };
-    Ok((preset(role).into_iter().map(draft).collect(), false))
+    preset.into_iter().map(draft).collect()
 }
 
 /// Gives `role` the grants of its preset, if it has one and the realm has no grants for the role yet. Says so.
@@ -66,38 +68,82 @@ pub(super) async fn grants_of(remote: &Remote, role: &str) -> Result<(Vec<Grant>
 /// # Errors
 /// When a grant is refused.
 pub(super) async fn prepare(remote: &Remote, role: &str) -> Result<Option<String>> {
-    if preset(role).is_empty() {
+    let preset = preset(role);
+    if preset.is_empty() || !lacks_grants(remote, role).await? {
         return Ok(None);
     }
-    let (grants, is_there) = match grants_of(remote, role).await {
-        // `sys/role_add` alone is enough for `role add`, whatever the role is called.
-        Err(error) if error.kind == Kind::Denied => return Ok(None),
-        found => found?,
-    };
-    if is_there {
-        return Ok(None);
-    }
-    for grant in &grants {
-        grant::add(remote, grant).await?;
-    }
-    let may = grants.iter().map(|Grant { program, method, prefix, .. }| match prefix {
+    let may = Vec::from_iter(preset.iter().map(|(program, method, path)| match path {
         Some(path) => format!("{program}/{method} at {path}"),
         None => format!("{program}/{method}"),
-    });
-    Ok(Some(format!("role {role} is new, and may use {}", may.collect::<Vec<_>>().join(", "))))
+    }));
+    rights::submit(remote, &Vec::from_iter(drafts(role, preset).iter().map(sys::grant))).await?;
+    Ok(Some(format!("role {role} is new, and may use {}", may.join(", "))))
+}
+
+/// Whether the caller can see that `role` has no grant.
+pub(super) async fn lacks_grants(remote: &Remote, role: &str) -> Result<bool> {
+    match Rights::of(remote).await {
+        // `sys/role_add` alone is enough for `role add`, whatever the role is called.
+        Err(error) if error.kind == Kind::Denied => Ok(false),
+        rights => Ok(rights?.granted_to(format!("role:{role}")).next().is_none()),
+    }
+}
+
+/// The grants that give a token the present rights of `role` at `path`. They take nothing from anybody, and keep
+/// their ends.
+///
+/// # Errors
+/// `invalid` if there are none, or if they would open a path that is closed to the role.
+pub(super) fn copies(rights: &Rights, role: &str, path: &str, now_us: u64) -> Result<Vec<Grant>> {
+    let mut own =
+        Vec::from_iter(rights.granted_to(format!("role:{role}")).map(|(_, it)| it.clone()));
+    if own.is_empty() && role == GUEST {
+        if path.is_empty() {
+            return Err(Error::invalid(GUEST_NEEDS_FOLDER));
+        }
+        own = drafts(role, vec![(SYS, "get|list", None)]);
+    } else if own.is_empty() {
+        own = drafts(role, preset(role));
+    }
+    own.retain(|grant| grant.is_live(now_us));
+    let exclusive = rights
+        .grants
+        .iter()
+        .map(|(_, grant)| grant)
+        .filter(|it| it.exclusive && it.is_live(now_us));
+    for reserved in exclusive {
+        // A copy has a longer prefix than its source, so it would pass the reservation.
+        let is_closed = |method: &&str| {
+            let need = Need::new(SYS, *method).at(path);
+            let longest = own.iter().filter(|it| it.covers(&need)).map(|it| it.prefix.len()).max();
+            reserved.covers(&need) && longest.is_some_and(|bytes| bytes < reserved.prefix.len())
+        };
+        if let Some(method) = ON_KEYS.into_iter().find(is_closed) {
+            return Err(Error::invalid(format!(
+                "role {role}: may not use {SYS}/{method} at {path}, because {} is private; to share it all the \
+                 same, name the methods in place of the role: --grant 'sys/get|list'",
+                preview(&reserved.prefix, usize::MAX)
+            )));
+        }
+    }
+    let copies = Vec::from_iter(own.into_iter().filter_map(|grant| below(path, grant)));
+    if copies.is_empty() {
+        return Err(Error::invalid(format!(
+            "role {role}: may do nothing at {path:?}; `althing grants` shows its grants and their ends"
+        )));
+    }
+    Ok(copies)
 }
 
 /// The part of `grant` that holds at `path` and below it, if there is one. Only keys have paths, and only `sys` has keys.
-pub(super) fn below(path: &str, grant: Grant) -> Result<Option<Grant>> {
-    let own = grant::prefix(&grant)?;
-    if path.is_empty() || is_prefix(path.as_bytes(), &own) {
-        return Ok(Some(grant));
+fn below(path: &str, grant: Grant) -> Option<Grant> {
+    let grant = Grant { exclusive: false, ..grant };
+    if is_prefix(path.as_bytes(), &grant.prefix) {
+        return Some(grant);
     }
     let is_of_keys = ["*", SYS].contains(&grant.program.as_str());
-    if !is_of_keys || !is_prefix(&own, path.as_bytes()) {
-        return Ok(None);
-    }
-    Ok(Some(Grant { prefix: Some(path.into()), prefix_base64: None, ..grant }))
+    (is_of_keys && is_prefix(&grant.prefix, path.as_bytes()))
+        .then(|| Grant { prefix: path.into(), ..grant })
 }
 
 #[cfg(test)]
@@ -108,7 +154,7 @@ mod tests {
 
     #[test]
     fn a_preset_is_one_that_the_realm_takes() {
-        for role in ["reader", "writer", "operator", "worker", "submitter", "locker"] {
+        for role in ["household", "reader", "writer", "operator", "worker", "submitter", "locker"] {
             let may = preset(role);
             assert!(!may.is_empty());
             assert!(may.iter().all(|(_, methods, _)| methods.len() <= limits::METHOD_BYTES_MAX));
@@ -120,8 +166,8 @@ mod tests {
     fn a_role_gives_no_more_at_a_path_than_it_has_there() {
         let at = |program: &str, prefix: &str, path: &str| {
             let grant =
-                Grant { prefix: Some(prefix.into()), ..grant::draft("any", program, "get") };
-            below(path, grant).unwrap()?.prefix
+                Grant { program: program.into(), prefix: prefix.into(), ..Grant::default() };
+            Some(String::from_utf8(below(path, grant)?.prefix).unwrap())
         };
         assert_eq!(at(SYS, "", "/notes").as_deref(), Some("/notes"));
         assert_eq!(at(SYS, "/notes", "/notes/a").as_deref(), Some("/notes/a"));

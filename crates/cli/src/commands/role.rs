@@ -1,11 +1,11 @@
 //! `althing role`.
 
-use super::{names::Names, presets};
+use super::{doubts, names::Names, presets, token::lifetime};
 use crate::{
     answer::Answer,
     context::Context,
     exit::Outcome,
-    output::{printable, table},
+    output::{printable, table, time},
 };
 use althing_node::outputs::admin;
 use serde_json::json;
@@ -15,13 +15,18 @@ const ADD: &str = "action:role.add.v1";
 /// Give roles to keys: each key of a role holds the grants of the role
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = "\
-Six roles are ready to use: the realm gets their grants when somebody first has the role. A reader
-sees everything. A writer changes keys and sends messages to actors as well. An operator may do
-everything. A submitter asks for jobs, a worker takes jobs, and a locker holds leases.
-`althing grants` shows the details.
+These roles are ready to use. The realm gets their grants when somebody first has the role.
+  household  reads and changes all files and keys but the private ones, and sees the house
+  guest      reads one folder; only for `althing token new NAME --role guest --prefix FOLDER`
+  reader     sees everything, and in the log also the names and values of private folders
+  writer     does the same, changes keys, and sends messages to actors
+  operator   may do everything
+  submitter  asks for jobs
+  worker     takes jobs
+  locker     holds leases
 
 Examples:
-  althing role add reader guest
+  althing role add household tablet
   althing role add photographer camera
   althing grant role:photographer sys/put --prefix /photos")]
 pub(crate) enum Command {
@@ -54,24 +59,26 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
 async fn change(context: &Context, member: &Member, operation: &str, verb: &str) -> Outcome {
     let remote = context.remote().await?;
     let names = Names::of(context, &remote).await;
-    let key = names.key(&member.key)?.to_string();
-    let prepared = match operation {
-        ADD => presets::prepare(&remote, &member.role).await?,
-        _ => None,
-    };
+    let public = names.key(&member.key)?;
+    let (key, mut notes) = (public.to_string(), Vec::new());
+    if operation == ADD {
+        if let Some(ends_us) = lifetime::of_new_right(&remote, &format!("key:{key}")).await? {
+            lifetime::fix(&remote, &public, ends_us).await?;
+            notes.push(format!("it ends with the token: {}", time(ends_us)));
+        }
+        notes.extend(presets::prepare(&remote, &member.role).await?);
+    }
+    let note = (!notes.is_empty()).then(|| notes.join("\n"));
     let mut output = remote.call(operation, json!({ "role": member.role, "key": key })).await?;
-    output["note"] = json!(prepared);
-    // The caller may lack the grant to list grants.
-    if operation == ADD && matches!(presets::grants_of(&remote, &member.role).await, Ok((_, false)))
+    output["note"] = json!(note);
+    if operation == ADD
+        && let Some(doubt) = doubts::of_role(&remote, &member.role).await
     {
-        context.out.note(&format!(
-            "role {} has no grants yet; `althing role --help` names the roles that are ready to use",
-            member.role
-        ));
+        context.out.note(&doubt);
     }
     context.out.show(&output, || {
         let done = format!("{} {verb} role {}", names.or_key(&key), member.role);
-        let lines = [Some(printable(&done).into_owned()), prepared];
+        let lines = [Some(printable(&done).into_owned()), note];
         lines.into_iter().flatten().collect::<Vec<_>>().join("\n")
     })
 }

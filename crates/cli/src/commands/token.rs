@@ -1,6 +1,7 @@
 //! `althing token`: tokens for people, phones and programs.
 
 mod issue;
+pub(super) mod lifetime;
 mod s3;
 
 use super::{grant, page};
@@ -29,7 +30,8 @@ Every node of the realm takes the token. Each token has a key, and the grants of
 the token may do.
 
 Examples:
-  althing token new phone --role reader --qr
+  althing token new phone --role household --qr
+  althing token new gran --role guest --prefix /photos/summer --ttl 30d --qr
   althing token new camera --grant sys/put --prefix /photos --ttl 30d --out camera.token
   althing --token-file camera.token kv put /photos/one @one.jpg
   althing token new backup --s3 --role writer --prefix /backup
@@ -53,7 +55,7 @@ pub(crate) struct New {
     /// Only at this path and below it. Of a role, the token gets the grants that hold there
     #[arg(long, value_name = "PATH")]
     prefix: Option<String>,
-    /// A role, with its grants. Ready to use: reader, writer, operator, submitter, worker, locker
+    /// A role, with its grants. Ready to use: household, guest (with --prefix), reader, writer, operator, submitter, worker, locker
     #[arg(long, value_name = "ROLE")]
     role: Option<String>,
     /// End the token after this time: 90s, 12h, 30d
@@ -99,15 +101,16 @@ async fn revoke(context: &Context, args: Revoke) -> Outcome {
     let remote = context.remote().await?;
     let found = named(&remote, &args.name).await?;
     let (everywhere, here): (Vec<_>, Vec<_>) = found.iter().partition(|token| token.is_everywhere);
+    let mut notes = Vec::new();
     for token in &everywhere {
-        issue::end(&remote, &token.key).await?;
+        notes.extend(issue::end(&remote, &token.key).await?);
     }
-    let mut left = None;
     if everywhere.is_empty() || !here.is_empty() {
         remote.call("action:token.revoke.v1", json!({ "name": args.name })).await?;
         let keys: Vec<String> = here.iter().map(|token| token.key.clone()).collect();
-        left = grant::left(&remote, &keys, args.grants).await?;
+        notes.extend(grant::left(&remote, &keys, args.grants).await?);
     }
+    let left = (!notes.is_empty()).then(|| notes.join("\n"));
     context.out.show(&json!({ "name": args.name, "note": left }), || {
         let done = format!("revoked the token of {}", args.name);
         left.map_or_else(|| done.clone(), |left| format!("{done}\n{left}"))

@@ -68,14 +68,14 @@ async fn every_node_refuses_a_forged_result() {
     let txn = Some(v1::Txn { success: vec![put], ..Default::default() });
     let result = jobs::complete(&v1::JobComplete { held, txn, ..Default::default() });
 
-    let exclusive = house.json("grant role:desktop sys/put --prefix /out --exclusive");
+    house.says("grant role:desktop sys/put --prefix /out --exclusive");
     for user in others.iter().chain([&house.user]) {
         assert_eq!(user.json(&["job", "show", "1"])["state"], "running");
         let error = submit(&connect(user).await, result.clone()).await.unwrap_err();
         assert!(error.kind == Kind::Denied && error.message.contains("exclusive"), "{error}");
         assert_eq!(user.run(&["kv", "get", "/out/a"]).code, 3);
     }
-    house.says(&format!("revoke {}", exclusive["id"]));
+    house.says("private open /out");
     submit(&forger, result).await.unwrap();
 }
 

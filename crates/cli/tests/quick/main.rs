@@ -1,10 +1,12 @@
 //! The product from end to end, once for each of its main uses. These are the tests of processes in the quick tier.
 #![allow(clippy::unwrap_used, clippy::expect_used, missing_docs, dead_code)]
 
+mod access;
 #[path = "../faults/cluster.rs"]
 mod cluster;
 #[path = "../common/mod.rs"]
 mod common;
+mod http;
 #[path = "../faults/machine.rs"]
 mod machine;
 mod model;

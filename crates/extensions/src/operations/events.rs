@@ -10,6 +10,7 @@ use crate::{
 use althing_neighbours::events::{Announcement, KEY};
 use althing_operations::{Context, Freshness, GrantNeeded, Operation, with};
 use althing_protocol::{EXTENSION_ROLE, Error, Result, limits::within, sys};
+use althing_realm::access::{ReadCheck, Visible};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -89,10 +90,11 @@ struct SubscribeInput {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct EventPage {
     /// The events, in the order of the log.
-    pub events: Vec<Published>,
+    pub events: Visible<Published>,
     /// The `after` of the next call, at any member.
     pub next: u64,
-    /// Whether the log has lost entries between `after` and `next`. They may have held events.
+    /// Whether events between `after` and `next` may be missing: the log has lost them, or they are older than the
+    /// caller's grant.
     pub gap: bool,
 }
 
@@ -164,16 +166,20 @@ async fn subscribe(
     let _ = timeout_at(ends, queue.wait(u64::MAX)).await;
     context.allow(&need).await?;
     let (letters, next) = queue.take(limit);
-    let mut page = EventPage { events: Vec::new(), next, gap: false };
-    // An exclusive grant may hide a topic below the subscriber's.
-    let may_hear = |need: &_| context.authority.allow(&context.caller, need).is_ok();
+    let realm = extensions.realm();
+    let check = ReadCheck::of(realm, &context, need)?.with_past(realm, after + 1).await?;
+    let gap = check.later_start(after + 1).is_some();
+    let mut page = EventPage { events: Visible::default(), next, gap };
     for letter in letters {
         match &letter.cause {
-            Cause::Published { need, .. } if may_hear(need) => {
-                page.events.push(decode("event", letter.payload.as_bytes())?);
+            Cause::Published { need, .. } => {
+                let event: Published = decode("event", letter.payload.as_bytes())?;
+                if let Some(clearance) = check.past(&need.path, event.index) {
+                    page.events.push(clearance, event);
+                }
             }
             Cause::Resync(_) => page.gap = true,
-            _ => {}
+            Cause::Entry { .. } => {}
         }
     }
     Ok(page)

@@ -8,7 +8,7 @@ use crate::{
     signer::{Signer, grants_of},
 };
 use althing_operations::{Context, Freshness, Nothing, Operation};
-use althing_protocol::{Error, Result, limits::BATCH_PAYLOADS_MAX, sys, v1};
+use althing_protocol::{Error, Result, limits::BATCH_PAYLOADS_MAX, v1};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
@@ -104,8 +104,8 @@ impl Edit {
             signer.holders().into_iter().chain([signer.key().public()]).collect();
         let held = keys.iter().flat_map(|key| grants_of(&grants, key));
         let meant = held.filter(|(_, held)| is_meant(&Permit::of(held)));
-        let revocations = Vec::from_iter(meant.map(|(id, _)| sys::revoke(*id)));
-        submit(&self.context, &revocations).await.map(|()| revocations.len())
+        let ids = Vec::from_iter(meant.map(|(id, _)| *id));
+        submit(&self.context, &signer.revoking(&grants, &ids)).await.map(|()| ids.len())
     }
 
     /// Takes all grants and roles from the extension.

@@ -14,12 +14,14 @@ mod machines;
 mod mail;
 mod mqtt;
 mod needs;
+mod private;
 mod read;
 mod recover;
 mod report;
 mod spokes;
 #[cfg(test)]
 mod tests;
+mod unknown;
 pub(crate) mod words;
 
 pub(crate) use along::ReadAlong;
@@ -159,6 +161,8 @@ pub(crate) struct Facts {
     pub(crate) newest_letter_us: Option<u64>,
     /// Plugins that give no readings any more.
     pub(crate) silences: Vec<Silence>,
+    /// The beginnings of the same for private plugins.
+    pub(crate) private_silences: Vec<u64>,
     pub(crate) capsules: althing_capsules::Report,
     pub(crate) extensions: Vec<althing_extensions::Extension>,
     pub(crate) jobs: althing_realm::JobTroubles,
@@ -169,8 +173,7 @@ pub(crate) struct Facts {
     pub(crate) mqtt: althing_neighbours::mqtt::Status,
     pub(crate) alarms: althing_alarms::AlarmList,
     pub(crate) histories: Vec<althing_realm::OtherHistory>,
-    /// The needs whose facts could not be read, as in [`althing_alarms::NeedReport::unknown`].
-    pub(crate) unknown: Vec<&'static str>,
+    pub(crate) unknown: unknown::Unknown,
     pub(crate) leader: Option<u64>,
     pub(crate) leaderless_since_us: Option<u64>,
     pub(crate) members: Vec<MemberFacts>,

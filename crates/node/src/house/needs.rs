@@ -39,6 +39,9 @@ pub(super) fn all(facts: &Facts, quorum: Quorum) -> Vec<Need> {
     let by_node = facts.silences.chunk_by(|a, b| a.node == b.node);
     needs.extend(by_node.filter_map(|silences| silent(facts, silences)));
     needs.extend(facts.silences.iter().filter_map(|silence| failing(facts, silence)));
+    needs.extend(super::private::need(facts, SENSOR_SILENCE_US_MAX));
+    // Without the realm keys, many facts are unknown. The need for the keys has the remedy.
+    needs.extend(facts.unknown.need().filter(|_| !facts.capsules.needs_import));
     needs
 }
 

@@ -1,13 +1,13 @@
 //! Collects the facts of the house, once for all readers.
 
-use super::{Facts, House, MemberFacts, report};
+use super::{Facts, House, MemberFacts, private, report, unknown::Unknown};
 use crate::features::Features;
 use crate::names;
 use crate::observer::Observer;
 use althing_alarms::{NeedReport, NeedSource};
 use althing_operations::{Freshness, GrantNeeded, Need, Nothing, Operation, task::spawn_blocking};
 use althing_protocol::{Error, Result, SYS};
-use althing_readings::Silence;
+use althing_readings::{Silence, Silences};
 use althing_realm::{MemberList, Realm, Status, now_us};
 use futures::future::BoxFuture;
 use std::collections::BTreeMap;
@@ -59,6 +59,7 @@ struct Last {
     seen: Option<(Instant, Seen)>,
     silences: Beginnings,
     faults: Beginnings,
+    sensors: Silences,
     survey: super::capsules::Survey,
     /// When each plugin began to say that it has no value: each of its readings has a new time.
     failures: BTreeMap<(String, String), u64>,
@@ -128,29 +129,51 @@ impl Reader {
             read.await.map_err(|error| Error::internal(format!("status: {error}")))?;
         let status = status?;
         let (mut unknown, local) = (Unknown::default(), Freshness::Local);
-        // A realm that has stopped does not tell them, and that is worse news.
-        let silences = althing_readings::silences(&self.realm).await;
-        let mut silences = unknown.unless(silences, &["silent-*", "failing-*", "spoke-away-*"]);
+        let silences = last.sensors.now(&self.realm).await;
+        let mut silences =
+            unknown.unless("sensors", silences, &["silent-*", "failing-*", "spoke-away-*"]);
         last.date(&mut silences);
         let has_diverged = self.realm.has_diverged();
         let Features { capsules, extensions, spokes, neighbours, alarms, .. } = &self.features;
         let credentials = althing_neighbours::credentials::list(neighbours.site(), local).await;
-        Ok(Facts {
+        let mut facts = Facts {
             newest_letter_us,
             silences,
-            capsules: unknown.unless(capsules.report().await, &["capsules-*", "keys-*", "trash-*"]),
-            extensions: unknown.unless(extensions.list(local, None).await, &["extension-*"]),
-            jobs: unknown.unless(self.realm.job_troubles().await, &["jobs-*"]),
+            capsules: unknown.unless(
+                "capsules",
+                capsules.report().await,
+                &["capsules-*", "keys-*", "trash-*"],
+            ),
+            extensions: unknown.unless(
+                "extensions",
+                extensions.list(local, None).await,
+                &["extension-*"],
+            ),
+            jobs: unknown.unless("jobs", self.realm.job_troubles().await, &["jobs-*"]),
             histories: self.realm.other_histories(),
-            spokes: unknown.unless(super::spokes::Facts::of(spokes).await, &["hub@*", "spoke-*"]),
-            credentials: unknown.unless(credentials, &["credential-*"]),
-            mail: unknown.unless(self.features.mail.accounts(local).await, &["mail-*"]),
-            backups: unknown.unless(self.features.schedule.status(local).await, &["backup-*"]),
-            mqtt: unknown.unless(neighbours.mqtt(local).await, &["mqtt"]),
-            alarms: unknown.unless(alarms.list(local).await, &["alarm*"]),
-            unknown: unknown.0,
+            spokes: unknown.unless(
+                "spokes",
+                super::spokes::Facts::of(spokes).await,
+                &["hub@*", "spoke-*"],
+            ),
+            credentials: unknown.unless("credentials", credentials, &["credential-*"]),
+            mail: unknown.unless(
+                "mail accounts",
+                self.features.mail.accounts(local).await,
+                &["mail-*"],
+            ),
+            backups: unknown.unless(
+                "backups",
+                self.features.schedule.status(local).await,
+                &["backup-*"],
+            ),
+            mqtt: unknown.unless("MQTT connections", neighbours.mqtt(local).await, &["mqtt"]),
+            alarms: unknown.unless("alarms", alarms.list(local).await, &["alarm*"]),
+            unknown,
             ..last.facts(status, members, has_diverged)
-        })
+        };
+        private::hide(&mut facts, &self.realm)?;
+        Ok(facts)
     }
 }
 
@@ -164,21 +187,10 @@ impl NeedSource for Reader {
             }
             let mut facts = self.facts(&mut *self.last.lock().await, members).await?;
             if self.started.elapsed() < START {
-                facts.unknown.extend(report::FOUND_AFTER_START);
+                facts.unknown.needs.extend(report::FOUND_AFTER_START);
             }
             Ok(report::of(&facts))
         })
-    }
-}
-
-/// Collects [`Facts::unknown`].
-#[derive(Default)]
-struct Unknown(Vec<&'static str>);
-
-impl Unknown {
-    /// If `read` has failed, notes the `needs` that depend on it, and gives empty facts.
-    fn unless<T: Default>(&mut self, read: Result<T>, needs: &[&'static str]) -> T {
-        read.inspect_err(|_| self.0.extend(needs)).unwrap_or_default()
     }
 }
 
@@ -240,7 +252,8 @@ impl Last {
             backups: Default::default(),
             mqtt: Default::default(),
             alarms: Default::default(),
-            unknown: Vec::new(),
+            unknown: Unknown::default(),
+            private_silences: Vec::new(),
         }
     }
 }

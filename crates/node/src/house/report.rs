@@ -30,7 +30,7 @@ fn reported(facts: &Facts, need: Need) -> ReportedNeed {
 
 /// Beside unread facts: the needs that another need hides, and the faults whose time of grace may have begun anew.
 fn unknown(facts: &Facts) -> Vec<String> {
-    let mut ids: Vec<String> = facts.unknown.iter().map(|&id| id.into()).collect();
+    let mut ids: Vec<String> = facts.unknown.needs.iter().map(|&id| id.into()).collect();
     for member in &facts.members {
         let id = member.shown.id;
         let is_heard = member.shown.live.as_ref().is_some_and(|live| live.heard_ms_ago.is_some());

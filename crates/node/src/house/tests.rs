@@ -50,7 +50,8 @@ fn well(voters: u64) -> Facts {
         histories: Vec::new(),
         mqtt: Default::default(),
         alarms: Default::default(),
-        unknown: Vec::new(),
+        unknown: Default::default(),
+        private_silences: Vec::new(),
         leader: Some(1),
         leaderless_since_us: None,
         members: shown.into_iter().map(facts).collect(),
@@ -330,7 +331,7 @@ fn a_report_does_not_cover_a_need_that_is_hidden_or_unread() {
     let mut facts = well(3);
     assert!(report::of(&facts).unknown.is_empty());
     silence(&mut facts, 2, MINUTE_US);
-    facts.unknown.push("backup-*");
+    facts.unknown.needs.push("backup-*");
     let report = report::of(&facts);
     let covered = ["member-2-disk", "backup-key", "member-3-disk"].map(|id| report.covers(id));
     assert_eq!(covered, [false, false, true]);
@@ -342,4 +343,15 @@ fn a_report_names_the_machine_that_is_full() {
     (facts.me, facts.capsules.full, facts.capsules.paths) = (3, true, 1);
     let need = &report::of(&facts).needs[0];
     assert!(need.id == "capsules-full@3" && need.title.ends_with("(attic)"), "{need:?}");
+}
+
+#[test]
+fn a_fact_that_cannot_be_read_is_a_need() {
+    let mut facts = well(1);
+    let failed = Err(althing_protocol::Error::internal("the disk fails"));
+    facts.silences = facts.unknown.unless("sensors", failed, &["silent-*"]);
+    let house = House::of(&facts);
+    assert_ne!(house.sentence, "All is well.");
+    let need = &house.needs[0];
+    assert!(need.title.ends_with("sensors") && need.reason.contains("disk fails"), "{need:?}");
 }

@@ -9,7 +9,7 @@ use althing_rpc::v1::{
     CallReply, CallRequest, EventAt, EventsRequest, KeyChange, LogEntry, LogRequest, SubmitReply,
     WatchRequest,
 };
-use althing_rpc::{INDEX, Node, NodeServer, to_status};
+use althing_rpc::{FROM, INDEX, Node, NodeServer, to_status};
 use axum::Router;
 use futures::stream::{self, FuturesOrdered, Stream, StreamExt, TryStreamExt};
 use serde::de::IgnoredAny;
@@ -119,13 +119,17 @@ impl Grpc {
         let index = *self.host.realm.applied().borrow();
         let watcher = Watcher::open(&self.host, caller, watched, start).await;
         let watcher = watcher.map_err(|error| to_status(&error))?;
+        let later_start = watcher.later_start;
         let told = stream_of(watcher, |watcher| Box::pin(watcher.next()));
         let messages = told.map_ok(move |told| {
-            let messages: Vec<_> = told.news.iter().filter_map(|news| show(news)).collect();
+            let messages: Vec<_> = told.news().iter().filter_map(|news| show(news)).collect();
             stream::iter(messages.into_iter().map(Ok::<_, Error>))
         });
         let mut response = outgoing(messages.try_flatten());
         response.metadata_mut().insert(INDEX, index.into());
+        if let Some(first) = later_start {
+            response.metadata_mut().insert(FROM, first.into());
+        }
         Ok(response)
     }
 }

@@ -9,7 +9,7 @@ use super::{board, own_pages, page};
 use crate::host::{Host, head};
 use crate::metrics;
 use althing_operations::{
-    Authority, Caller, Descriptors, Freshness, task::spawn_blocking, text::decode_base64,
+    Caller, Descriptors, Freshness, task::spawn_blocking, text::decode_base64,
 };
 use althing_protocol::{Batch, Error, Result, decode, json, v1};
 use althing_realm::show_outcome;
@@ -169,13 +169,9 @@ async fn metrics(
     State(host): State<Arc<Host>>,
     Extension(caller): Extension<Caller>,
 ) -> Reply<Response> {
-    let mut facts = metrics::Facts::of(&host).await;
-    let text = off_reactor(move || {
-        let readings = &mut facts.readings;
-        readings.retain(|one| host.allow(&caller, &althing_readings::need(&one.series)).is_ok());
-        metrics::render(&host, &facts)
-    });
-    let text = text.await??;
+    let check = host.read_check(&caller, althing_readings::need(""))?;
+    let facts = metrics::Facts::of(&host, check).await;
+    let text = off_reactor(move || metrics::render(&host, &facts)).await??;
     Ok(([(header::CONTENT_TYPE, METRICS)], text).into_response())
 }
 

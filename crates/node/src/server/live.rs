@@ -144,10 +144,8 @@ impl Live {
 
     /// Tells the readings that are new to the reader, as far as its grants reach.
     async fn look_at_readings(&mut self) -> Result<()> {
-        let mut news = self.readings.next().await?;
-        news.readings.retain(|reading| {
-            self.host.allow(&self.caller, &althing_readings::need(&reading.series)).is_ok()
-        });
+        let news = self.readings.next().await?;
+        let news = news.visible(&self.host.read_check(&self.caller, althing_readings::need(""))?);
         if !news.readings.is_empty() {
             let data = serde_json::to_string(&news)
                 .map_err(|error| Error::internal(format!("showing readings: {error}")))?;

@@ -76,12 +76,13 @@ pub(super) fn start(headers: &HeaderMap, from: Option<u64>) -> Result<Start> {
 
 /// The news of `watcher`, as server-sent events. If there is a reason for the end, it comes last.
 pub(super) fn respond(watcher: Watcher, last: fn(&Error) -> Bytes) -> Response {
+    let later_start = watcher.later_start.map(|first| [(althing_rpc::FROM, first)]);
     let chunks = stream_of(watcher, |watcher| Box::pin(chunk(watcher)));
     let chunks =
         chunks.map(move |chunk| Ok::<_, Infallible>(chunk.unwrap_or_else(|error| last(&error))));
     let headers =
         [(header::CONTENT_TYPE, "text/event-stream"), (header::CACHE_CONTROL, "no-cache")];
-    (headers, Body::from_stream(chunks)).into_response()
+    (headers, later_start, Body::from_stream(chunks)).into_response()
 }
 
 /// All that is there, or a comment.

@@ -9,7 +9,7 @@ mod news;
 mod watched;
 
 pub(crate) use hub::Hub;
-pub(crate) use news::{News, Told, What};
+pub(crate) use news::{News, VisibleNews, What};
 pub(crate) use watched::Watched;
 
 use crate::admission::Permit;
@@ -18,7 +18,7 @@ use crate::host::Host;
 use althing_operations::{Authority, Caller, Need};
 use althing_protocol::{Error, Result};
 use hub::{Since, Watching};
-use news::of_entries;
+use news::{Told, of_entries};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -48,6 +48,8 @@ pub(crate) struct Watcher {
     need: Need,
     next: u64,
     after: Option<(u64, u32)>,
+    /// If the caller asked for entries from before its right, the first entry that it sees.
+    pub(crate) later_start: Option<u64>,
     /// Whether it has been level with the log once.
     is_level: bool,
     watching: Watching,
@@ -73,7 +75,10 @@ impl Watcher {
         check_is_there(host, known).await?;
         let next = if next == 0 { host.realm.first_kept()? } else { next };
         check_is_kept(host, &watched, next)?;
+        let permit = host.admission.stream()?;
+        let check = host.read_check(&caller, need.clone())?.with_past(&host.realm, next).await?;
         Ok(Self {
+            later_start: check.later_start(next),
             host: Arc::clone(host),
             caller,
             watched: Arc::new(watched),
@@ -82,12 +87,12 @@ impl Watcher {
             after,
             is_level: false,
             watching,
-            _permit: host.admission.stream()?,
+            _permit: permit,
         })
     }
 
     /// The next news in order, at least one; `None` when the node stops.
-    pub(crate) async fn next(&mut self) -> Result<Option<Arc<Told>>> {
+    pub(crate) async fn next(&mut self) -> Result<Option<VisibleNews>> {
         loop {
             self.host.allow(&self.caller, &self.need)?;
             let mut told = match self.watching.since(&self.watched, self.next) {
@@ -102,26 +107,17 @@ impl Watcher {
                 Since::Before if self.is_level => return Err(self.too_slow()),
                 Since::Before => self.read().await?,
             };
+            // The check comes after the news, so its grants are no older.
+            let check = self.host.read_check(&self.caller, self.need.clone())?;
+            let check = check.with_past(&self.host.realm, self.next).await?;
             self.next = told.next;
             if let Some(after) = self.after {
                 told = told.behind(after);
             }
-            let told = self.shown(told);
-            if !told.news.is_empty() {
-                return Ok(Some(told));
+            if let Some(visible) = told.visible(&check) {
+                return Ok(Some(visible));
             }
         }
-    }
-
-    /// The part of `told` that the caller may see.
-    fn shown(&self, told: Arc<Told>) -> Arc<Told> {
-        let Watched::Prefix(prefix) = &*self.watched else { return told };
-        let is_shown = |news: &Arc<News>| matches!(&news.what, What::Change(change) if self.host.shows(&self.caller, prefix, &change.key));
-        // Watchers of one prefix share `told`, and so encode it once.
-        if prefix.ends_with(b"/") || told.news.iter().all(is_shown) {
-            return told;
-        }
-        Told::new(told.news.iter().filter(|news| is_shown(news)).cloned().collect(), told.next)
     }
 
     /// News that are no longer in memory.

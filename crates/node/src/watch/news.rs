@@ -2,7 +2,7 @@
 
 use althing_operations::text;
 use althing_protocol::{Error, Result, v1};
-use althing_realm::{ChangedKey, LogEntry, changed_keys, show_event};
+use althing_realm::{ChangedKey, LogEntry, access::ReadCheck, changed_keys, show_event};
 use axum::body::Bytes;
 use prost::Message;
 use std::sync::{Arc, OnceLock};
@@ -96,8 +96,8 @@ fn events_of(entry: &LogEntry) -> Result<impl Iterator<Item = (u32, v1::Event)>>
 
 /// News that a watcher is told at once. Watchers of one thing that stand at the same entry share them.
 #[derive(Debug)]
-pub(crate) struct Told {
-    pub(crate) news: Vec<Arc<News>>,
+pub(super) struct Told {
+    pub(super) news: Vec<Arc<News>>,
     /// The entry to go on from.
     pub(super) next: u64,
     text: OnceLock<Bytes>,
@@ -117,13 +117,36 @@ impl Told {
         Self::new(self.news.iter().filter(|news| is_new(news)).cloned().collect(), self.next)
     }
 
+    /// The part that passes `check`, unless it is empty.
+    pub(super) fn visible(self: Arc<Self>, check: &ReadCheck) -> Option<VisibleNews> {
+        let passes = |news: &&Arc<News>| match &news.what {
+            What::Change(change) => check.past(&change.key, news.index).is_some(),
+            What::Event(_) => check.past("", news.index).is_some(),
+        };
+        // Watchers that see all of the news share them, and so encode them once.
+        let told = match self.news.iter().all(|news| passes(&news)) {
+            true => self,
+            false => Self::new(self.news.iter().filter(passes).cloned().collect(), self.next),
+        };
+        (!told.news.is_empty()).then_some(VisibleNews(told))
+    }
+}
+
+/// News that have passed a watcher's check. Only this type gives news to the routes.
+pub(crate) struct VisibleNews(Arc<Told>);
+
+impl VisibleNews {
+    pub(crate) fn news(&self) -> &[Arc<News>] {
+        &self.0.news
+    }
+
     /// As server-sent events.
     pub(crate) fn text(&self) -> Bytes {
-        let join = || match &self.news[..] {
+        let join = || match self.news() {
             [only] => only.text().clone(),
             all => all.iter().map(|news| &news.text()[..]).collect::<Vec<_>>().concat().into(),
         };
-        self.text.get_or_init(join).clone()
+        self.0.text.get_or_init(join).clone()
     }
 }
 

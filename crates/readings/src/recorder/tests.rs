@@ -5,7 +5,7 @@ use super::*;
 use crate::measurement::Quality;
 use crate::run::Point;
 use crate::series::DAY_US;
-use crate::{Feed, list, missing_grants, operations, run};
+use crate::{Feed, missing_grants, operations, run};
 use althing_operations::{Authority, Caller, Context, Need, Registry};
 use althing_protocol::{Kind, sys, v1};
 use althing_realm::{Founding, Options};
@@ -218,9 +218,8 @@ async fn after_a_restart_the_open_hour_goes_on_under_the_same_name() {
     let input = json!({"series": "kitchen/bme680/temperature", "from_us": at(0), "to_us": at(9)});
     let chart = world.call("query:readings.history.v1", input).await.unwrap();
     assert_eq!(chart["mean"], json!([1.0, 1.5, 2.0]));
-    let view = world.realm.view(Freshness::Local).await.unwrap();
-    assert_eq!(list::all(&view, "").unwrap().readings[0].value, Some(2.0));
-    drop(view);
+    let listed = world.call("query:readings.list.v1", json!({})).await.unwrap();
+    assert_eq!(listed["readings"][0]["value"], 2.0);
     // Another machine gets another name, as long as this one is a member.
     let other = Recorder::open(Arc::clone(&world.realm), key(1), "kitchen".into());
     other.record(vec![measured("temperature", 2.0, now_us)]).await.unwrap();
@@ -283,7 +282,7 @@ async fn a_plugin_that_measures_a_million_things_harms_no_other() {
 async fn a_feed_tells_what_changed_and_what_became_stale() {
     let world = World::new(crate::grants()).await;
     let (recorder, now_us) = (world.recorder("kitchen"), store::now_us());
-    let names = |readings: &list::Readings| {
+    let names = |readings: &crate::NewReadings| {
         let named =
             readings.readings.iter().map(|reading| format!("{} {}", reading.name, reading.stale));
         named.collect::<Vec<_>>().join(", ")

@@ -212,7 +212,7 @@ fn records_of(core: &Core, search: &Search, item: &LogEntry) -> Result<Vec<Audit
 }
 
 /// Time and batch of an entry, if it has an author.
-fn signed(item: &LogEntry) -> Result<Option<(u64, Batch)>> {
+pub(crate) fn signed(item: &LogEntry) -> Result<Option<(u64, Batch)>> {
     let Some(bytes) = &item.entry else { return Ok(None) };
     let entry: v1::Entry = decode("entry", bytes).map_err(internal)?;
     let Some(v1::entry::Kind::Signed(signed)) = entry.kind else { return Ok(None) };

@@ -1,7 +1,11 @@
 //! Reading keys of `sys`.
 
 use super::{blocking, page_limit};
-use crate::{Realm, View, halt::internal};
+use crate::{
+    Realm, View,
+    access::{ReadCheck, Visible},
+    halt::internal,
+};
 use althing_machine::sys::decode_pair;
 use althing_operations::{Context, GrantNeeded, Need, Operation, text};
 use althing_protocol::{Error, Result, SYS, limits};
@@ -120,7 +124,7 @@ impl Item {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Page {
     /// The keys, in order.
-    pub items: Vec<Item>,
+    pub items: Visible<Item>,
     /// Whether there are more keys after this page.
     pub more: bool,
     /// Index of the state that was read.
@@ -157,27 +161,20 @@ async fn list(realm: Arc<Realm>, context: Context, input: ListInput) -> Result<P
     let prefix = input.prefix_bytes()?;
     let limit = page_limit(input.limit, limits::SCAN_PAIRS_MAX)?;
     let mut after = text::optional_bytes("after", input.after, input.after_base64)?;
+    let check = ReadCheck::of_list(&realm, &context, prefix.clone())?;
     blocking(move || {
-        let machine = &realm.core.machine;
         // A client goes on behind the last key that it got, so only the last page may be empty.
-        let page = loop {
-            let mut page =
-                machine.kv_list(&view, &prefix, after.as_deref(), limit).map_err(internal)?;
+        loop {
+            let page = realm.core.machine.kv_list(&view, &prefix, after.as_deref(), limit);
+            let page = page.map_err(internal)?;
             after = page.pairs.last().map(|(key, _)| key.clone());
-            page.pairs.retain(|(key, _)| context.authority.shows(&context.caller, &prefix, key));
-            if !page.pairs.is_empty() || !page.more {
-                break page;
+            let pairs = page.pairs.into_iter().filter_map(|it| Some((check.present(&it.0)?, it)));
+            let items = Visible::from_iter(pairs)
+                .try_map(|(key, stored)| item(&realm, &view, key, &stored, input.keys_only))?;
+            if !items.is_empty() || !page.more {
+                return Ok(Page { items, more: page.more, index: view.applied().index });
             }
-        };
-        let items = page
-            .pairs
-            .into_iter()
-            .map(|(key, stored)| item(&realm, &view, key, &stored, input.keys_only));
-        Ok(Page {
-            items: items.collect::<Result<_>>()?,
-            more: page.more,
-            index: view.applied().index,
-        })
+        }
     })
     .await
 }

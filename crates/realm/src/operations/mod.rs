@@ -3,6 +3,7 @@
 //! Queries of `sys`'s own tables need grants on `sys`; those of a program, on the program. Queries
 //! are methods too: `sys/get` and `sys/list` at the key, `counter/value` for a contract's query.
 
+pub(crate) mod access;
 pub(crate) mod actors;
 pub(crate) mod admin;
 pub(crate) mod audit;
@@ -39,6 +40,7 @@ impl Realm {
         all.extend(catalog::operations(self));
         all.extend(programs::operations(self));
         all.extend(images::operations(self));
+        all.extend(access::operations(self));
         all.extend(admin::operations(self));
         all.extend(members::operations(self));
         all.extend(semantics::operations(self));

@@ -7,7 +7,11 @@ use crate::time_of_entry;
 use althing_operations::{Context, GrantNeeded, Need, Operation, text::on_one_line, with};
 use althing_protocol::{Error, PublicKey, Result, SYS, sys, v1};
 use althing_readings::transfer::{self, is_name};
-use althing_realm::{Realm, blocking, now_us};
+use althing_realm::{
+    Realm,
+    access::{ReadCheck, Visible},
+    blocking, now_us,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -120,7 +124,7 @@ pub struct Commands {
     /// The members that have or had a board, and the spokes, by name.
     pub machines: Vec<Target>,
     /// The last commands, the newest first.
-    pub commands: Vec<CommandShown>,
+    pub commands: Visible<CommandShown>,
 }
 
 struct Reader {
@@ -250,7 +254,9 @@ impl Reader {
             holders.filter(|holder| input.node.as_ref().is_none_or(|node| *node == holder.name));
         let machines =
             holders.map(|it| Target { is_spoke: it.note.is_some(), name: it.name }).collect();
-        let mut commands = self.commands(&context, input.node).await?;
+        let all = self.commands(&context, input.node).await?;
+        let check = ReadCheck::of_list(&self.realm, &context, ROOT)?;
+        let mut commands = check.filter(all, |it| book::key(&it.node, &it.device));
         commands.truncate(LISTED_MAX);
         Ok(Commands { machines, commands })
     }

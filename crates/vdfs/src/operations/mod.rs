@@ -2,10 +2,13 @@
 
 mod read;
 mod sidecars;
+mod unread;
 mod write;
 
 pub use read::EntryPage;
 pub use sidecars::{Sidecar, Sidecars};
+pub(crate) use unread::Reads;
+pub use unread::Unread;
 
 use crate::tree::Tree;
 use althing_capsules::{Announced, Received, Upload, body_of};
@@ -17,7 +20,7 @@ use std::sync::Arc;
 
 /// All operations of this crate.
 pub fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
-    [read::operations, write::operations, sidecars::operations]
+    [read::operations, write::operations, sidecars::operations, unread::operations]
         .into_iter()
         .flat_map(|list| list(tree))
         .collect()

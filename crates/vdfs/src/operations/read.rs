@@ -8,6 +8,7 @@ use crate::{
 };
 use althing_operations::{Context, Operation, with};
 use althing_protocol::Result;
+use althing_realm::access::Visible;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -51,9 +52,9 @@ async fn get(tree: Arc<Tree>, context: Context, input: EntryInput) -> Result<Ent
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct EntryPage {
     /// The entries.
-    pub entries: Vec<Entry>,
+    pub entries: Visible<Entry>,
     /// The folders, each with a slash at its end.
-    pub folders: Vec<String>,
+    pub folders: Visible<String>,
     /// If there is another page, its `after`. A short or empty page may have one, too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,

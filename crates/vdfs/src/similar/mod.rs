@@ -108,7 +108,11 @@ impl Tree {
                 current.update(|count| count + u64::from(is_current));
                 !is_current
             })?;
-            Ok(Unembedded { entries: page.entries, current: current.into_inner(), next: page.next })
+            Ok(Unembedded {
+                entries: page.entries.into(),
+                current: current.into_inner(),
+                next: page.next,
+            })
         });
         page.await
     }

@@ -12,7 +12,11 @@ use crate::{
 use althing_capsules::Capsules;
 use althing_operations::Context;
 use althing_protocol::{Error, Result};
-use althing_realm::{Freshness, View, kv};
+use althing_realm::{
+    Freshness, View,
+    access::{ReadCheck, Visible},
+    kv,
+};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::{
@@ -74,7 +78,7 @@ impl Vectors {
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Similar {
     /// The entries that the caller may read, the nearest first.
-    pub results: Vec<SimilarEntry>,
+    pub results: Visible<SimilarEntry>,
     /// Entries that would be among the results, but whose content changed after they got their embeddings.
     pub outdated: u64,
 }
@@ -123,16 +127,16 @@ impl Tree {
         let vectors = self.vectors.facts(&self.capsules, context.read).await?;
         let (folder, context) = (folder(path), context.clone());
         let found = self.capsules.look(Freshness::Local, move |capsules, view| {
-            let may = |method, path: &str| {
-                context.authority.allow(&context.caller, &need(method, path)).is_ok()
-            };
+            let check = |method| ReadCheck::of(capsules.realm(), &context, need(method, &folder));
+            let (get, list) = (check("get")?, check("list")?);
             let similarity = wanted.similarity();
             let steps = |vector: &Vector| (similarity(vector) * SCORE_STEPS) as i32;
             let ranked = vectors.ranked(&folder, steps);
             let ranked = ranked.filter(|path| except.as_deref() != Some(*path));
-            let readable = ranked.filter(|path| may("get", path) && may("list", path));
+            let readable =
+                ranked.filter_map(|path| Some((get.present(path).and(list.present(path))?, path)));
             let (mut similar, mut bytes) = (Similar::default(), 0);
-            for path in readable.take(PAGE_LOOKS_MAX) {
+            for (clearance, path) in readable.take(PAGE_LOOKS_MAX) {
                 let Some(entry) = Loaded::at(capsules, view, path)? else { continue };
                 let Some(embedding) = entry.embedding() else {
                     similar.outdated += 1;
@@ -141,7 +145,7 @@ impl Tree {
                 let score = f64::from(steps(&embedding.vector)) / f64::from(SCORE_STEPS);
                 let entry = entry.show(&context);
                 bytes += encode(&entry).len();
-                similar.results.push(SimilarEntry { score, entry });
+                similar.results.push(clearance, SimilarEntry { score, entry });
                 if similar.results.len() == limit || bytes > PAGE_BYTES_MAX {
                     break;
                 }

@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { useAccess } from "../../access.ts";
 import { foldersAbove, nameIn } from "../../capsules/path.ts";
 import { useCell } from "../../cell.ts";
 import { house } from "../../live.ts";
@@ -9,7 +10,9 @@ import { Title } from "../title.tsx";
 /** The parts that all pages of capsules share. Links lead to the folders above `path`, or to the top. */
 export function Frame(props: { title: string; path?: string; children: ComponentChildren }) {
   const isObserver = useCell(house)?.reads !== undefined;
-  const above = props.path === undefined ? ["/"] : foldersAbove(props.path);
+  const home = useAccess().home ?? "/";
+  const all = props.path === undefined ? [home] : foldersAbove(props.path);
+  const above = all.filter((folder) => folder.startsWith(home));
   return (
     <div class="capsules">
       {above.length > 0 && (

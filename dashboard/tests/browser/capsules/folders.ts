@@ -83,26 +83,38 @@ export function folders(shelf: Shelf): void {
     }
   });
 
-  test("a token for one folder uses it, and is told the grants for the rest", async (t) => {
+  test("a token for one folder opens on it, and is told the grants for the rest", async (t) => {
     const { node } = shelf;
     await shelf.setPolicy("/phone", "uppercase");
     const grants = ["--role", "writer", "--prefix", "/phone"];
     const { token } = await node.run<{ token: string }>("token", "new", "phone", ...grants);
     const signedIn = { page: async () => `${node.address}/#token=${token}` };
     const page = await shelf.open(t, "#/", "phone", signedIn);
-    await page.getByText("This token may not see how the house is.").waitFor();
-    await page.getByRole("link", { name: "Capsules" }).click();
-    await page.getByText("This token may not see this list.").waitFor();
-    await choose(page, [["a.txt", "secret"]]);
-    await page.getByLabel("Uploads").getByText("This token may not").waitFor();
-    for (const button of ["Close", "Folder…"]) await press(page, button);
-    await page.getByLabel("Name of a new or existing folder").fill("phone");
-    await press(page, "Open it");
+    await page.getByRole("heading", { name: "phone" }).waitFor();
+    assert.deepEqual(await page.locator("#page > nav :is(a, button)").allInnerTexts(), [
+      "Capsules",
+    ]);
     await page.getByText("This folder is empty.").waitFor();
     await choose(page, [["a.txt", "secret"]]);
     await page.locator(".files").getByText("a.txt").click();
     await page.getByText("which takes the grant sys/get_raw").waitFor();
     assert.equal(await page.locator("pre").innerText(), "SECRET");
     assert.equal(await page.locator(".old, .notice").count(), 0);
+    await page.goto(`${node.address}/#/capsules/other/`);
+    await page.getByText("This token may not see this list.").waitFor();
+  });
+
+  test("a guest of two albums sees these, and no way to change them", async (t) => {
+    const { node } = shelf;
+    const grants = ["--role", "guest", "--prefix", "/albums/sea"];
+    const { token } = await node.run<{ token: string }>("token", "new", "gran", ...grants);
+    await node.run("grant", "gran", "sys/get|list", "--prefix", "/albums/snow");
+    const page = await shelf.open(t, "#/", "phone", {
+      page: async () => `${node.address}/#token=${token}`,
+    });
+    await page.getByText("albums/sea/").waitFor();
+    await page.getByText("albums/snow/").click();
+    await page.getByText("This folder is empty.").waitFor();
+    assert.equal(await page.getByText(/Add files|Trash|may not/).count(), 0);
   });
 }

@@ -35,7 +35,7 @@ export async function request(path, options = {}) {
 }
 
 function token() {
-  const kept = localStorage.getItem(TOKEN);
+  const kept = sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
   if (kept !== null) return kept;
   const message = "this browser is not signed in; open the address that `althing page` prints";
   throw new AlthingError({ kind: "denied", message });

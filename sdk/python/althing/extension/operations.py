@@ -21,6 +21,14 @@ class Queries:
     def __init__(self, call: Call) -> None:
         self._call = call
 
+    def access_key(self, input: types.QueryAccessKeyV1Input | None = None) -> types.QueryAccessKeyV1Output:
+        """Lists the grants that count for the caller. To name a key takes sys/grants. Needs no grant."""
+        return self._call("query:access.key.v1", input)
+
+    def access_path(self, input: types.QueryAccessPathV1Input) -> types.QueryAccessPathV1Output:
+        """Lists the keys and programs that can read or change a path, each with its grant. Needs the grant sys/grants."""
+        return self._call("query:access.path.v1", input)
+
     def actor_describe(self, input: types.QueryActorDescribeV1Input) -> types.QueryActorDescribeV1Output:
         """Describes the messages and states of a program's actors, as the active version defines them. Needs the grant {program}/describe."""
         return self._call("query:actor.describe.v1", input)
@@ -368,6 +376,10 @@ class Queries:
     def trust_list(self, input: types.QueryTrustListV1Input | None = None) -> types.QueryTrustListV1Output:
         """Lists the trusted publishers. Needs the grant sys/list at /.althing/publishers."""
         return self._call("query:trust.list.v1", input)
+
+    def vdfs_count_unread(self, input: types.QueryVdfsCountUnreadV1Input) -> types.QueryVdfsCountUnreadV1Output:
+        """Counts the entries below a folder whose hash is not the field content of a namespace. Needs the grant sys/list at the path in path."""
+        return self._call("query:vdfs.count_unread.v1", input)
 
     def vdfs_get_entry(self, input: types.QueryVdfsGetEntryV1Input) -> types.QueryVdfsGetEntryV1Output:
         """Describes an entry of the tree. Needs the grant sys/get at the path in entry."""

@@ -67,8 +67,8 @@ pub(super) async fn find(
 /// An actor, whatever is left of it.
 pub(super) async fn info(remote: &Remote, actor: &str) -> Result<ShownActor> {
     let input = json!({ "under": actor, "limit": 1 });
-    let mut page: ActorPage = remote.ask("query:actor.list.v1", input).await?;
-    page.actors.pop().filter(|info| info.actor == actor).ok_or_else(|| {
+    let page: ActorPage = remote.ask("query:actor.list.v1", input).await?;
+    page.actors.into_iter().find(|info| info.actor == actor).ok_or_else(|| {
         Error::not_found(format!("actor {actor}: does not exist; `althing actor list` shows them"))
     })
 }

@@ -126,9 +126,9 @@ async fn pages(remote: &Remote, mut input: Value, limit: usize) -> Result<TrashP
     loop {
         input["limit"] = (limit - versions.len()).min(PAGE_ITEMS_MAX).into();
         let page: TrashPage = remote.ask("query:trash.list.v1", input.clone()).await?;
-        versions.extend(page.versions);
+        versions.extend(page.versions.into_cleared());
         if page.next.is_none() || versions.len() >= limit {
-            return Ok(TrashPage { versions, next: page.next });
+            return Ok(TrashPage { versions: versions.into_iter().collect(), next: page.next });
         }
         input["after"] = page.next.into();
     }

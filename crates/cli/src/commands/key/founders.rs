@@ -3,7 +3,7 @@
 //! The realm itself only keeps some key that may grant. That key may be `local`, which dies with its machine, or a
 //! key that nobody has. So these checks count only the founders that a person can be expected to have.
 
-use super::rights::Rights;
+use crate::commands::rights::Rights;
 use crate::context::{Context, Remote};
 use althing_node::outputs::node::{Named, Names};
 use althing_protocol::{Error, PublicKey, Result};

@@ -1,10 +1,8 @@
 //! `althing key recovery`, and the recovery key of a new realm.
 
-use super::{
-    rights::{self, Rights},
-    words,
-};
+use super::words;
 use crate::{
+    commands::rights::{self, Rights},
     context::Context,
     exit::{Outcome, Stop},
 };

@@ -1,18 +1,14 @@
 //! `althing key revoke`: a key loses all rights now.
 
-use super::{
-    founders::Founders,
-    rights::{self, Rights, Taken},
-};
+use super::founders::Founders;
 use crate::{
+    commands::rights::{self, Rights, Taken},
     commands::{audit, names::Names},
     context::{Context, Remote},
     exit::Outcome,
-    output::preview,
 };
-use althing_protocol::{Error, PublicKey, Result, v1};
+use althing_protocol::{Error, PublicKey, Result};
 use serde_json::json;
-use std::collections::BTreeSet;
 
 /// Take all rights from a key now, and list the changes that the key made
 #[derive(Debug, clap::Args)]
@@ -45,6 +41,7 @@ pub(super) async fn run(context: &Context, args: &Args) -> Outcome {
     let programs = pass_programs(&remote, &key, heir).await;
     let taken = rights::take(&remote, &key).await?;
     let mut notes = notes(&rights, &key);
+    notes.extend(taken.notes.iter().cloned());
     notes.extend(programs_note(&programs, heir.map(|heir| names.or_key(&heir.to_string()))));
     notes.extend(rights::trust_note(&remote, &key).await);
     let taken = Taken { programs: programs.unwrap_or_default(), ..taken };
@@ -118,15 +115,5 @@ fn notes(rights: &Rights, key: &PublicKey) -> Vec<String> {
             "The grants to `any` still count for the key; `althing grants` shows them.".into(),
         );
     }
-    let subject = format!("key:{key}");
-    let reserved = |is_own: bool| -> BTreeSet<&[u8]> {
-        let counts = |grant: &&v1::Grant| grant.exclusive && (grant.subject == subject) == is_own;
-        let grants = rights.grants.iter().map(|(_, grant)| grant);
-        grants.filter(counts).map(|grant| grant.prefix.as_slice()).collect()
-    };
-    notes.extend(reserved(true).difference(&reserved(false)).map(|path| {
-        let path = preview(path, usize::MAX);
-        format!("{path} is no longer reserved, so grants for shorter paths count there again.")
-    }));
     notes
 }

@@ -3,12 +3,10 @@
 //! The steps have an order in which a crash loses nothing: the new key is on disk before it gets a right, and has
 //! all rights before the old key loses one. The same command goes on where it was cut off.
 
-use super::{
-    founders::Founders,
-    rights::{self, Rights, Taken},
-};
+use super::founders::Founders;
 use crate::{
     commands::names::Names,
+    commands::rights::{self, Rights, Taken},
     context::{Context, Remote},
     exit::Outcome,
     output::short,

@@ -77,6 +77,7 @@ enum Node {
 
 /// Prints changes until the connection ends. The outer error is one of printing.
 async fn follow(context: &Context, watch: &mut Watch, node: &mut Node) -> Result<Result<()>, Stop> {
+    let asked = watch.from;
     let opened = async { context.remote().await?.client.watch(watch).await };
     let mut changes = match opened.await {
         Ok(changes) => changes,
@@ -84,6 +85,12 @@ async fn follow(context: &Context, watch: &mut Watch, node: &mut Node) -> Result
     };
     if *node == Node::Away {
         eprintln!("the node is back");
+    }
+    if asked > 0 && watch.from > asked {
+        eprintln!(
+            "the watch begins at entry {}: this token had no right to earlier entries",
+            watch.from
+        );
     }
     *node = Node::Here;
     while let Some(change) = changes.next().await {

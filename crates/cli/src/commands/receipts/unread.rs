@@ -1,13 +1,13 @@
 //! Files that the extension has not read yet, and the reason.
 
-use super::{search, stored::is_read};
+use super::{FOLDER, SUMMARY};
 use crate::{
     context::{Context, Remote},
     output::counted,
 };
 use althing_extensions::{Extension, ExtensionList, State};
 use althing_protocol::{Kind, Result};
-use althing_vdfs::Entry;
+use althing_vdfs::Unread;
 use serde_json::json;
 
 /// The endings that the extension passes over; see `extensions/receipts/src/worker.rs`.
@@ -20,24 +20,17 @@ pub(super) async fn note(context: &Context, remote: &Remote) -> Result<()> {
     if context.out.json() {
         return Ok(());
     }
-    let unread = match search(remote, json!({}), |entry| is_unread(&entry).then_some(())).await {
-        // A key may have a grant for the totals alone.
-        Err(error) if error.kind == Kind::Denied => 0,
-        found => found?.len() as u64,
+    let input = json!({"path": FOLDER, "namespace": SUMMARY, "except": OTHER_ENDINGS});
+    let unread = match remote.ask::<Unread>("query:vdfs.count_unread.v1", input).await {
+        // A key may have a grant for the totals alone, and an older node cannot count.
+        Err(error) if matches!(error.kind, Kind::Denied | Kind::NotFound) => 0,
+        found => found?.count,
     };
     if unread > 0 {
         let (files, reason) = (counted(unread, "file"), reason(remote).await);
         context.out.note(&format!("{files} not read yet; {reason}"));
     }
     Ok(())
-}
-
-fn is_unread(entry: &Entry) -> bool {
-    let path = &entry.path;
-    let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
-    let is_other =
-        path.ends_with('/') || path.contains("/.") || OTHER_ENDINGS.contains(&ending.as_str());
-    !is_other && !is_read(entry)
 }
 
 /// The reason why results are missing, with the remedy.

@@ -2,19 +2,19 @@
 //!
 //! It is made here, and nobody keeps it unless it is for S3: the realm learns the name and the grants of its key.
 
-use super::{New, s3};
+use super::{New, lifetime, s3};
 use crate::{
-    commands::{doubts, grant, members, page, presets},
+    commands::{
+        doubts, grant, members, page, presets,
+        rights::{self, Rights},
+    },
     context::Remote,
     values,
 };
 use althing_client::{Endpoint, Token, generate};
-use althing_node::outputs::{
-    admin::{Grant, Roles},
-    members::MemberShown,
-};
+use althing_node::outputs::members::MemberShown;
 use althing_protocol::{
-    AccessToken, Contact, Error, RealmId, Result, TOKEN_ROLE, check_address, limits, v1,
+    AccessToken, Contact, Error, RealmId, Result, TokenRole, check_address, limits, sys, v1,
 };
 use serde_json::json;
 
@@ -52,7 +52,7 @@ pub(super) async fn issue(remote: &Remote, args: &New, names: Names) -> Result<I
              0.0.0.0:3000 in a node's config/host.toml and start the node again",
         ));
     }
-    let name = json!({ "role": format!("{TOKEN_ROLE}{}", args.name), "key": key });
+    let name = json!({ "role": TokenRole::Name(&args.name).role(), "key": key });
     remote.call("action:role.add.v1", name).await?;
     match allow(remote, args, &key).await {
         Ok(notes) => Ok(Issued { token, key, page, notes }),
@@ -70,13 +70,15 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
             Error::invalid("--ttl: too far away; leave it out for a token without end")
         })?,
     };
-    let mut notes = Vec::new();
-    let mut grants = Vec::new();
-    let subject = format!("key:{key}");
+    if ends > 0 {
+        lifetime::fix(remote, &key.parse()?, ends).await?;
+    }
+    let (mut notes, mut grants) = (Vec::new(), Vec::new());
+    let path = args.prefix.as_deref().unwrap_or_default();
     for method in &args.grant {
         let (program, method) = grant::split(method)?;
-        grants
-            .push(Grant { prefix: args.prefix.clone(), ..grant::draft(&subject, program, method) });
+        let (program, method, prefix) = (program.into(), method.into(), path.into());
+        grants.push(v1::Grant { program, method, prefix, ..v1::Grant::default() });
     }
     match &args.role {
         Some(role) if ends == 0 && args.prefix.is_none() => {
@@ -84,24 +86,19 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
             notes.extend(doubts::of_role(remote, role).await);
             remote.call("action:role.add.v1", json!({ "role": role, "key": key })).await?;
         }
-        // A role has no end and no path, so the token gets the grants that the role has now.
+        // A role has no path, and older nodes let no member of a role end. So the token gets copies.
         Some(role) => {
-            let of_role = presets::grants_of(remote, role).await?.0;
-            let path = args.prefix.as_deref().unwrap_or_default();
-            for grant in of_role {
-                grants.extend(presets::below(path, grant)?);
-            }
-            if grants.is_empty() {
-                return Err(Error::invalid(format!("role {role}: may do nothing at {path:?}")));
-            }
+            let (rights, now_us) = (Rights::of(remote).await?, lifetime::now_us(remote).await);
+            grants.extend(presets::copies(&rights, role, path, now_us)?);
         }
         None => {}
     }
-    let doubt = |it: &Grant| doubts::of_prefix(&it.program, &it.method, it.prefix.as_deref()?);
-    notes.extend(grants.iter().find_map(doubt));
+    notes.extend(grants.iter().find_map(|it| doubts::of_prefix(&it.program, &it.method, path)));
     for grant in grants {
-        let own = Grant { subject: subject.clone(), expires_us: Some(ends), ..grant };
-        grant::add(remote, &own).await?;
+        let expires_us =
+            [ends, grant.expires_us].into_iter().filter(|us| *us > 0).min().unwrap_or(0);
+        let own = v1::Grant { subject: format!("key:{key}"), expires_us, ..grant };
+        rights::submit(remote, &[sys::grant(&own)]).await?;
     }
     if args.grant.is_empty() && args.role.is_none() {
         notes.push(format!("it may do nothing yet: althing grant {} sys/get", args.name));
@@ -109,26 +106,22 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
     Ok(notes)
 }
 
-/// Takes away the sealed secret of `key`, its grants, and then its roles.
+/// Takes away the sealed secret of `key`, its grants, and then its roles. Gives notes on its private folders.
 ///
 /// # Errors
 /// When one of them cannot be taken away.
-pub(super) async fn end(remote: &Remote, key: &str) -> Result<()> {
+pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
     s3::forget(remote, key).await?;
-    grant::left(remote, &[key.to_owned()], true).await?;
-    let list: Roles = remote.ask("query:role.list.v1", json!({})).await?;
-    let mut roles: Vec<String> = list
-        .members
-        .iter()
-        .filter(|member| member.key == key)
-        .map(|member| member.role.clone())
-        .collect();
-    // The name goes last: until then, the same command finds the token again.
-    roles.sort_by_key(|role| role.starts_with(TOKEN_ROLE));
+    let (rights, public) = (Rights::of(remote).await?, key.parse()?);
+    let ids = Vec::from_iter(rights.grants_of(&public).map(|(id, _)| *id));
+    let notes = grant::revoke_all(remote, &rights, &ids).await?;
+    // The name goes last: until then, the same command finds the token again. The end goes just before it.
+    let mut roles = Vec::from_iter(rights.roles_of(&public));
+    roles.sort_by_key(|role| TokenRole::parse(role).map(|it| matches!(it, TokenRole::Name(_))));
     for role in roles {
         remote.call("action:role.remove.v1", json!({ "role": role, "key": key })).await?;
     }
-    Ok(())
+    Ok(notes)
 }
 
 /// The realm, and the nodes that clients on other machines reach, voters first.

@@ -156,7 +156,7 @@ fn a_rotation_moves_all_rights_and_goes_on_after_a_failure() {
     // The only publisher is revoked, and the program still wants signatures.
     does(&user, "key revoke clerk");
     assert_eq!(does(&user, "rules counter")["publishers"], json!([new]));
-    assert!(user.says(&["key", "revoke", "desk"]).contains("/desk is no longer reserved"));
+    assert!(user.says(&["key", "revoke", "desk"]).contains("/desk stays private"));
     assert_eq!(does(&user, "rules counter")["publishers"], json!([key("founder")]));
 
     // The last founder signs its own rotation, but gives its rights to no key that may not exist.

@@ -1,16 +1,11 @@
 //! A node whose capsules lie on a disk of their own, and the routes to its files.
 
-use crate::common::{Ran, Running, User};
-use data_encoding::HEXLOWER;
-use ring::{digest, hmac};
-use serde_json::Value;
-use std::{
-    fs,
-    io::{Read, Write},
-    net::TcpStream,
-    os::unix::fs::symlink,
-    time::SystemTime,
+use crate::{
+    common::{Ran, Running, User},
+    http::{request, signed},
 };
+use serde_json::Value;
+use std::{fs, os::unix::fs::symlink};
 
 pub(super) struct Node {
     /// The process, and the addresses that it has printed.
@@ -79,47 +74,17 @@ impl Node {
     }
 
     pub(super) fn s3(&self, method: &str, path: &str, body: &[u8]) -> Result<Vec<u8>, String> {
-        const NAMES: &str = "host;x-amz-content-sha256;x-amz-date";
-        let [access, secret] =
-            ["access_key", "secret_key"].map(|it| self.credentials[it].as_str().unwrap());
-        let time = humantime::format_rfc3339_seconds(SystemTime::now())
-            .to_string()
-            .replace(['-', ':'], "");
-        let (host, scope) = (self.host("s3"), format!("{}/us-east-1/s3/aws4_request", &time[..8]));
-        let headers = format!("x-amz-content-sha256:UNSIGNED-PAYLOAD\nx-amz-date:{time}\n");
-        let canonical =
-            format!("{method}\n{path}\n\nhost:{host}\n{headers}\n{NAMES}\nUNSIGNED-PAYLOAD");
-        let hash = HEXLOWER.encode(digest::digest(&digest::SHA256, canonical.as_bytes()).as_ref());
-        let text = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{hash}");
-        let sign = |key: Vec<u8>, part: &str| {
-            hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), part.as_bytes()).as_ref().to_vec()
-        };
-        let signature = HEXLOWER
-            .encode(&scope.split('/').chain([&*text]).fold(format!("AWS4{secret}").into(), sign));
-        let headers = format!(
-            "{headers}authorization: AWS4-HMAC-SHA256 Credential={access}/{scope}, SignedHeaders={NAMES}, \
-             Signature={signature}\n"
-        );
-        request(host, &format!("{method} {path}"), &headers.replace('\n', "\r\n"), body)
+        let host = self.host("s3");
+        request(
+            host,
+            &format!("{method} {path}"),
+            &signed(&self.credentials, host, method, path),
+            body,
+        )
     }
 
     fn host(&self, listener: &str) -> &str {
         let url = self.running.as_ref().unwrap().1[listener].as_str().unwrap();
         url.trim_start_matches("http://").trim_end_matches('/')
-    }
-}
-
-/// The body of a success, or else the whole answer.
-fn request(host: &str, line: &str, headers: &str, body: &[u8]) -> Result<Vec<u8>, String> {
-    let head = format!(
-        "{line} HTTP/1.0\r\nhost: {host}\r\ncontent-length: {}\r\n{headers}\r\n",
-        body.len()
-    );
-    let (mut stream, mut answer) = (TcpStream::connect(host).unwrap(), Vec::new());
-    stream.write_all(&[head.as_bytes(), body].concat()).unwrap();
-    stream.read_to_end(&mut answer).map_err(|error| error.to_string())?;
-    match answer.windows(4).position(|bytes| bytes == b"\r\n\r\n") {
-        Some(end) if answer["HTTP/1.0 ".len()] == b'2' => Ok(answer.split_off(end + 4)),
-        _ => Err(String::from_utf8_lossy(&answer).into()),
     }
 }

@@ -8,7 +8,7 @@ pub(crate) mod waiting;
 pub(super) use programs::description;
 
 use super::{blocking, page_limit};
-use crate::{Realm, halt::internal};
+use crate::{Realm, access::ReadCheck, halt::internal};
 use althing_machine::{Fault, Machine};
 use althing_operations::{Context, GrantNeeded, Need, Operation};
 use althing_protocol::{ACTOR, ActorId, Error, Result};
@@ -57,4 +57,16 @@ async fn read<T: Send + 'static>(
 ) -> Result<T> {
     let view = realm.view(context.read).await?;
     blocking(move || read(&realm.core.machine, &view)).await
+}
+
+/// As [`read`], for a list whose items each take `method` at their actor.
+async fn read_list<T: Send + 'static>(
+    realm: Arc<Realm>,
+    context: Context,
+    method: &str,
+    read: impl FnOnce(&Machine, &View, &ReadCheck) -> Result<T> + Send + 'static,
+) -> Result<T> {
+    let view = realm.view(context.read).await?;
+    let check = ReadCheck::of(&realm, &context, Need::new(ACTOR, method))?;
+    blocking(move || read(&realm.core.machine, &view, &check)).await
 }

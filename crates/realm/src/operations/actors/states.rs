@@ -1,7 +1,10 @@
 //! `query:actor.state.v1` and `query:actor.list.v1`.
 
-use super::{PAGE_MAX, need, on_actor, outcome, page_limit, read};
-use crate::Realm;
+use super::{PAGE_MAX, need, on_actor, outcome, page_limit, read, read_list};
+use crate::{
+    Realm,
+    access::{ReadCheck, Visible},
+};
 use althing_machine::Machine;
 use althing_operations::{
     GrantNeeded, Need, Operation,
@@ -86,7 +89,9 @@ pub(super) fn list_query(realm: &Arc<Realm>) -> Operation {
             None => Ok(Need::new(ACTOR, "list")),
         },
         move |context, input| {
-            read(Arc::clone(&realm), context, move |machine, view| list(machine, view, &input))
+            read_list(Arc::clone(&realm), context, "list", move |machine, view, check| {
+                list(machine, view, check, input)
+            })
         },
     )
     .example(json!({"program": "ledger", "limit": 10}))
@@ -110,14 +115,32 @@ struct ListInput {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ActorPage {
     /// The actors, sorted by id.
-    pub actors: Vec<ShownActor>,
+    pub actors: Visible<ShownActor>,
     /// Whether there are more actors after this page.
     pub more: bool,
     /// Index of the last entry that this read saw.
     pub index: u64,
 }
 
-fn list(machine: &Machine, view: &View, input: &ListInput) -> Result<ActorPage> {
+/// A client goes on behind the last actor that it got, so only the last page may be empty.
+fn list(
+    machine: &Machine,
+    view: &View,
+    check: &ReadCheck,
+    mut input: ListInput,
+) -> Result<ActorPage> {
+    loop {
+        let (actors, more) = page(machine, view, &input)?;
+        input.after = actors.last().map(|info| info.actor.clone());
+        let actors = check.filter(actors, |info| info.actor.clone()).map(ShownActor::from);
+        if !actors.is_empty() || !more || input.after.is_none() {
+            return Ok(ActorPage { actors, more, index: view.applied().index });
+        }
+    }
+}
+
+/// The next actors, and whether more follow.
+fn page(machine: &Machine, view: &View, input: &ListInput) -> Result<(Vec<v1::ActorInfo>, bool)> {
     let limit = page_limit(input.limit, PAGE_MAX)?;
     let program = input.program.as_deref();
     program.map(ProgramId::new).transpose()?;
@@ -137,6 +160,5 @@ fn list(machine: &Machine, view: &View, input: &ListInput) -> Result<ActorPage> 
     let page = machine.actor_list(view, program, &below, after, rest.max(1)).map_err(outcome)?;
     let more = page.more || page.items.len() > rest;
     actors.extend(page.items.into_iter().take(rest));
-    let actors = actors.into_iter().map(ShownActor::from).collect();
-    Ok(ActorPage { actors, more, index: view.applied().index })
+    Ok((actors, more))
 }

@@ -1,8 +1,11 @@
 //! What waits for an actor, and what could not be delivered: `query:actor.letters.v1`,
 //! `query:actor.timers.v1`, `query:actor.subscriptions.v1`.
 
-use super::{PAGE_MAX, internal, need, on_actor, outcome, page_limit, read};
-use crate::Realm;
+use super::{PAGE_MAX, internal, need, on_actor, outcome, page_limit, read, read_list};
+use crate::{
+    Realm,
+    access::{ReadCheck, Visible},
+};
 use althing_machine::Machine;
 use althing_operations::{
     Need, Operation,
@@ -27,7 +30,9 @@ pub(super) fn letters_query(realm: &Arc<Realm>) -> Operation {
             None => Ok(Need::new(ACTOR, "letters")),
         },
         move |context, input| {
-            read(Arc::clone(&realm), context, move |machine, view| letters(machine, view, &input))
+            read_list(Arc::clone(&realm), context, "letters", move |machine, view, check| {
+                letters(machine, view, check, &input)
+            })
         },
     )
     .example(json!({"actor": "bank/alice"}))
@@ -49,7 +54,7 @@ struct LettersInput {
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Letters {
     /// The letters, oldest first.
-    pub letters: Vec<ShownLetter>,
+    pub letters: Visible<ShownLetter>,
     /// For the next page, give this number as `after`. Absent on the last page. A page can be empty
     /// without being the last one, because letters for other actors count too.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -58,11 +63,16 @@ pub struct Letters {
     pub index: u64,
 }
 
-fn letters(machine: &Machine, view: &View, input: &LettersInput) -> Result<Letters> {
+fn letters(
+    machine: &Machine,
+    view: &View,
+    check: &ReadCheck,
+    input: &LettersInput,
+) -> Result<Letters> {
     let limit = page_limit(input.limit, PAGE_MAX)?;
     let page = machine.actor_letters(view, input.actor.as_deref(), input.after, limit);
     let page = page.map_err(internal)?;
-    let letters = page.letters.into_iter().map(ShownLetter::from).collect();
+    let letters = check.filter(page.letters, |letter| letter.actor.clone()).map(ShownLetter::from);
     Ok(Letters { letters, next: page.next, index: view.applied().index })
 }
 

@@ -7,7 +7,7 @@ mod jobs;
 use super::{ShownEntry, ShownInstruction};
 use althing_operations::text::on_one_line;
 use althing_protocol::{
-    ACTOR, SYS, TOKEN_ROLE,
+    ACTOR, SYS, TokenRole,
     capsules::{CALL, WRITE},
 };
 use serde_json::Value;
@@ -186,10 +186,17 @@ fn of_grants(method: &str, args: &Value) -> Option<Deed> {
             Deed::new("granted", "grant", format!("{program}/{method}{at} to {subject}"))
         }
         "revoke" => Deed::new("revoked", "revoke", format!("grant {}", args["id"])),
-        "role_add" | "role_remove" => match (role().strip_prefix(TOKEN_ROLE), method) {
-            // The key of a token has its name as a role.
-            (Some(name), "role_add") => Deed::new("made", "make", format!("the token {name}")),
-            (Some(name), _) => Deed::new("ended", "end", format!("the token {name}")),
+        "role_add" | "role_remove" => match (TokenRole::parse(&role()), method) {
+            (Some(TokenRole::End(_)), "role_add") => Deed::new("set", "set", "the end of a token"),
+            (Some(TokenRole::End(_)), _) => {
+                Deed::new("dropped", "drop", "the former end of a token")
+            }
+            (Some(TokenRole::Name(name)), "role_add") => {
+                Deed::new("made", "make", format!("the token {name}"))
+            }
+            (Some(TokenRole::Name(name)), _) => {
+                Deed::new("ended", "end", format!("the token {name}"))
+            }
             (None, "role_add") => Deed::new("gave", "give", format!("a key the role {}", role())),
             (None, _) => Deed::new("took", "take", format!("the role {} from a key", role())),
         },

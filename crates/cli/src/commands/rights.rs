@@ -1,6 +1,7 @@
 //! The grants and roles of a realm, and the instructions that copy or remove the rights of one key.
 
-use crate::{commands::grant, context::Remote, output::counted};
+use super::{grant, private};
+use crate::{context::Remote, output::counted};
 use althing_backup::recovery;
 use althing_capsules::operations::trust::Trusted;
 use althing_node::outputs::{
@@ -8,7 +9,7 @@ use althing_node::outputs::{
     programs::{Program, Programs},
 };
 use althing_operations::{sys::SubmitOutput, text::encode_base64};
-use althing_protocol::{Error, PublicKey, Result, SYS, limits, sys, v1};
+use althing_protocol::{Error, Kind, Need, PublicKey, Result, SYS, limits, sys, v1};
 use serde::Serialize;
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,6 +36,9 @@ pub(super) struct Taken {
     pub programs: Vec<String>,
     /// The last entry that took a right.
     pub index: Option<u64>,
+    /// The private paths that the key held.
+    #[serde(skip)]
+    pub notes: Vec<String>,
 }
 
 impl Taken {
@@ -68,6 +72,14 @@ impl Rights {
             rights.roles.entry(member.key.parse()?).or_default().insert(member.role);
         }
         Ok(rights)
+    }
+
+    /// No rights, if the caller may not see them. A caller that may give or revoke grants need not see them.
+    pub(super) async fn if_shown(remote: &Remote) -> Result<Self> {
+        match Self::of(remote).await {
+            Err(error) if error.kind == Kind::Denied => Ok(Self::default()),
+            rights => rights,
+        }
     }
 
     pub(super) fn recovery_key(&self) -> Option<PublicKey> {
@@ -125,15 +137,13 @@ impl Rights {
     }
 }
 
-fn member(role: &str, key: &PublicKey) -> v1::RoleMember {
+pub(super) fn member(role: &str, key: &PublicKey) -> v1::RoleMember {
     v1::RoleMember { role: role.to_owned(), key: key.0.to_vec() }
 }
 
 /// Whether `grant` covers a method of `sys` that takes no path.
 fn allows(grant: &v1::Grant, method: &str) -> bool {
-    ["*", SYS].contains(&grant.program.as_str())
-        && grant.method.split('|').any(|each| each == "*" || each == method)
-        && althing_protocol::is_prefix(&grant.prefix, b"")
+    grant.covers(&Need::new(SYS, method))
 }
 
 /// Runs the instructions in order, in few entries. Gives the last entry.
@@ -161,8 +171,10 @@ pub(super) async fn take(remote: &Remote, key: &PublicKey) -> Result<Taken> {
         if !rights.names(key) {
             return Ok(taken);
         }
+        let ids = Vec::from_iter(rights.grants_of(key).map(|(id, _)| *id));
+        taken.notes.extend(private::keep(remote, &rights, &ids).await);
         taken.index = submit(remote, &rights.removals(key)).await?;
-        taken.grants.extend(rights.grants_of(key).map(|(id, _)| id));
+        taken.grants.extend(ids);
         taken.roles.extend(rights.roles_of(key).cloned());
     }
     Err(Error::conflict(format!(

@@ -1,0 +1,97 @@
+//! `althing access`: the readers and writers of a path, or the rights of one person.
+
+use super::{grant, names::Names};
+use crate::{
+    answer::Answer,
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{printable, table, time},
+};
+use althing_node::outputs::access::{KeyAccess, PathAccess, PathRight};
+use althing_protocol::is_prefix;
+use serde_json::json;
+
+const OF_PATH: &str = "query:access.path.v1";
+
+/// Show who can read or change a path and by which grant, or all that one person can do
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Without arguments, the command shows the rights of your own token.
+
+Examples:
+  althing access /home/ann
+  althing access --of gran")]
+pub(crate) struct Args {
+    /// A key, a file or a folder
+    path: Option<String>,
+    /// Name of a token, key or machine, or a public key in hexadecimal
+    #[arg(long, value_name = "NAME", conflicts_with = "path")]
+    of: Option<String>,
+}
+
+pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
+    let remote = context.remote().await?;
+    let names = Names::of(context, &remote).await;
+    if let Some(path) = &args.path {
+        let path = althing_capsules::path::rooted(path);
+        let access: Answer<PathAccess> = remote.ask(OF_PATH, json!({ "path": path })).await?;
+        return context.out.show(&access, || of_path(&access, &names, &path));
+    }
+    let key = args.of.map(|name| names.key(&name)).transpose()?.map(|key| key.to_string());
+    let access: Answer<KeyAccess> =
+        remote.ask("query:access.key.v1", json!({ "key": key })).await?;
+    let mut lines = vec![grant::listed(&access.grants, &names)?];
+    lines.extend(access.except.iter().map(|it| format!("reserved for others: {}", printable(it))));
+    let verb = if access.grants.is_empty() { "end of its time" } else { "all of this ends" };
+    lines.extend(access.ends_us.map(|us| format!("{verb}: {}", time(us))));
+    lines.extend(access.manages_node.then(|| "it also manages this node".into()));
+    context.out.show(&access, || lines.join("\n"))
+}
+
+/// Everybody who can read `path`, for the person who has just changed that.
+pub(super) async fn readers(remote: &Remote, names: &Names, path: &str) -> String {
+    match remote.ask::<PathAccess>(OF_PATH, json!({ "path": path })).await {
+        Ok(access) => format!("\n{}", of_path(&access, names, path)),
+        Err(error) => format!(
+            "holders of sys/log_read still see all names and values; the node does not name them: {}",
+            error.message
+        ),
+    }
+}
+
+fn of_path(access: &PathAccess, names: &Names, path: &str) -> String {
+    let (detours, direct): (Vec<_>, Vec<_>) =
+        access.rights.iter().partition(|it| it.detour.is_some());
+    let name = |right: &PathRight| grant::named(names, &right.subject);
+    let mut rows = Vec::from_iter(direct.into_iter().map(|right| {
+        let methods = Vec::from_iter(right.methods.iter().map(|it| it.trim_start_matches("sys/")));
+        let below =
+            right.grant.prefix.as_deref().filter(|it| !is_prefix(it.as_bytes(), path.as_bytes()));
+        vec![name(right), methods.join(", "), below.unwrap_or(path).into(), source(right)]
+    }));
+    rows.sort();
+    let mut text = table(&["WHO", "MAY", "AT", "BY GRANT"], rows, "nobody has a grant here");
+    for private in &access.private {
+        text += &format!(
+            "\n{} is reserved: only grants for it or below it count there",
+            printable(private)
+        );
+    }
+    // The first detour of a grant is its widest one.
+    let by_grant = detours.chunk_by(|a, b| (&a.subject, a.grant.id) == (&b.subject, b.grant.id));
+    let mut rows = Vec::from_iter(by_grant.map(|rights| {
+        let (right, effect) = (rights[0], rights[0].detour.as_deref().unwrap_or_default());
+        vec![name(right), format!("{effect} ({})", right.methods.join(", ")), source(right)]
+    }));
+    rows.sort();
+    let detours = table(&["WHO", "HOW", "BY GRANT"], rows, "nobody");
+    format!(
+        "{text}\n\nThese can read it without a grant for the path, as can each holder of sys/log_read:\n{detours}"
+    )
+}
+
+fn source(PathRight { subject, grant, .. }: &PathRight) -> String {
+    let of = (grant.subject != *subject).then(|| format!(" of {}", grant.subject));
+    let until = grant.expires_us.map(|us| format!(", until {}", time(us)));
+    format!("{}{}{}", grant.id, of.unwrap_or_default(), until.unwrap_or_default())
+}

@@ -1,0 +1,256 @@
+//! `althing private`: folders that stay closed until an owner opens them.
+
+use super::{
+    access, doubts, grant,
+    names::Names,
+    rights::{self, Rights},
+    token::lifetime,
+};
+use crate::{
+    context::{Context, Remote},
+    exit::Outcome,
+    output::{preview, table, time},
+};
+use althing_operations::text::shell_word;
+use althing_protocol::{
+    Error, Result, SYS,
+    grant::{NOBODY, OPENED, PAST, reservations},
+    is_prefix, sys,
+    v1::Grant,
+};
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+
+const METHODS: &str = "get|list|put|delete";
+
+/// Close a folder to all but its holders, or open it again
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = "\
+A private folder stays closed when a holder's token ends or is revoked.
+
+Examples:
+  althing private add /home/ann ann ann-laptop
+  althing private add /papers role:parents
+  althing private open /papers")]
+pub(crate) enum Command {
+    /// Make a folder private, or give it more holders; names everybody who can still read it
+    Add {
+        /// The folder
+        path: String,
+        /// A token or a key by its name, or role:NAME. A holder may read and change all files, also in the trash
+        #[arg(required = true)]
+        holders: Vec<String>,
+    },
+    /// List the private folders and their holders
+    List,
+    /// Let the grants for the folders above count again
+    Open {
+        /// The folder
+        path: String,
+    },
+}
+
+pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
+    let remote = context.remote().await?;
+    let (rights, names) = (Rights::of(&remote).await?, Names::of(context, &remote).await);
+    let now_us = lifetime::now_us(&remote).await;
+    let (path, mut notes) = match command {
+        Command::List => return list(context, &rights, &names, now_us),
+        Command::Add { path, holders } => {
+            let path = folder(&path)?;
+            add(&remote, &rights, &names, &path, &holders).await?;
+            let mut notes = vec![format!("{path} is private, until: {}", opener(&path))];
+            notes.extend(holders.iter().filter_map(|holder| doubts::of_subject(&names, holder)));
+            notes.extend(doubts::of_private_readings(&path));
+            (path, notes)
+        }
+        Command::Open { path } => {
+            let path = open(&remote, &rights, &path, now_us).await?;
+            let note = format!(
+                "{path} is open; its trash and its earlier values stay hidden from new readers"
+            );
+            (path, vec![note])
+        }
+    };
+    notes.push(access::readers(&remote, &names, &path).await);
+    context.out.show(&json!({ "path": path, "notes": notes }), || notes.join("\n"))
+}
+
+/// The folder that a person means. A prefix that matches no file would protect nothing.
+fn folder(typed: &str) -> Result<String> {
+    let path = format!("/{}", typed.strip_suffix("/*").unwrap_or(typed).trim_matches('/'));
+    let is_odd = |name: &str| ["", ".", ".."].contains(&name) || name.contains('*');
+    if path.split('/').skip(1).any(is_odd) || is_of_realm(path.as_bytes()) {
+        return Err(Error::invalid(format!(
+            "path {typed:?}: cannot be private; name one folder, like /home/ann"
+        )));
+    }
+    Ok(path)
+}
+
+/// Whether the realm reserves `path` for its settings or its own actors.
+fn is_of_realm(path: &[u8]) -> bool {
+    is_prefix(b".althing", path.strip_prefix(b"/").unwrap_or(path))
+}
+
+fn opener(path: &str) -> String {
+    format!("althing private open {}", shell_word(path))
+}
+
+async fn add(
+    remote: &Remote,
+    rights: &Rights,
+    names: &Names,
+    path: &str,
+    holders: &[String],
+) -> Result<()> {
+    let plain = Grant { program: SYS.into(), prefix: path.into(), ..Grant::default() };
+    let mut grants = Vec::new();
+    for holder in holders {
+        let subject = grant::subject(names, holder)?;
+        let expires_us = lifetime::of_new_right(remote, &subject).await?.unwrap_or(0);
+        grants.push(Grant {
+            subject,
+            method: format!("{METHODS}|{PAST}"),
+            expires_us,
+            ..plain.clone()
+        });
+    }
+    grants.push(Grant { subject: NOBODY.into(), method: METHODS.into(), exclusive: true, ..plain });
+    grants.retain(|new| rights.grants.iter().all(|(_, present)| present != new));
+    give(remote, &grants).await
+}
+
+async fn give(remote: &Remote, grants: &[Grant]) -> Result<()> {
+    rights::submit(remote, &Vec::from_iter(grants.iter().map(sys::grant))).await.map(drop)
+}
+
+/// Gives the path as the grants have it.
+async fn open(remote: &Remote, rights: &Rights, typed: &str, now_us: u64) -> Result<String> {
+    let is_meant = |prefix: &[u8]| {
+        String::from_utf8_lossy(prefix).trim_matches('/') == typed.trim_matches('/')
+            && !is_of_realm(prefix)
+    };
+    let closing =
+        rights.grants.iter().filter(|(_, grant)| grant.exclusive && is_meant(&grant.prefix));
+    let closing = Vec::from_iter(closing.filter(|(_, grant)| grant.is_live(now_us)));
+    let Some((_, first)) = closing.first() else {
+        return Err(Error::not_found(format!(
+            "path {typed:?}: is no private folder; `althing private list` shows them"
+        )));
+    };
+    let mut grants = Vec::new();
+    for (_, grant) in &closing {
+        let plain = Grant { exclusive: false, ..grant.clone() };
+        let mark =
+            Grant { subject: NOBODY.into(), method: OPENED.into(), expires_us: 0, ..plain.clone() };
+        let hid_something = grant.program != SYS || reserves_reads(grant);
+        if hid_something && !grants.contains(&mark) {
+            grants.push(mark);
+        }
+        // A holder keeps its rights.
+        grants.extend((!grant.is_reservation()).then_some(plain));
+    }
+    let revocations = closing.iter().map(|(id, _)| sys::revoke(*id));
+    rights::submit(remote, &Vec::from_iter(grants.iter().map(sys::grant).chain(revocations)))
+        .await?;
+    Ok(String::from_utf8_lossy(&first.prefix).into_owned())
+}
+
+fn reserves_reads(grant: &Grant) -> bool {
+    grant.is_for(SYS, "get") || grant.is_for(SYS, "list")
+}
+
+fn list(context: &Context, rights: &Rights, names: &Names, now_us: u64) -> Outcome {
+    let mut by_path: BTreeMap<&[u8], Vec<&Grant>> = BTreeMap::new();
+    for (_, grant) in &rights.grants {
+        if grant.is_live(now_us) && !is_of_realm(&grant.prefix) {
+            by_path.entry(&grant.prefix).or_default().push(grant);
+        }
+    }
+    let (mut folders, mut rows) = (Vec::new(), Vec::new());
+    for (path, grants) in by_path {
+        let closing = || grants.iter().filter(|grant| grant.exclusive);
+        let Some(last_us) = closing().map(|grant| grant.expires_us).max() else { continue };
+        let opens_us = closing().all(|grant| grant.expires_us > 0).then_some(last_us);
+        let closed =
+            BTreeSet::from_iter(closing().map(|it| format!("{}/{}", it.program, it.method)));
+        let holders = grants.iter().filter(|grant| grant.subject != NOBODY);
+        let holders = BTreeSet::from_iter(holders.map(|it| grant::named(names, &it.subject)));
+        let path = preview(path, usize::MAX);
+        folders.push(
+            json!({ "path": path, "closed": closed, "holders": holders, "opens_us": opens_us }),
+        );
+        let [closed, holders] = [closed, holders].map(|all| Vec::from_iter(all).join(", "));
+        let holders = if holders.is_empty() { "nobody".into() } else { holders };
+        rows.push(vec![path, holders, closed, opens_us.map_or_else(|| "never".into(), time)]);
+    }
+    let heads = ["PATH", "HOLDERS", "CLOSED FOR", "OPENS"];
+    context.out.show(&json!({ "folders": folders }), || table(&heads, rows, "no private folders"))
+}
+
+/// Lets the path of the new exclusive grant outlast it. Gives notes for the grant's giver.
+pub(super) async fn reserve(
+    remote: &Remote,
+    names: &Names,
+    id: u64,
+    grant: Grant,
+) -> Result<Vec<String>> {
+    if grant.prefix.is_empty() || is_of_realm(&grant.prefix) {
+        return Ok(Vec::new());
+    }
+    let path = String::from_utf8_lossy(&grant.prefix).into_owned();
+    let mut grants = Rights::if_shown(remote).await?.grants;
+    grants.retain(|(_, present)| present.is_reservation());
+    grants.push((id, grant.clone()));
+    give(remote, &reservations(&grants, &[id], 0)).await?;
+    let mut notes =
+        vec![format!("{path} stays reserved when this grant ends, until: {}", opener(&path))];
+    if reserves_reads(&grant) {
+        notes.extend(doubts::of_private_readings(&path));
+        notes.push(access::readers(remote, names, &path).await);
+    }
+    Ok(notes)
+}
+
+/// Keeps the private paths of the grants `ids` closed, before these grants are revoked. Gives a note for each path.
+///
+/// A failure is only a note, because it must not keep a stolen key alive.
+pub(super) async fn keep(remote: &Remote, rights: &Rights, ids: &[u64]) -> Vec<String> {
+    let now_us = lifetime::now_us(remote).await;
+    let lacking = reservations(&rights.grants, ids, now_us);
+    let failure = give(remote, &lacking).await.err();
+    let is_private = |path: &&Vec<u8>| {
+        let mut grants = rights.grants.iter().map(|(_, grant)| grant);
+        grants.any(|it| it.exclusive && it.is_live(now_us) && it.prefix == **path)
+    };
+    let ending = rights.grants.iter().filter(|(id, _)| ids.contains(id));
+    let paths = BTreeSet::from_iter(ending.map(|(_, grant)| &grant.prefix).filter(is_private));
+    let note = |prefix: &Vec<u8>| {
+        let path = preview(prefix, usize::MAX);
+        match failure.as_ref().filter(|_| lacking.iter().any(|it| it.prefix == *prefix)) {
+            Some(error) => {
+                Some(format!("{path} is no longer reserved, and open to others: {}", error.message))
+            }
+            None if prefix.is_empty() || is_of_realm(prefix) => None,
+            None => Some(format!(
+                "{path} stays private; name a new holder with `althing private add {} NAME`, or open it with `{}`",
+                shell_word(&path),
+                opener(&path)
+            )),
+        }
+    };
+    paths.into_iter().filter_map(note).collect()
+}
+
+/// A tidying of grants must not open a folder.
+pub(super) fn refuse_reservation(id: u64, grant: &Grant) -> Result<()> {
+    if !grant.is_reservation() {
+        return Ok(());
+    }
+    let path = preview(&grant.prefix, usize::MAX);
+    Err(Error::conflict(format!(
+        "grant {id}: keeps {path} private; to open the folder, run: {}",
+        opener(&path)
+    )))
+}

@@ -1,0 +1,224 @@
+//! One token's requests to all operations and routes. The node's own descriptions name them, and give their inputs.
+
+use super::bearer;
+use crate::{
+    common::{PATIENCE, User},
+    http::{send, signed},
+};
+use data_encoding::BASE64_NOPAD;
+use serde_json::{Value, json};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io::Read,
+    net::TcpStream,
+    time::Duration,
+};
+
+/// An input gets a path in its fields of these names, and in each field whose example is a path.
+const PATH_FIELDS: [&str; 8] =
+    ["key", "prefix", "path", "entry", "from", "folder", "like", "series"];
+/// The routes for observers, which OpenAPI does not list.
+const UNLISTED: [&str; 4] = ["/v1/genesis", "/v1/head", "/v1/state", "/v1/board/screen.png"];
+/// A stream has no end. Once it has brought the expected text, it is read until it pauses for so long.
+const PAUSE: Duration = Duration::from_millis(100);
+
+/// The number of each marker that came, and the first request that got it.
+pub(super) type Finds = BTreeMap<usize, String>;
+
+pub(super) fn marker(number: usize) -> String {
+    format!("marker{number:03}")
+}
+
+/// The last value that is written in a folder.
+pub(super) fn end_of(folder: &str) -> String {
+    format!("end-of-{folder}.")
+}
+
+/// The markers in a text, and in its base64.
+fn markers(text: &str) -> BTreeSet<usize> {
+    let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"+/".contains(c));
+    let decoded = words
+        .filter(|word| word.len() >= 12)
+        .filter_map(|word| BASE64_NOPAD.decode(word.as_bytes()).ok());
+    let text = decoded.fold(text.to_owned(), |text, bytes| text + &String::from_utf8_lossy(&bytes));
+    text.split("marker").skip(1).filter_map(|rest| rest.get(..3)?.parse().ok()).collect()
+}
+
+pub(super) struct Probe<'a> {
+    pub(super) user: &'a User,
+    /// Of HTTP, and of S3.
+    pub(super) hosts: [&'a str; 2],
+    pub(super) name: &'a str,
+    pub(super) credentials: &'a Value,
+    pub(super) operations: &'a [Value],
+    /// Each folder, and whether the token should read it.
+    pub(super) folders: Vec<(&'a str, bool)>,
+    pub(super) files: &'a BTreeSet<&'a str>,
+    pub(super) finds: Finds,
+}
+
+impl Probe<'_> {
+    pub(super) fn read(&mut self) {
+        self.call_all("query:");
+        self.routes();
+        self.tools();
+        self.s3();
+        let token = self.user.path(self.name);
+        for (folder, _) in self.folders.clone() {
+            let ran = self.user.run(&[
+                "--token-file",
+                token.to_str().unwrap(),
+                "--json",
+                "kv",
+                "list",
+                folder,
+            ]);
+            self.note(&format!("gRPC list of {folder}"), &(ran.out + &ran.err));
+        }
+    }
+
+    pub(super) fn act(&mut self) {
+        self.call_all("action:");
+    }
+
+    fn call_all(&mut self, kind: &str) {
+        for operation in self.operations {
+            let name = operation["name"].as_str().unwrap();
+            if name.starts_with(kind) {
+                for input in self.inputs(&operation["input"], &operation["example"]) {
+                    self.http(&format!("POST /v1/call/{name}"), &input, "");
+                }
+            }
+        }
+    }
+
+    /// The example, and for each path the widest input that the schema allows.
+    fn inputs(&self, schema: &Value, example: &Value) -> BTreeSet<String> {
+        let folders = self.folders.iter().flat_map(|(it, _)| [format!("{it}/"), (*it).to_owned()]);
+        let required = schema["required"].as_array().cloned().unwrap_or_default();
+        let mut inputs = BTreeSet::from([example.to_string()]);
+        for path in folders.chain(self.files.iter().map(|file| (*file).to_owned())) {
+            let mut input = json!({});
+            for (field, kind) in schema["properties"].as_object().into_iter().flatten() {
+                let is_text = kind["type"].to_string().contains("string");
+                let is_path = example[field].as_str().is_some_and(|text| text.starts_with('/'));
+                input[field] = match field.as_str() {
+                    "series" => json!(path.trim_start_matches("/readings/")),
+                    "to" if is_path => json!(format!("{path}-copy")),
+                    "recursive" => json!(path.ends_with('/')),
+                    "after" | "from" | "since" if !is_text => json!(1),
+                    "name" if example["entry"].is_string() => json!("text"),
+                    name if is_path || (is_text && PATH_FIELDS.contains(&name)) => json!(path),
+                    _ if required.contains(&json!(field)) => example[field].clone(),
+                    _ => continue,
+                };
+            }
+            inputs.insert(input.to_string());
+        }
+        inputs
+    }
+
+    fn routes(&mut self) {
+        let described = json_in(&self.http("GET /v1/openapi.json", "", ""));
+        let paths = described["paths"].as_object().into_iter().flatten();
+        let listed =
+            paths.filter(|(_, methods)| methods["get"].is_object()).map(|(it, _)| it.as_str());
+        for route in listed.chain(UNLISTED) {
+            let targets = match route.split_once("/{") {
+                Some((start, _)) => {
+                    Vec::from_iter(self.files.iter().map(|it| format!("{start}{it}")))
+                }
+                None => vec![route.into(), format!("{route}?from=1")],
+            };
+            for target in targets {
+                self.http(
+                    &format!("GET {target}"),
+                    "",
+                    if route == "/v1/live" { "event: log" } else { "" },
+                );
+            }
+        }
+        for (folder, reads) in self.folders.clone() {
+            let end = if reads { end_of(folder) } else { String::new() };
+            let answer = self.http(&format!("GET /v1/watch?prefix={folder}&from=1"), "", &end);
+            assert!(answer.contains(&end), "{} cannot watch {folder}: {answer}", self.name);
+        }
+    }
+
+    fn tools(&mut self) {
+        let message = |method, params| {
+            json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).to_string()
+        };
+        let listed = json_in(&self.http("POST /mcp", &message("tools/list", json!({})), ""));
+        let tools = listed["result"]["tools"].as_array().into_iter().flatten();
+        let tools =
+            Vec::from_iter(tools.filter(|tool| tool["annotations"]["readOnlyHint"] == true));
+        assert!(!tools.is_empty() || !self.reads_any(), "{listed}");
+        for tool in tools {
+            for input in self.inputs(&tool["inputSchema"], &json!({})) {
+                let params = json!({"name": tool["name"], "arguments": json_in(&input)});
+                self.http("POST /mcp", &message("tools/call", params), "");
+            }
+        }
+    }
+
+    fn s3(&mut self) {
+        let queries =
+            ["", "?list-type=2", "?delimiter=%2F&prefix=ann%2F", "?uploads=", "?versions="];
+        let lists = ["/", "/home", "/shared"]
+            .into_iter()
+            .flat_map(|it| queries.map(|query| format!("{it}{query}")));
+        for target in lists.chain(self.files.iter().map(|file| (*file).to_owned())) {
+            let (host, line) = (self.hosts[1], format!("GET {target}"));
+            let answer =
+                read(send(host, &line, &signed(self.credentials, host, "GET", &target), b""), "");
+            assert!(!answer.contains("SignatureDoesNotMatch"), "{line}: {answer}");
+            self.note(&format!("S3 {line}"), &answer);
+        }
+    }
+
+    fn reads_any(&self) -> bool {
+        self.folders.iter().any(|(_, reads)| *reads)
+    }
+
+    fn http(&mut self, line: &str, body: &str, expected: &str) -> String {
+        let mut headers = bearer(self.credentials["secret_key"].as_str().unwrap());
+        headers +=
+            "content-type: application/json\r\naccept: application/json, text/event-stream\r\n";
+        let answer = read(send(self.hosts[0], line, &headers, body.as_bytes()), expected);
+        self.note(&format!("{line} {body}"), &answer);
+        answer
+    }
+
+    /// An answer may repeat the markers of its request.
+    fn note(&mut self, request: &str, answer: &str) {
+        for number in markers(answer).difference(&markers(request)) {
+            self.finds.entry(*number).or_insert_with(|| request.into());
+        }
+    }
+}
+
+fn json_in(answer: &str) -> Value {
+    answer
+        .find('{')
+        .and_then(|start| serde_json::from_str(&answer[start..]).ok())
+        .unwrap_or_default()
+}
+
+fn read(mut stream: TcpStream, expected: &str) -> String {
+    let (mut answer, mut bytes) = (String::new(), vec![0; 1 << 16]);
+    loop {
+        let may_end =
+            answer.contains("content-type: text/event-stream") && answer.contains(expected);
+        stream.set_read_timeout(Some(if may_end { PAUSE } else { PATIENCE })).unwrap();
+        match stream.read(&mut bytes) {
+            Ok(count @ 1..) => answer += &String::from_utf8_lossy(&bytes[..count]),
+            Err(error) if answer.is_empty() => panic!("no answer: {error}"),
+            _ => return answer,
+        }
+        // The comment that keeps an idle stream open.
+        if answer.ends_with("\n:\n\n") {
+            return answer;
+        }
+    }
+}

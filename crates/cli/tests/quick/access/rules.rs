@@ -1,0 +1,45 @@
+//! The rules of `docs/access.md` for readers, as plainly as they can be written.
+
+use std::collections::BTreeSet;
+
+#[derive(Default)]
+pub(super) struct Rules {
+    /// The tokens that have not ended.
+    pub(super) people: BTreeSet<String>,
+    /// Person and role, as `role:NAME`.
+    pub(super) roles: BTreeSet<(String, String)>,
+    /// Person or role, and the folder that it may get and list.
+    pub(super) grants: Vec<(String, &'static str)>,
+    /// The grants that also show the past.
+    pub(super) holders: Vec<(String, &'static str)>,
+    pub(super) private: BTreeSet<&'static str>,
+}
+
+pub(super) fn is_within(path: &str, folder: &str) -> bool {
+    format!("{path}/").starts_with(&format!("{folder}/"))
+}
+
+impl Rules {
+    pub(super) fn reads(&self, person: &str, path: &str) -> bool {
+        let private = self.private.iter().filter(|folder| is_within(path, folder));
+        let nearest = private.max().copied().unwrap_or_default();
+        self.grants.iter().chain(&self.holders).any(|(subject, folder)| {
+            self.is(person, subject) && is_within(path, folder) && is_within(folder, nearest)
+        })
+    }
+
+    pub(super) fn holds(&self, person: &str, path: &str) -> bool {
+        self.holders
+            .iter()
+            .any(|(subject, folder)| self.is(person, subject) && is_within(path, folder))
+    }
+
+    pub(super) fn reads_log(&self, person: &str) -> bool {
+        self.is(person, "role:reader")
+    }
+
+    fn is(&self, person: &str, subject: &str) -> bool {
+        self.people.contains(person)
+            && (subject == person || self.roles.contains(&(person.into(), subject.into())))
+    }
+}

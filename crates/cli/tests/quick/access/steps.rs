@@ -1,0 +1,192 @@
+//! A household's commands, one story each.
+
+use super::{Home, reading};
+use serde_json::json;
+
+const RESERVE: &str = "grant ann sys/get|list|put|delete --exclusive --prefix";
+
+impl Home {
+    /// The values that a watch from the entry `from` gives to the token.
+    fn watched(&self, name: &str, folder: &str, from: u64) -> Vec<String> {
+        let end = self.json(&format!("kv put {folder}end end"))["modify"].as_u64().unwrap();
+        let (token, from) = (self.user.path(name), from.to_string());
+        let token = token.to_str().unwrap();
+        let mut watch = self.user.start(&[
+            "--token-file",
+            token,
+            "kv",
+            "watch",
+            folder,
+            "--prefix",
+            "--from",
+            &from,
+        ]);
+        let changes = std::iter::repeat_with(|| watch.line()).take_while(|it| it["modify"] != end);
+        let values = changes.map(|change| change["value"].as_str().unwrap_or("no text").to_owned());
+        values.filter(|value| value != "end").collect()
+    }
+}
+
+#[test]
+fn lists_and_watches_leave_a_private_folder_out() {
+    let home = Home::new();
+    home.token("ann", "");
+    home.token("bob", "--grant sys/get|list|status");
+    home.does(&format!("{RESERVE} /home/ann; {RESERVE} /readings/bath/scales"));
+    home.does("grant ann sys/get|put --prefix /home/half --exclusive; kv put /home/note milk");
+    home.does("as ann kv put /home/ann/diary dear; as ann kv put /home/half/diary dear");
+    home.does(&format!("as ann kv put /readings/bath/scales/weight {}", reading("kg", 1)));
+
+    let first = home.json(r#"as bob ops call query:kv.list.v1 {"prefix":"/home/","limit":1}"#);
+    assert_eq!(first["items"][0]["value"], "milk", "hidden keys make no empty page");
+    assert!(!home.does("as bob kv list /home/half/").contains("diary"));
+    assert_eq!(home.watched("bob", "/home/", 1), ["milk"]);
+    assert!(!home.does("as bob readings list").contains("scales"));
+    home.refuses("as bob readings history bath/scales/weight", "reserves it");
+    let status = home.run("as bob status").out;
+    assert!(status.contains("A private sensor") && !status.contains("scales"), "{status}");
+    assert!(home.does("as ann kv list /home/ann/").contains("dear"));
+}
+
+#[test]
+fn the_past_begins_with_the_right() {
+    let mut home = Home::new();
+    home.token("early", "--role household");
+    home.token("late", "");
+    home.does("kv put /shared/wifi old; events publish door");
+    home.file("/papers/will", "all to the cat");
+    home.does("capsule rm /papers/will; role add household late");
+    home.token("guest", "--grant sys/* --prefix / ");
+    let index = home.json("kv put /shared/wifi new")["modify"].as_u64().unwrap();
+    home.does("role add household late");
+    home.restart();
+
+    for name in ["late", "guest"] {
+        assert_eq!(home.watched(name, "/shared/", index), ["new"], "{name} goes on");
+        assert_eq!(home.watched(name, "/shared/", 1), ["new"], "{name}");
+        assert!(!home.does(&format!("as {name} capsule list /papers --deleted")).contains("will"));
+        assert_ne!(home.run(&format!("as {name} capsule undelete /papers/will")).code, 0);
+    }
+    assert_eq!(home.watched("early", "/shared/", 1), ["old", "new"]);
+    home.does("as early capsule undelete /papers/will");
+    home.does("role remove household early; kv put /shared/wifi newer; role add household early");
+    assert!(home.watched("early", "/shared/", 1).is_empty());
+
+    home.does("grant guest node/events_subscribe");
+    let heard = home.json(r#"as guest ops call query:events.subscribe.v1 {"after":1}"#);
+    assert_eq!((&heard["events"], &heard["gap"]), (&json!([]), &json!(true)));
+}
+
+#[test]
+fn the_readers_of_a_private_folder_are_named() {
+    let home = Home::new();
+    for (name, role) in [("ann", "household"), ("bob", "reader"), ("child", "household")] {
+        home.token(name, &format!("--role {role}"));
+    }
+    for line in [&format!("{RESERVE} /diary"), "private add home/ann/ ann", "access /home/ann/a"] {
+        let told = home.does(line);
+        let row = |name| told.lines().find(|row| row.starts_with(name)).unwrap_or_default();
+        assert!(
+            row("bob ").contains("sys/log_read") && row("bob ").contains("role:reader"),
+            "{told}"
+        );
+        assert!(
+            row("ann ").contains("get, list, put, delete") && row("child ").is_empty(),
+            "{told}"
+        );
+    }
+    home.refuses("as child log tail", "sys/log_read");
+    home.refuses("as child access --of ann", "sys/grants");
+    assert!(home.does("access --of child").contains("sys/delete|get|list|put at /home/ann"));
+    assert!(!home.does("as child access").contains("/home/ann"));
+}
+
+#[test]
+fn a_private_folder_outlasts_its_holder() {
+    let home = Home::new();
+    let key = home.token("ann", "");
+    home.token("bob", "--role household");
+    home.does(&format!("{RESERVE} /home/ended --expires 1s; {RESERVE} /home/lost"));
+    home.does("as ann kv put /home/lost/diary old; as ann kv put /home/lost/diary dear");
+    // The released commands gave such grants without a reservation.
+    let [single, _] = ["/home/single", "/home/older"].map(|prefix| {
+        let subject = format!("key:{key}");
+        home.call("action:grant.add.v1", json!({"subject": subject, "program": "sys", "method": "*", "prefix": prefix, "exclusive": true}))
+    });
+    home.waits_for_denial("as ann kv get /home/ended/a");
+    assert!(home.does(&format!("revoke {}", single["id"])).contains("/home/single stays private"));
+    assert!(home.does("token revoke ann").contains("/home/older stays private"));
+    for folder in ["ended", "lost", "single", "older"] {
+        home.refuses(&format!("as bob kv get /home/{folder}/diary"), "reserves it");
+        home.refuses(&format!("as bob kv put /home/{folder}/diary 1"), "reserves it");
+    }
+    let grants = home.json("grants");
+    let last = &grants["grants"].as_array().unwrap().last().unwrap()["id"];
+    home.refuses(&format!("revoke {last}"), "althing private open /home/older");
+
+    home.token("heir", "");
+    assert_eq!(
+        home.does("private add /home/lost heir; as heir kv get /home/lost/diary").trim(),
+        "dear"
+    );
+    assert_eq!(home.watched("bob", "/home/", 1), [""; 0]);
+    assert_eq!(home.does("private open /home/lost; as bob kv get /home/lost/diary").trim(), "dear");
+    assert_eq!(home.watched("bob", "/home/", 1), [""; 0], "the past stays closed");
+    assert_eq!(home.watched("heir", "/home/lost/", 1), ["old", "dear"]);
+}
+
+#[test]
+fn a_new_token_takes_nothing_and_gets_no_more_than_its_role() {
+    let home = Home::new();
+    home.token("mum", "");
+    home.does(
+        "grant role:parents sys/get|list|put --prefix /papers --exclusive; role add parents mum",
+    );
+    home.does("as mum kv put /papers/tax/2026 due");
+    home.token("adviser", "--role parents --prefix /papers/tax");
+    home.does("as mum kv get /papers/tax/2026; as adviser kv get /papers/tax/2026");
+    home.refuses("token new nosy --role reader --prefix /papers/tax", "/papers is private");
+    home.refuses("token new nosy --role guest --ttl 1d", "--prefix FOLDER");
+
+    home.does("grant role:holiday sys/get --prefix /garden --expires 1h");
+    let ends =
+        home.json("grants")["grants"].as_array().unwrap().last().unwrap()["expires_us"].clone();
+    home.token("waterer", "--role holiday --prefix /garden --ttl 30d");
+    assert_eq!(home.json("access --of waterer")["grants"][0]["expires_us"], ends);
+    home.call(
+        "action:grant.add.v1",
+        json!({"subject": "role:over", "program": "sys", "method": "get", "expires_us": 1}),
+    );
+    home.refuses("token new late --role over --prefix /garden", "may do nothing");
+}
+
+#[test]
+fn an_end_stays_an_end() {
+    let home = Home::new();
+    home.does("kv put /notes/a 1; grant any sys/get");
+    let key = home.token("sitter", "--grant sys/get --prefix /notes --ttl 1s");
+    // This token has only the end of its grant, as those of the released commands have.
+    home.token("older", "");
+    home.does("grant older sys/get --expires 1s");
+    for name in ["sitter", "older"] {
+        home.waits_for_denial(&format!("as {name} kv get /notes/a"));
+        home.refuses(&format!("role add reader {name}"), "has ended");
+    }
+    for grant in home.json("grants")["grants"].as_array().unwrap() {
+        if grant["expires_us"].is_u64() {
+            home.does(&format!("revoke {}", grant["id"]));
+        }
+    }
+    home.call("action:role.add.v1", json!({"role": "reader", "key": key}));
+    for name in ["sitter", "older"] {
+        assert_eq!(home.run(&format!("as {name} kv get /notes/a")).code, 4);
+        home.refuses(&format!("grant {name} sys/get"), "has ended");
+    }
+    assert!(!home.does("access /notes").contains("sitter"));
+    assert!(home.does("grant sitter sys/get --expires 1h").contains("now last until"));
+    assert!(
+        home.does("as sitter kv get /notes/a; role add writer sitter")
+            .contains("ends with the token")
+    );
+    assert!(!home.does("token revoke sitter; token revoke older; role list").contains("token-"));
+}

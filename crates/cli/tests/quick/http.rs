@@ -1,0 +1,61 @@
+//! Plain requests of HTTP and S3, without a client from outside.
+
+use data_encoding::HEXLOWER;
+use ring::{digest, hmac};
+use serde_json::Value;
+use std::{
+    io::{Read, Write},
+    net::TcpStream,
+    time::SystemTime,
+};
+
+/// Sends a request. The answer ends with the stream.
+pub(crate) fn send(host: &str, line: &str, headers: &str, body: &[u8]) -> TcpStream {
+    let head = format!(
+        "{line} HTTP/1.0\r\nhost: {host}\r\ncontent-length: {}\r\n{headers}\r\n",
+        body.len()
+    );
+    let mut stream = TcpStream::connect(host).unwrap();
+    stream.write_all(&[head.as_bytes(), body].concat()).unwrap();
+    stream
+}
+
+/// The body of a success, or else the whole answer.
+pub(crate) fn request(
+    host: &str,
+    line: &str,
+    headers: &str,
+    body: &[u8],
+) -> Result<Vec<u8>, String> {
+    let mut answer = Vec::new();
+    send(host, line, headers, body).read_to_end(&mut answer).map_err(|error| error.to_string())?;
+    match answer.windows(4).position(|bytes| bytes == b"\r\n\r\n") {
+        Some(end) if answer["HTTP/1.0 ".len()] == b'2' => Ok(answer.split_off(end + 4)),
+        _ => Err(String::from_utf8_lossy(&answer).into()),
+    }
+}
+
+/// The headers that sign a request of S3. The query of `target` must be sorted and encoded.
+pub(crate) fn signed(credentials: &Value, host: &str, method: &str, target: &str) -> String {
+    const NAMES: &str = "host;x-amz-content-sha256;x-amz-date";
+    let [access, secret] = ["access_key", "secret_key"].map(|it| credentials[it].as_str().unwrap());
+    let time =
+        humantime::format_rfc3339_seconds(SystemTime::now()).to_string().replace(['-', ':'], "");
+    let scope = format!("{}/us-east-1/s3/aws4_request", &time[..8]);
+    let (path, query) = target.split_once('?').unwrap_or((target, ""));
+    let headers = format!("x-amz-content-sha256:UNSIGNED-PAYLOAD\nx-amz-date:{time}\n");
+    let canonical =
+        format!("{method}\n{path}\n{query}\nhost:{host}\n{headers}\n{NAMES}\nUNSIGNED-PAYLOAD");
+    let hash = HEXLOWER.encode(digest::digest(&digest::SHA256, canonical.as_bytes()).as_ref());
+    let text = format!("AWS4-HMAC-SHA256\n{time}\n{scope}\n{hash}");
+    let sign = |key: Vec<u8>, part: &str| {
+        hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, &key), part.as_bytes()).as_ref().to_vec()
+    };
+    let signature = HEXLOWER
+        .encode(&scope.split('/').chain([&*text]).fold(format!("AWS4{secret}").into(), sign));
+    let headers = format!(
+        "{headers}authorization: AWS4-HMAC-SHA256 Credential={access}/{scope}, SignedHeaders={NAMES}, \
+             Signature={signature}\n"
+    );
+    headers.replace('\n', "\r\n")
+}

@@ -1,0 +1,83 @@
+//! Questions about readers. Only nodes ask them, so no outcome depends on the answers.
+
+use super::{GrantTable, Held, Subject};
+use althing_protocol::{
+    Need, PublicKey, SYS,
+    grant::{OPENED, PAST},
+    is_prefix, v1,
+};
+use std::collections::BTreeSet;
+
+impl Held {
+    /// The entry that gave the grant.
+    fn index(&self) -> u64 {
+        self.id >> 8
+    }
+}
+
+impl GrantTable {
+    /// The entry after which `subject` has had the right to `need`. None if it lacks the right now. `joined` gives
+    /// the entry that gave the subject a role.
+    pub fn held_since(
+        &self,
+        subject: Subject<'_>,
+        need: &Need,
+        now_us: u64,
+        joined: impl Fn(&str) -> u64,
+    ) -> Option<u64> {
+        let since = |held: &Held| {
+            if held.grant.method.split('|').any(|method| method == PAST) {
+                return 0;
+            }
+            let openings = self.openings(&need.program).filter(|mark| {
+                let path = &mark.grant.prefix;
+                path.len() > held.grant.prefix.len() && is_prefix(path, &need.path)
+            });
+            let joined = held.grant.subject.strip_prefix("role:").map_or(0, &joined);
+            openings.map(Held::index).fold(held.index().max(joined), u64::max)
+        };
+        let reaching = || self.grants_of(subject).filter(|held| held.reaches(need, now_us));
+        let floor = self.reserving(need, now_us).map(|held| held.grant.prefix.len()).max();
+        let counting = reaching().filter(|held| Some(held.grant.prefix.len()) >= floor);
+        let counted = counting.map(since).min()?;
+        match self.reserving(need, now_us).map(Held::index).min() {
+            // The subject was never shut out, so the time of its wider grants counts too.
+            Some(closed) if counted <= closed => reaching().map(since).min(),
+            _ => Some(counted),
+        }
+    }
+
+    /// Whether a part of the paths that begin with `prefix` is reserved for this method, or once was.
+    pub fn is_divided(&self, program: &str, method: &str, prefix: &[u8]) -> bool {
+        let reserved = self.exclusive.iter().filter(|held| held.grant.is_for(program, method));
+        let mut paths = reserved.chain(self.openings(program)).map(|held| &held.grant.prefix);
+        paths.any(|path| path.len() > prefix.len() && path.starts_with(prefix))
+    }
+
+    fn openings(&self, program: &str) -> impl Iterator<Item = &Held> {
+        let marks = self.by_program.get(SYS).into_iter().flatten();
+        marks.filter(move |held| held.grant.method == OPENED && held.grant.is_for(program, OPENED))
+    }
+
+    /// The live grants that name `subject`, its roles or everybody, with their ids.
+    pub fn live_grants(
+        &self,
+        subject: Subject<'_>,
+        now_us: u64,
+    ) -> impl Iterator<Item = (u64, &v1::Grant)> {
+        let live = self.grants_of(subject).filter(move |held| held.grant.is_live(now_us));
+        live.map(|held| (held.id, &held.grant))
+    }
+
+    /// The live exclusive grants.
+    pub fn exclusive_grants(&self, now_us: u64) -> impl Iterator<Item = &v1::Grant> {
+        self.exclusive.iter().map(|held| &held.grant).filter(move |grant| grant.is_live(now_us))
+    }
+
+    /// All keys and programs with a grant or a role.
+    pub fn subjects(&self) -> impl Iterator<Item = Subject<'_>> {
+        let keys: BTreeSet<&PublicKey> = self.by_key.keys().chain(self.roles.keys()).collect();
+        let programs = self.by_program.keys().filter(|id| *id != SYS);
+        keys.into_iter().map(Subject::Key).chain(programs.map(|id| Subject::Program(id)))
+    }
+}

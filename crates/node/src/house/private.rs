@@ -1,0 +1,32 @@
+//! All readers of the house get the same words, so the words name no private series.
+
+use super::{Facts, Need};
+use althing_protocol::Result;
+use althing_realm::{Realm, access::is_private};
+
+pub(super) fn hide(facts: &mut Facts, realm: &Realm) -> Result<()> {
+    let (table, now_us) = realm.grants()?;
+    let is_private =
+        |series: &str| is_private(&table, &althing_readings::need(series).path, now_us);
+    let hidden =
+        facts.silences.extract_if(.., |it| is_private(&format!("{}/{}/", it.node, it.plugin)));
+    facts.private_silences = hidden.map(|silence| silence.since_us).collect();
+    for alarm in facts.alarms.alarms.iter_mut().filter(|alarm| is_private(&alarm.series)) {
+        alarm.series = "A private series".into();
+        alarm.trouble = alarm.trouble.take().map(|_| "in trouble".into());
+    }
+    Ok(())
+}
+
+/// The need of the private plugins that have given no values for `silence_us_max`.
+pub(super) fn need(facts: &Facts, silence_us_max: u64) -> Option<Need> {
+    let since_us = facts.private_silences.iter().min()?;
+    (facts.now_us.saturating_sub(*since_us) >= silence_us_max).then(|| Need {
+        id: "failing-private".into(),
+        title: "A private sensor gives no values".into(),
+        reason: "Only its holders see which one it is.".into(),
+        since_us: None,
+        remedy: "Ask a holder to look for stale readings.".into(),
+        command: Some("althing readings list".into()),
+    })
+}

@@ -1,0 +1,84 @@
+//! The reach of a grant, and the grants that keep a path private.
+//!
+//! An exclusive grant reserves its path only while it lasts. So a private path also has a *reservation*: an exclusive
+//! grant without end, to a subject that never acts. Every released node obeys it.
+
+use crate::{Need, is_prefix, v1::Grant};
+
+/// The subject of reservations. `sys` acts only in the name of an author, and no other program can have its id.
+pub const NOBODY: &str = "program:sys";
+/// A grant that names this method also shows the past from before the grant. `*` does not include it.
+pub const PAST: &str = "past";
+/// A grant of this method to [`NOBODY`] marks, by its id, the entry that opened a private path.
+pub const OPENED: &str = "opened";
+
+impl Grant {
+    /// Whether the grant has not ended at `now_us`.
+    pub fn is_live(&self, now_us: u64) -> bool {
+        self.expires_us == 0 || now_us < self.expires_us
+    }
+
+    /// Whether the grant is for this method, at whatever path.
+    pub fn is_for(&self, program: &str, method: &str) -> bool {
+        (self.program == "*" || self.program == program)
+            && self.method.split('|').any(|own| own == "*" || own == method)
+    }
+
+    /// Whether `need` lies within the grant. An exclusive grant may still reserve it for others.
+    pub fn covers(&self, need: &Need) -> bool {
+        self.is_for(&need.program, &need.method) && is_prefix(&self.prefix, &need.path)
+    }
+
+    /// Whether the grant only keeps its path private.
+    pub fn is_reservation(&self) -> bool {
+        self.exclusive && self.subject == NOBODY
+    }
+
+    /// Whether the grant reserves without end all that `other` reserves.
+    fn outlasts(&self, other: &Self) -> bool {
+        self.exclusive
+            && self.expires_us == 0
+            && self.prefix == other.prefix
+            && other.method.split('|').all(|method| self.is_for(&other.program, method))
+    }
+}
+
+/// The reservations that `grants` lack, if no path may open when the grants with the ids `ending` are gone.
+pub fn reservations(grants: &[(u64, Grant)], ending: &[u64], now_us: u64) -> Vec<Grant> {
+    let part =
+        |ends| grants.iter().filter(move |(id, _)| ending.contains(id) == ends).map(|(_, it)| it);
+    let mut new: Vec<Grant> = Vec::new();
+    for grant in part(true) {
+        let reserves = grant.exclusive && grant.is_live(now_us) && !grant.prefix.is_empty();
+        let outlasts = |other: &Grant| other.outlasts(grant);
+        if reserves && !part(false).any(outlasts) && !new.iter().any(outlasts) {
+            new.push(Grant { subject: NOBODY.into(), expires_us: 0, ..grant.clone() });
+        }
+    }
+    new
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_lasting_grant_of_all_methods_spares_a_reservation() {
+        let grant = |method: &str, expires_us| Grant {
+            subject: "role:ann".into(),
+            program: "sys".into(),
+            method: method.into(),
+            prefix: "/home/ann".into(),
+            exclusive: true,
+            expires_us,
+        };
+        let ending = |id| (id, grant("get|put", 9));
+        let count = |staying, now_us| {
+            reservations(&[ending(1), ending(2), (3, staying)], &[1, 2], now_us).len()
+        };
+        assert_eq!(count(grant("*", 0), 5), 0);
+        assert_eq!(count(grant("get", 0), 5), 1);
+        assert_eq!(count(grant("*", 20), 5), 1);
+        assert_eq!(count(grant("get", 0), 9), 0, "the path is open already");
+    }
+}

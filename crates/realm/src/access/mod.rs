@@ -1,0 +1,164 @@
+//! The one check for each item of a list, a search, a watch or the trash.
+//!
+//! A grant for the prefix opens a request, but a private folder may lie below the prefix. So an answer holds its items
+//! in a [`Visible`]. That list takes an item only with a [`Clearance`], and only a [`ReadCheck`] gives one.
+
+mod joins;
+mod visible;
+
+pub(crate) use joins::JoinCache;
+pub use visible::Visible;
+
+use crate::{GrantTable, Realm};
+use althing_machine::Subject;
+use althing_operations::{Authority, Caller, Context};
+use althing_protocol::{Need, PublicKey, Result, SYS, is_prefix};
+use joins::Joins;
+use std::sync::Arc;
+
+/// The proof that one item has passed a [`ReadCheck`].
+#[derive(Debug)]
+pub struct Clearance(());
+
+/// Decides which items one caller sees, by the grants of one moment.
+#[derive(Debug)]
+pub struct ReadCheck {
+    table: Arc<GrantTable>,
+    now_us: u64,
+    key: PublicKey,
+    /// The method that an item takes, and the prefix of the request.
+    asked: Need,
+    is_exempt: bool,
+    /// The log shows its readers the whole past anyway.
+    reads_log: bool,
+    joins: Joins,
+    /// If nothing is private below the prefix, the answer of [`Self::since`] for the prefix. It spares the table a
+    /// question for each item.
+    undivided: Option<u64>,
+}
+
+impl ReadCheck {
+    /// For a list of the keys that begin with `prefix`.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn of_list(realm: &Realm, context: &Context, prefix: impl Into<Vec<u8>>) -> Result<Self> {
+        Self::of(realm, context, Need::new(SYS, "list").at(prefix))
+    }
+
+    /// For an operation whose items each take the method of `asked`.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn of(realm: &Realm, context: &Context, asked: Need) -> Result<Self> {
+        Self::of_caller(realm, &*context.authority, &context.caller, asked)
+    }
+
+    /// The same for a stream.
+    ///
+    /// # Errors
+    /// When this node's disk fails.
+    pub fn of_caller(
+        realm: &Realm,
+        authority: &dyn Authority,
+        caller: &Caller,
+        asked: Need,
+    ) -> Result<Self> {
+        let ((table, now_us), key) = (realm.grants()?, caller.key);
+        let is_exempt = authority.exempts(caller, &asked);
+        let reads_log = table.allows(&key, &Need::new(SYS, "log_read"), now_us);
+        let (joins, undivided) = (Joins::UNKNOWN, None);
+        Ok(Self { table, now_us, key, asked, is_exempt, reads_log, joins, undivided }.surveyed())
+    }
+
+    /// Prepares the check for items from the entry `from` on. Without this, no role shows anything of the past.
+    ///
+    /// # Errors
+    /// When the log cannot be read.
+    pub async fn with_past(mut self, realm: &Realm, from: u64) -> Result<Self> {
+        let has_role = (self.table.live_grants(Subject::Key(&self.key), self.now_us))
+            .any(|(_, grant)| grant.subject.starts_with("role:"));
+        if has_role && !self.reads_log && !self.is_exempt {
+            self.joins = realm.core.joins.of(realm, &self.key, from).await?;
+            return Ok(self.surveyed());
+        }
+        Ok(self)
+    }
+
+    fn surveyed(mut self) -> Self {
+        let Need { program, method, path } = &self.asked;
+        let is_divided = [method, "get"].iter().any(|it| self.table.is_divided(program, it, path));
+        self.undivided = if is_divided { None } else { self.since(path) };
+        self
+    }
+
+    /// Clears the item that lies at `path` now.
+    pub fn present(&self, path: impl AsRef<[u8]>) -> Option<Clearance> {
+        self.past(path, u64::MAX)
+    }
+
+    /// Clears an item that the entry `index` wrote or deleted at `path`.
+    pub fn past(&self, path: impl AsRef<[u8]>, index: u64) -> Option<Clearance> {
+        let (path, is_later) = (path.as_ref(), |since| index > since);
+        let is_plain = self.undivided.is_some_and(is_later) && is_prefix(&self.asked.path, path);
+        (is_plain || self.since(path).is_some_and(is_later)).then_some(Clearance(()))
+    }
+
+    /// The present `items` that the caller sees.
+    pub fn filter<T, P: AsRef<[u8]>>(
+        &self,
+        items: impl IntoIterator<Item = T>,
+        path: impl Fn(&T) -> P,
+    ) -> Visible<T> {
+        items.into_iter().filter_map(|item| Some((self.present(path(&item))?, item))).collect()
+    }
+
+    /// The first entry that the caller sees at the prefix, if that is later than the entry `from`.
+    pub fn later_start(&self, from: u64) -> Option<u64> {
+        self.since(&self.asked.path).map(|since| since + 1).filter(|first| *first > from.max(1))
+    }
+
+    /// The entry after which the caller has had the right to `path`.
+    fn since(&self, path: &[u8]) -> Option<u64> {
+        if self.is_exempt {
+            return Some(0);
+        }
+        let need = Need::new(&self.asked.program, &self.asked.method).at(path);
+        let since = shown_since(&self.table, (&self.key).into(), &need, self.now_us, &self.joins)?;
+        Some(if self.reads_log { 0 } else { since })
+    }
+}
+
+/// The rule of a [`ReadCheck`] for the present, for a subject that makes no request.
+pub fn is_shown<'a>(
+    table: &GrantTable,
+    subject: impl Into<Subject<'a>>,
+    need: &Need,
+    now_us: u64,
+) -> bool {
+    shown_since(table, subject.into(), need, now_us, &Joins::UNKNOWN).is_some()
+}
+
+/// Whether an exclusive grant keeps any reader from the key `path`.
+pub fn is_private(table: &GrantTable, path: &[u8], now_us: u64) -> bool {
+    ["get", "list"]
+        .iter()
+        .any(|method| table.is_reserved(&Need::new(SYS, *method).at(path), now_us))
+}
+
+fn shown_since(
+    table: &GrantTable,
+    subject: Subject<'_>,
+    need: &Need,
+    now_us: u64,
+    joins: &Joins,
+) -> Option<u64> {
+    let since = |need| table.held_since(subject, need, now_us, |role| joins.index(role));
+    let granted = since(need)?;
+    if need.program != SYS || need.method != "list" {
+        return Some(granted);
+    }
+    // A list shows values, so it must not have a key whose get is reserved for others.
+    let get = Need::new(SYS, "get").at(need.path.clone());
+    Some(if table.is_reserved(&get, now_us) { granted.max(since(&get)?) } else { granted })
+}

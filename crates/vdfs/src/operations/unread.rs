@@ -1,0 +1,107 @@
+//! Counts the entries that an extension has yet to read.
+//!
+//! An extension notes the hash that it has read in the field `content` of its namespace.
+
+use super::on_sys;
+use crate::{
+    entry::Loaded,
+    mirror::{Facts, Mirror},
+    tree::{Tree, need},
+    walk::folder,
+};
+use althing_capsules::Capsules;
+use althing_operations::{Context, Operation, with};
+use althing_protocol::Result;
+use althing_realm::{View, access::ReadCheck, blocking};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+pub(super) fn operations(tree: &Arc<Tree>) -> Vec<Operation> {
+    vec![
+        Operation::query(
+            "query:vdfs.count_unread.v1",
+            "Counts the entries below a folder whose hash is not the field content of a namespace.",
+            on_sys("list", "path"),
+            |input: &UnreadInput| Ok(need("list", &folder(&input.path))),
+            with(tree, count),
+        )
+        .example(json!({"path": "/receipts", "namespace": "receipts"})),
+    ]
+}
+
+/// A folder and a namespace.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct UnreadInput {
+    /// The folder, with all folders in it. Names that begin with a dot do not count.
+    path: String,
+    /// The namespace of the metadata.
+    namespace: String,
+    /// Endings of names that do not count, in lower case and without the dot.
+    #[serde(default)]
+    except: BTreeSet<String>,
+}
+
+/// A number of entries.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Unread {
+    /// The unread entries that the caller may list.
+    pub count: u64,
+}
+
+/// The paths of all entries, grouped by the namespaces that have their present hash. So a count skips the entries
+/// that are read.
+#[derive(Clone, Default)]
+pub(crate) struct Reads {
+    groups: BTreeMap<Vec<String>, BTreeSet<Arc<str>>>,
+    by_path: BTreeMap<Arc<str>, Vec<String>>,
+}
+
+impl Facts for Reads {
+    fn note(&mut self, capsules: &Capsules, view: &View, path: &str) -> Result<()> {
+        if let Some(namespaces) = self.by_path.remove(path)
+            && let Some(mut paths) = self.groups.remove(&namespaces)
+        {
+            paths.remove(path);
+            self.groups.extend((!paths.is_empty()).then_some((namespaces, paths)));
+        }
+        let Some(entry) = Loaded::at(capsules, view, path)? else { return Ok(()) };
+        let (hash, path) = (json!(entry.hash()), Arc::from(path));
+        let current =
+            entry.head.metadata.into_iter().filter(|(_, it)| it.get("content") == Some(&hash));
+        let namespaces = Vec::from_iter(current.map(|(namespace, _)| namespace));
+        self.groups.entry(namespaces.clone()).or_default().insert(Arc::clone(&path));
+        self.by_path.insert(path, namespaces);
+        Ok(())
+    }
+}
+
+async fn count(tree: Arc<Tree>, context: Context, input: UnreadInput) -> Result<Unread> {
+    let folder = folder(&input.path);
+    let mirror = {
+        let mut last = tree.reads.lock().await;
+        if *last.folder != folder {
+            *last = Mirror::of(&folder);
+        }
+        last.clone()
+    };
+    let reads = mirror.facts(&tree.capsules, context.read).await?;
+    let check = ReadCheck::of_list(tree.capsules.realm(), &context, folder)?;
+    blocking(move || {
+        let counts = |path: &str| {
+            let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
+            let is_other =
+                path.ends_with('/') || path.contains("/.") || input.except.contains(&ending);
+            !is_other && check.present(path).is_some()
+        };
+        let unread = reads.groups.iter().filter(|(current, _)| !current.contains(&input.namespace));
+        let count = unread.flat_map(|(_, paths)| paths).filter(|path| counts(path)).count();
+        Ok(Unread { count: count as u64 })
+    })
+    .await
+}

@@ -152,7 +152,7 @@ impl Callers {
         let mut kept = self.write();
         if !kept.contains_key(name) {
             return Err(Error::not_found(format!(
-                "token {name:?}: there is none of that name; query:token.list.v1 lists them"
+                "token {name:?}: there is none of that name; `althing token list` lists them"
             )));
         }
         data_dir::remove(&self.path(name, "toml"))?;

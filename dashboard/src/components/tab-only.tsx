@@ -5,11 +5,11 @@ import { isTabOnly, keepForBrowser, signOut } from "../session.ts";
 export function TabOnly() {
   if (!useCell(isTabOnly)) return null;
   return (
-    <aside class="card" aria-label="Sign-in">
+    <aside class="card tab-only" aria-label="Sign-in">
       <p>This link signs in only this tab. Other tabs keep the earlier sign-in.</p>
       <div class="buttons">
         <button type="button" onClick={() => signOut(null)}>
-          Back to the earlier sign-in
+          Go back to it
         </button>
         <button type="button" onClick={keepForBrowser}>
           Replace it

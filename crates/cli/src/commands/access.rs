@@ -1,6 +1,6 @@
 //! `althing access`: the readers and writers of a path, or the rights of one person.
 
-use super::{grant, names::Names};
+use super::{grant, names::Names, private::slips};
 use crate::{
     answer::Answer,
     context::{Context, Remote},
@@ -33,15 +33,23 @@ pub(crate) async fn run(context: &Context, args: Args) -> Outcome {
     let remote = context.remote().await?;
     let names = Names::of(context, &remote).await;
     if let Some(path) = &args.path {
+        if names.key(path).is_ok() {
+            context.out.note(&format!(
+                "this is about the path /{path}; for the person: althing access --of {path}"
+            ));
+        }
         let path = althing_capsules::path::rooted(path);
         let access: Answer<PathAccess> = remote.ask(OF_PATH, json!({ "path": path })).await?;
         return context.out.show(&access, || of_path(&access, &names, &path));
     }
-    let key = args.of.map(|name| names.key(&name)).transpose()?.map(|key| key.to_string());
+    let key = args.of.map(|name| names.key(&name)).transpose()?;
     let access: Answer<KeyAccess> =
-        remote.ask("query:access.key.v1", json!({ "key": key })).await?;
+        remote.ask("query:access.key.v1", json!({ "key": key.map(|key| key.to_string()) })).await?;
     let mut lines = vec![grant::listed(&access.grants, &names)?];
     lines.extend(access.except.iter().map(|it| format!("reserved for others: {}", printable(it))));
+    if let Some(key) = key {
+        lines.extend(slips::of_log_reader(&remote, &key).await);
+    }
     let verb = if access.grants.is_empty() { "end of its time" } else { "all of this ends" };
     lines.extend(access.ends_us.map(|us| format!("{verb}: {}", time(us))));
     lines.extend(access.manages_node.then(|| "it also manages this node".into()));
@@ -86,7 +94,7 @@ fn of_path(access: &PathAccess, names: &Names, path: &str) -> String {
     rows.sort();
     let detours = table(&["WHO", "HOW", "BY GRANT"], rows, "nobody");
     format!(
-        "{text}\n\nThese can read it without a grant for the path, as can each holder of sys/log_read:\n{detours}"
+        "{text}\n\nHolders of sys/log_read and of some other grants can read it too:\n{detours}"
     )
 }
 

@@ -6,6 +6,7 @@ mod watch;
 use super::confirm;
 use crate::{
     answer::Answer,
+    commands::private::slips,
     context::Context,
     exit::Outcome,
     output::{self, preview, table},
@@ -174,6 +175,12 @@ async fn put(context: &Context, args: Put) -> Outcome {
         input.insert("expected".into(), expected.into());
         context.act("action:kv.cas.v1", input.into()).await?
     };
+    if let Some(meant) = slips::tidied(&args.key).filter(|_| !args.base64 && !context.out.json())
+        && let Ok(remote) = context.remote().await
+        && let Some(note) = slips::of_key(&remote, &args.key, &meant).await
+    {
+        context.out.note(&note);
+    }
     context.out.show(&output, || {
         let PutOutput { create, modify } = *output;
         let made = if create == modify { "created" } else { "changed" };

@@ -106,9 +106,13 @@ impl Rights {
 
     /// Whether `key` may grant, without end. Such a key can give itself every other right.
     pub(super) fn is_founder(&self, key: &PublicKey) -> bool {
+        self.with_roles(key).any(|grant| grant.expires_us == 0 && allows(grant, "grant"))
+    }
+
+    /// The grants of `key` and of its roles.
+    pub(super) fn with_roles(&self, key: &PublicKey) -> impl Iterator<Item = &v1::Grant> {
         let of_roles = self.roles_of(key).flat_map(|role| self.granted_to(format!("role:{role}")));
-        let mut all = self.grants_of(key).chain(of_roles);
-        all.any(|(_, grant)| grant.expires_us == 0 && allows(grant, "grant"))
+        self.grants_of(key).chain(of_roles).map(|(_, grant)| grant)
     }
 
     /// The instructions that give `to` each grant and role of `from` that it lacks.

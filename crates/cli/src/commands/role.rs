@@ -1,6 +1,6 @@
 //! `althing role`.
 
-use super::{doubts, names::Names, presets, token::lifetime};
+use super::{doubts, names::Names, presets, private::slips, token::lifetime};
 use crate::{
     answer::Answer,
     context::Context,
@@ -68,8 +68,9 @@ async fn change(context: &Context, member: &Member, operation: &str, verb: &str)
         }
         notes.extend(presets::prepare(&remote, &member.role).await?);
     }
-    let note = (!notes.is_empty()).then(|| notes.join("\n"));
     let mut output = remote.call(operation, json!({ "role": member.role, "key": key })).await?;
+    notes.extend(slips::of_log_reader(&remote, &public).await);
+    let note = (!notes.is_empty()).then(|| notes.join("\n"));
     output["note"] = json!(note);
     if operation == ADD
         && let Some(doubt) = doubts::of_role(&remote, &member.role).await

@@ -141,7 +141,10 @@ async fn new(context: &Context, args: New) -> Outcome {
     let mut output = json!({
         "name": args.name, "key": issued.key, "token": *token, "page": issued.page, "notes": issued.notes,
     });
-    put_aside(&args, &token, &mut output)?;
+    if let Err(error) = put_aside(&args, &token, &mut output) {
+        issue::end(&remote, &issued.key).await?;
+        return Err(error.into());
+    }
     let page = issued.page.as_ref().filter(|_| args.qr);
     let shown = page.map(|page| page::qr(page).map(|code| (page, code))).transpose()?;
     context.out.show(&output, || {
@@ -204,7 +207,10 @@ pub(super) async fn invite_observer(
 async fn new_here(context: &Context, remote: &Remote, args: &New, why: &Error) -> Outcome {
     let Answer::<Shown> { output: made, json: mut output } =
         remote.ask("action:token.create.v1", json!({ "name": args.name })).await?;
-    put_aside(args, &made.token, &mut output)?;
+    if let Err(error) = put_aside(args, &made.token, &mut output) {
+        remote.call("action:token.revoke.v1", json!({ "name": args.name })).await?;
+        return Err(error.into());
+    }
     output["notes"] = json!([format!("only this node takes it: {}", why.message)]);
     context.out.show(&output, || {
         format!("{}\nonly this node takes it: {}", told(args, &made.key, &made.token), why.message)
@@ -215,7 +221,10 @@ async fn new_here(context: &Context, remote: &Remote, args: &New, why: &Error) -
 fn put_aside(args: &New, token: &str, output: &mut Value) -> Result<()> {
     let Some(path) = &args.out else { return Ok(()) };
     write_secret(path, token).map_err(|error| {
-        Error::new(error.kind, format!("{}; the token is made, and lost: revoke it", error.message))
+        Error::new(
+            error.kind,
+            format!("{}; no token was made; name a new file with --out", error.message),
+        )
     })?;
     output["token"] = Value::Null;
     output["file"] = path.display().to_string().into();

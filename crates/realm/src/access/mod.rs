@@ -16,6 +16,9 @@ use althing_protocol::{Need, PublicKey, Result, SYS, is_prefix};
 use joins::Joins;
 use std::sync::Arc;
 
+/// The records of nodes pass through here, such as the events of all topics and the trash of all folders.
+const OF_NODES: &[u8] = b"/.althing/nodes/";
+
 /// The proof that one item has passed a [`ReadCheck`].
 #[derive(Debug)]
 pub struct Clearance(());
@@ -100,6 +103,9 @@ impl ReadCheck {
     /// Clears an item that the entry `index` wrote or deleted at `path`.
     pub fn past(&self, path: impl AsRef<[u8]>, index: u64) -> Option<Clearance> {
         let (path, is_later) = (path.as_ref(), |since| index > since);
+        if !self.reads_log && !self.is_exempt && path.starts_with(OF_NODES) {
+            return None;
+        }
         let is_plain = self.undivided.is_some_and(is_later) && is_prefix(&self.asked.path, path);
         (is_plain || self.since(path).is_some_and(is_later)).then_some(Clearance(()))
     }

@@ -154,6 +154,8 @@ struct KeyInput {
 pub struct KeyAccess {
     /// The live grants of the key, of its roles and of `any`. A token that has ended has none.
     pub grants: Vec<Grant>,
+    /// The folders that are closed to other readers, and that the key may list.
+    pub private: BTreeSet<String>,
     /// The needs within these grants that are reserved for others. Empty unless the input names the key.
     pub except: BTreeSet<String>,
     /// The end of the token or of its last grant, in microseconds since the Unix epoch.
@@ -185,7 +187,13 @@ async fn of_key(realm: Arc<Realm>, context: Context, input: KeyInput) -> Result<
                     format!("{}/{} at {}", reserved.program, lost.join("|"), prefix_text(reserved))
                 })
             });
+        let private = table.exclusive_grants(now_us).filter(|grant| {
+            let list = Need::new(SYS, "list").at(grant.prefix.clone());
+            (grant.is_for(SYS, "get") || grant.covers(&list))
+                && is_shown(&table, &key, &list, now_us)
+        });
         Ok(KeyAccess {
+            private: private.map(prefix_text).collect(),
             except: except.collect(),
             grants: live.iter().map(|(id, grant)| Grant::new(*id, (*grant).clone())).collect(),
             ends_us: table.ends_us(&key).filter(|ends_us| *ends_us > 0),

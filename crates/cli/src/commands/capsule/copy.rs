@@ -6,6 +6,7 @@ use super::{
     users::left_behind,
 };
 use crate::{
+    commands::private::slips,
     context::{Context, Remote},
     exit::Outcome,
     output::printable,
@@ -51,6 +52,7 @@ async fn run(
     // If the new path has another policy, the node may store all bytes anew.
     let remote = context.patient_remote().await?;
     let selected = select(&remote, &args.from).await?;
+    let note;
     let jobs = match &selected {
         Selected::One(item) => {
             let to = placed(&item.path, &args.to);
@@ -58,11 +60,13 @@ async fn run(
             if !replaces && stat(&remote, &to).await.is_ok_and(|it| it.capsule.path != item.path) {
                 return Err(in_the_way(&[&to]).into());
             }
+            note = slips::of_transfer(&remote, &item.path, &to, operation == MOVE).await?;
             vec![(item, to)]
         }
         Selected::Folder(from, items) => {
             let to = folder(&placed(&args.from, &args.to));
             let jobs = plan(items, from, &to)?;
+            note = slips::of_transfer(&remote, from, &to, operation == MOVE).await?;
             if !replaces {
                 check_are_free(&remote, &to, &jobs).await?;
             }
@@ -77,6 +81,7 @@ async fn run(
             jobs
         }
     };
+    note.iter().for_each(|note| context.out.note(note));
     let batch = Batch::new(context.out, Some(jobs.iter().map(|(item, _)| item.size).sum()));
     let all = batch.run(verb, jobs, async |(item, to), _| {
         let mut input = json!({ "from": item.path, "to": to });

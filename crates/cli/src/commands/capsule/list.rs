@@ -44,8 +44,8 @@ pub(super) async fn run(context: &Context, args: Args) -> Outcome {
         // The refusal proposes a grant for the whole realm. A guest rarely needs that grant.
         if error.kind == Kind::Denied && args.folder == "/" {
             context.out.note(
-                "if your token is for one folder, name it: `althing capsule list /FOLDER`. A grant of sys/list \
-                 at / shows all keys with their values",
+                "if your token is for one folder, name it: `althing capsule list /FOLDER`. `althing access` shows \
+                 your folders. A grant of sys/list at / shows all keys with their values",
             );
         }
     })?;

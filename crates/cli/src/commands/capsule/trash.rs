@@ -148,7 +148,8 @@ pub(super) async fn undelete(context: &Context, args: &Undelete) -> Outcome {
     match done {
         TrashStep { capsules: 0, skipped: 0, .. } => Err(Error::not_found(format!(
             "{path}: has no such version to bring back; see `althing capsule list --deleted`. An older file may be \
-             in a snapshot (--snapshot) or in a backup (`althing restore --path`)"
+             in a snapshot (--snapshot) or in a backup (`althing restore --path`). An owner also sees the files \
+             that were deleted before this token was made"
         ))
         .into()),
         TrashStep { capsules: 0, .. } => Err(Error::conflict(format!("{path}: {skipped}")).into()),

@@ -7,7 +7,11 @@ use crate::{
 };
 use althing_node::outputs::admin::{Grant, Grants, Roles};
 use althing_operations::text::shell_word;
-use althing_protocol::{Result, is_prefix};
+use althing_protocol::{
+    Result,
+    grant::{NOBODY, OPENED},
+    is_prefix,
+};
 use serde_json::json;
 use std::collections::BTreeSet;
 
@@ -21,7 +25,7 @@ pub(crate) async fn left_behind(
     let Grants { grants } = remote.ask("query:grant.list.v1", json!({})).await?;
     let Roles { members } = remote.ask("query:role.list.v1", json!({})).await?;
     let (names, mut lines) = (Names::of(context, remote).await, BTreeSet::new());
-    for grant in &grants {
+    for grant in grants.iter().filter(|grant| grant.method != OPENED) {
         let path = match prefix(grant).strip_prefix(from) {
             Some(inside) => format!("{to}{inside}"),
             None if reaches(grant, from) => to.trim_end_matches('/').to_owned(),
@@ -40,8 +44,9 @@ pub(crate) async fn left_behind(
             Some(name) => format!("the extension {name}: goes on to work only in {from}"),
             None => {
                 let name = grant::named(&names, subject);
+                let typed = if subject == NOBODY { subject } else { &name };
                 let [word, method, path] =
-                    [&name, &format!("{program}/{method}"), &path].map(|it| shell_word(it));
+                    [typed, &format!("{program}/{method}"), &path].map(|it| shell_word(it));
                 let exclusive = if *exclusive { " --exclusive" } else { "" };
                 let expires = if grant.expires_us.is_some() { " --expires TIME" } else { "" };
                 format!("{name}: althing grant {word} {method} --prefix {path}{exclusive}{expires}")

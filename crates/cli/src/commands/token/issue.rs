@@ -6,6 +6,7 @@ use super::{New, lifetime, s3};
 use crate::{
     commands::{
         doubts, grant, members, page, presets,
+        private::slips,
         rights::{self, Rights},
     },
     context::Remote,
@@ -100,13 +101,15 @@ async fn allow(remote: &Remote, args: &New, key: &str) -> Result<Vec<String>> {
         let own = v1::Grant { subject: format!("key:{key}"), expires_us, ..grant };
         rights::submit(remote, &[sys::grant(&own)]).await?;
     }
+    notes.extend(slips::of_log_reader(remote, &key.parse()?).await);
     if args.grant.is_empty() && args.role.is_none() {
         notes.push(format!("it may do nothing yet: althing grant {} sys/get", args.name));
     }
     Ok(notes)
 }
 
-/// Takes away the sealed secret of `key`, its grants, and then its roles. Gives notes on its private folders.
+/// Takes away the sealed secret of `key`, its grants, and then its roles. Gives notes for a new token
+/// of the same person.
 ///
 /// # Errors
 /// When one of them cannot be taken away.
@@ -114,12 +117,15 @@ pub(super) async fn end(remote: &Remote, key: &str) -> Result<Vec<String>> {
     s3::forget(remote, key).await?;
     let (rights, public) = (Rights::of(remote).await?, key.parse()?);
     let ids = Vec::from_iter(rights.grants_of(&public).map(|(id, _)| *id));
-    let notes = grant::revoke_all(remote, &rights, &ids).await?;
+    let mut notes = grant::revoke_all(remote, &rights, &ids).await?;
     // The name goes last: until then, the same command finds the token again. The end goes just before it.
     let mut roles = Vec::from_iter(rights.roles_of(&public));
     roles.sort_by_key(|role| TokenRole::parse(role).map(|it| matches!(it, TokenRole::Name(_))));
     for role in roles {
         remote.call("action:role.remove.v1", json!({ "role": role, "key": key })).await?;
+        if TokenRole::parse(role).is_none() {
+            notes.push(format!("it had the role {role}"));
+        }
     }
     Ok(notes)
 }

@@ -97,6 +97,9 @@ impl Run {
                 self.delete();
             }
         }
+        // Each run ends with a marker in a private folder.
+        self.close();
+        self.plant_in(self.rules.private.last().copied().unwrap());
         // The newest token has the widest grant, and no right to any past.
         self.add_member("household");
         self.note_witnesses();
@@ -221,9 +224,14 @@ impl Run {
         self.given.retain(|(_, (_, other))| *other != folder);
     }
 
-    /// The name and the content have a marker each, because a request may know the name.
     fn plant(&mut self) {
-        let (folder, number) = (self.folder(), self.planted.len());
+        let folder = self.folder();
+        self.plant_in(folder);
+    }
+
+    /// The name and the content have a marker each, because a request may know the name.
+    fn plant_in(&mut self, folder: &str) {
+        let number = self.planted.len();
         let (path, text) = (format!("{folder}/{}", marker(number)), marker(number + 1));
         if folder.starts_with("/readings") || self.random.random() {
             let time_us = if self.random.random() { now_us() } else { 1 };

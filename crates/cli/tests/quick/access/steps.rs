@@ -42,7 +42,10 @@ fn lists_and_watches_leave_a_private_folder_out() {
     assert!(!home.does("as bob kv list /home/half/").contains("diary"));
     assert_eq!(home.watched("bob", "/home/", 1), ["milk"]);
     assert!(!home.does("as bob readings list").contains("scales"));
-    home.refuses("as bob readings history bath/scales/weight", "reserves it");
+    home.refuses(
+        r#"as bob ops call query:readings.history.v1 {"series":"bath/scales/weight"}"#,
+        "reserves it",
+    );
     let status = home.run("as bob status").out;
     assert!(status.contains("A private sensor") && !status.contains("scales"), "{status}");
     assert!(home.does("as ann kv list /home/ann/").contains("dear"));
@@ -189,4 +192,34 @@ fn an_end_stays_an_end() {
             .contains("ends with the token")
     );
     assert!(!home.does("token revoke sitter; token revoke older; role list").contains("token-"));
+}
+
+#[test]
+fn a_slip_at_the_border_of_a_private_folder_is_named() {
+    let home = Home::new();
+    home.token("ann", "--role household");
+    home.file("/photos/a", "first");
+    home.file("/photos/a", "second");
+    assert!(home.does("private add /home/ann ann role:parnets").contains("has no member"));
+    for (line, note) in [
+        ("as ann capsule mv /photos/a /home/ann/", "earlier versions stay open"),
+        ("as ann capsule cp /home/ann/a /photos/b", "/photos/b is not"),
+        ("as ann kv put home/ann/diary dear", "if you mean /home/ann/diary"),
+        ("token new tv --role reader", "private folders too"),
+    ] {
+        let ran = home.run(line);
+        assert!(
+            ran.code == 0 && format!("{}{}", ran.out, ran.err).contains(note),
+            "{line}: {ran:?}"
+        );
+    }
+    home.refuses("as ann capsule mv /home/ann /home/anna", "nothing was moved");
+    home.does(
+        "private add /home/anna ann; as ann capsule mv /home/ann /home/anna; events publish door",
+    );
+    assert!(!home.does("as ann kv list /").contains("/.althing/nodes/"));
+    home.does("private remove /home/anna ann");
+    home.refuses("as ann capsule get /home/anna/a -", "reserves it");
+    home.refuses("token new ben --role household --out ann", "no token was made");
+    home.token("ben", "--role household");
 }

@@ -1,5 +1,10 @@
 //! `althing private`: folders that stay closed until an owner opens them.
 
+mod reservation;
+pub(super) mod slips;
+
+pub(super) use reservation::{keep, refuse_reservation, reserve};
+
 use super::{
     access, doubts, grant,
     names::Names,
@@ -14,7 +19,7 @@ use crate::{
 use althing_operations::text::shell_word;
 use althing_protocol::{
     Error, Result, SYS,
-    grant::{NOBODY, OPENED, PAST, reservations},
+    grant::{NOBODY, OPENED, PAST},
     is_prefix, sys,
     v1::Grant,
 };
@@ -41,6 +46,13 @@ pub(crate) enum Command {
         #[arg(required = true)]
         holders: Vec<String>,
     },
+    /// Take a folder from one holder; the folder stays private
+    Remove {
+        /// The folder
+        path: String,
+        /// The holder, as `althing private list` shows it
+        holder: String,
+    },
     /// List the private folders and their holders
     List,
     /// Let the grants for the folders above count again
@@ -61,7 +73,18 @@ pub(crate) async fn run(context: &Context, command: Command) -> Outcome {
             add(&remote, &rights, &names, &path, &holders).await?;
             let mut notes = vec![format!("{path} is private, until: {}", opener(&path))];
             notes.extend(holders.iter().filter_map(|holder| doubts::of_subject(&names, holder)));
+            let roles = holders.iter().filter_map(|holder| holder.strip_prefix("role:"));
+            let empty =
+                roles.filter(|role| !rights.roles.values().any(|roles| roles.contains(*role)));
+            notes.extend(empty.map(|role| {
+                format!("role {role} has no member yet: althing role add {role} NAME")
+            }));
             notes.extend(doubts::of_private_readings(&path));
+            (path, notes)
+        }
+        Command::Remove { path, holder } => {
+            let path = folder(&path)?;
+            let notes = remove(&remote, &rights, &names, &path, &holder).await?;
             (path, notes)
         }
         Command::Open { path } => {
@@ -121,6 +144,26 @@ async fn add(
     give(remote, &grants).await
 }
 
+async fn remove(
+    remote: &Remote,
+    rights: &Rights,
+    names: &Names,
+    path: &str,
+    holder: &str,
+) -> Result<Vec<String>> {
+    let own = rights.granted_to(grant::subject(names, holder)?);
+    let within =
+        own.filter(|(_, it)| !it.is_reservation() && is_prefix(path.as_bytes(), &it.prefix));
+    let ids = Vec::from_iter(within.map(|(id, _)| *id));
+    if ids.is_empty() {
+        return Err(Error::not_found(format!(
+            "{holder}: has no grant of its own for {path}; if `althing access {}` names a role, use `althing role remove`",
+            shell_word(path)
+        )));
+    }
+    grant::revoke_all(remote, rights, &ids).await
+}
+
 async fn give(remote: &Remote, grants: &[Grant]) -> Result<()> {
     rights::submit(remote, &Vec::from_iter(grants.iter().map(sys::grant))).await.map(drop)
 }
@@ -165,7 +208,8 @@ fn list(context: &Context, rights: &Rights, names: &Names, now_us: u64) -> Outco
     let mut by_path: BTreeMap<&[u8], Vec<&Grant>> = BTreeMap::new();
     for (_, grant) in &rights.grants {
         if grant.is_live(now_us) && !is_of_realm(&grant.prefix) {
-            by_path.entry(&grant.prefix).or_default().push(grant);
+            let bare = grant.prefix.strip_suffix(b"/").filter(|bare| !bare.is_empty());
+            by_path.entry(bare.unwrap_or(&grant.prefix)).or_default().push(grant);
         }
     }
     let (mut folders, mut rows) = (Vec::new(), Vec::new());
@@ -187,70 +231,4 @@ fn list(context: &Context, rights: &Rights, names: &Names, now_us: u64) -> Outco
     }
     let heads = ["PATH", "HOLDERS", "CLOSED FOR", "OPENS"];
     context.out.show(&json!({ "folders": folders }), || table(&heads, rows, "no private folders"))
-}
-
-/// Lets the path of the new exclusive grant outlast it. Gives notes for the grant's giver.
-pub(super) async fn reserve(
-    remote: &Remote,
-    names: &Names,
-    id: u64,
-    grant: Grant,
-) -> Result<Vec<String>> {
-    if grant.prefix.is_empty() || is_of_realm(&grant.prefix) {
-        return Ok(Vec::new());
-    }
-    let path = String::from_utf8_lossy(&grant.prefix).into_owned();
-    let mut grants = Rights::if_shown(remote).await?.grants;
-    grants.retain(|(_, present)| present.is_reservation());
-    grants.push((id, grant.clone()));
-    give(remote, &reservations(&grants, &[id], 0)).await?;
-    let mut notes =
-        vec![format!("{path} stays reserved when this grant ends, until: {}", opener(&path))];
-    if reserves_reads(&grant) {
-        notes.extend(doubts::of_private_readings(&path));
-        notes.push(access::readers(remote, names, &path).await);
-    }
-    Ok(notes)
-}
-
-/// Keeps the private paths of the grants `ids` closed, before these grants are revoked. Gives a note for each path.
-///
-/// A failure is only a note, because it must not keep a stolen key alive.
-pub(super) async fn keep(remote: &Remote, rights: &Rights, ids: &[u64]) -> Vec<String> {
-    let now_us = lifetime::now_us(remote).await;
-    let lacking = reservations(&rights.grants, ids, now_us);
-    let failure = give(remote, &lacking).await.err();
-    let is_private = |path: &&Vec<u8>| {
-        let mut grants = rights.grants.iter().map(|(_, grant)| grant);
-        grants.any(|it| it.exclusive && it.is_live(now_us) && it.prefix == **path)
-    };
-    let ending = rights.grants.iter().filter(|(id, _)| ids.contains(id));
-    let paths = BTreeSet::from_iter(ending.map(|(_, grant)| &grant.prefix).filter(is_private));
-    let note = |prefix: &Vec<u8>| {
-        let path = preview(prefix, usize::MAX);
-        match failure.as_ref().filter(|_| lacking.iter().any(|it| it.prefix == *prefix)) {
-            Some(error) => {
-                Some(format!("{path} is no longer reserved, and open to others: {}", error.message))
-            }
-            None if prefix.is_empty() || is_of_realm(prefix) => None,
-            None => Some(format!(
-                "{path} stays private; name a new holder with `althing private add {} NAME`, or open it with `{}`",
-                shell_word(&path),
-                opener(&path)
-            )),
-        }
-    };
-    paths.into_iter().filter_map(note).collect()
-}
-
-/// A tidying of grants must not open a folder.
-pub(super) fn refuse_reservation(id: u64, grant: &Grant) -> Result<()> {
-    if !grant.is_reservation() {
-        return Ok(());
-    }
-    let path = preview(&grant.prefix, usize::MAX);
-    Err(Error::conflict(format!(
-        "grant {id}: keeps {path} private; to open the folder, run: {}",
-        opener(&path)
-    )))
 }

@@ -1,0 +1,81 @@
+//! Keeps a path closed while other commands give and revoke its exclusive grants.
+
+use super::{give, is_of_realm, opener, reserves_reads};
+use crate::{
+    commands::{access, doubts, names::Names, rights::Rights, token::lifetime},
+    context::Remote,
+    output::preview,
+};
+use althing_operations::text::shell_word;
+use althing_protocol::{Error, Result, grant::reservations, v1::Grant};
+use std::collections::BTreeSet;
+
+/// Lets the path of the new exclusive grant outlast it. Gives notes for the grant's giver.
+pub(in crate::commands) async fn reserve(
+    remote: &Remote,
+    names: &Names,
+    id: u64,
+    grant: Grant,
+) -> Result<Vec<String>> {
+    if grant.prefix.is_empty() || is_of_realm(&grant.prefix) {
+        return Ok(Vec::new());
+    }
+    let path = String::from_utf8_lossy(&grant.prefix).into_owned();
+    let mut grants = Rights::if_shown(remote).await?.grants;
+    grants.retain(|(_, present)| present.is_reservation());
+    grants.push((id, grant.clone()));
+    give(remote, &reservations(&grants, &[id], 0)).await?;
+    let mut notes =
+        vec![format!("{path} stays reserved when this grant ends, until: {}", opener(&path))];
+    if reserves_reads(&grant) {
+        notes.extend(doubts::of_private_readings(&path));
+        notes.push(access::readers(remote, names, &path).await);
+    }
+    Ok(notes)
+}
+
+/// Keeps the private paths of the grants `ids` closed, before these grants are revoked. Gives a note for each path.
+///
+/// A failure is only a note, because it must not keep a stolen key alive.
+pub(in crate::commands) async fn keep(
+    remote: &Remote,
+    rights: &Rights,
+    ids: &[u64],
+) -> Vec<String> {
+    let now_us = lifetime::now_us(remote).await;
+    let lacking = reservations(&rights.grants, ids, now_us);
+    let failure = give(remote, &lacking).await.err();
+    let is_private = |path: &&Vec<u8>| {
+        let mut grants = rights.grants.iter().map(|(_, grant)| grant);
+        grants.any(|it| it.exclusive && it.is_live(now_us) && it.prefix == **path)
+    };
+    let ending = rights.grants.iter().filter(|(id, _)| ids.contains(id));
+    let paths = BTreeSet::from_iter(ending.map(|(_, grant)| &grant.prefix).filter(is_private));
+    let note = |prefix: &Vec<u8>| {
+        let path = preview(prefix, usize::MAX);
+        match failure.as_ref().filter(|_| lacking.iter().any(|it| it.prefix == *prefix)) {
+            Some(error) => {
+                Some(format!("{path} is no longer reserved, and open to others: {}", error.message))
+            }
+            None if prefix.is_empty() || is_of_realm(prefix) => None,
+            None => Some(format!(
+                "{path} stays private; name a new holder with `althing private add {} NAME`, or open it with `{}`",
+                shell_word(&path),
+                opener(&path)
+            )),
+        }
+    };
+    paths.into_iter().filter_map(note).collect()
+}
+
+/// A tidying of grants must not open a folder.
+pub(in crate::commands) fn refuse_reservation(id: u64, grant: &Grant) -> Result<()> {
+    if !grant.is_reservation() {
+        return Ok(());
+    }
+    let path = preview(&grant.prefix, usize::MAX);
+    Err(Error::conflict(format!(
+        "grant {id}: keeps {path} private; to open the folder, run: {}",
+        opener(&path)
+    )))
+}

@@ -1,0 +1,83 @@
+//! Commands that would show private things to more people than their user expects.
+
+use super::reserves_reads;
+use crate::{commands::rights::Rights, context::Remote};
+use althing_capsules::operations::trash::TrashPage;
+use althing_node::outputs::access::KeyAccess;
+use althing_operations::text::shell_word;
+use althing_protocol::{Error, Need, PublicKey, Result, SYS, is_prefix};
+use serde_json::json;
+use std::collections::BTreeSet;
+
+/// The caller's private folders. An older node names none.
+async fn own(remote: &Remote) -> BTreeSet<String> {
+    let access = remote.ask::<KeyAccess>("query:access.key.v1", json!({})).await;
+    access.map(|access| access.private).unwrap_or_default()
+}
+
+fn has(folder: &str, path: &str) -> bool {
+    is_prefix(folder.as_bytes(), path.as_bytes())
+}
+
+/// A note on a move or a copy across the border of a private folder.
+///
+/// # Errors
+/// `conflict` for the move of a whole private folder into the open. Its user means to rename the folder.
+pub(crate) async fn of_transfer(
+    remote: &Remote,
+    from: &str,
+    to: &str,
+    moves: bool,
+) -> Result<Option<String>> {
+    let own = own(remote).await;
+    let around = |path: &str| own.iter().find(|folder| has(folder, path));
+    let (from, to) = (from.trim_end_matches('/'), to.trim_end_matches('/'));
+    for folder in own.iter().filter(|folder| has(from, folder)) {
+        let new = folder.replacen(from, to, 1);
+        if around(&new).is_none() && moves {
+            return Err(Error::conflict(format!(
+                "{folder}: is private, and {new} is not, so nothing was moved; an owner first runs \
+                 `althing private add {} NAME`, or opens the folder",
+                shell_word(&new)
+            )));
+        }
+    }
+    Ok(match (around(from).or(own.iter().find(|folder| has(from, folder))), around(to)) {
+        (Some(folder), None) => Some(format!("{folder} is private, but {to} is not")),
+        (None, Some(_)) if moves => {
+            let trash = remote
+                .ask::<TrashPage>("query:trash.list.v1", json!({ "path": from, "limit": 1 }))
+                .await;
+            trash.is_ok_and(|trash| !trash.versions.is_empty()).then(|| format!(
+                "earlier versions stay open to others in the trash; an owner destroys them with: althing capsule empty-trash {}",
+                shell_word(from)
+            ))
+        }
+        _ => None,
+    })
+}
+
+/// The path that `key` probably means, if its slashes are odd.
+pub(crate) fn tidied(key: &str) -> Option<String> {
+    let names = key.split('/').filter(|name| !name.is_empty());
+    let tidy = String::from_iter(names.flat_map(|name| ["/", name]));
+    (key.contains('/') && tidy != key).then_some(tidy)
+}
+
+/// A note if `key` misses the private folder of the path that it probably means.
+pub(crate) async fn of_key(remote: &Remote, key: &str, meant: &str) -> Option<String> {
+    let folder = own(remote).await.into_iter().find(|it| has(it, meant) && !has(it, key))?;
+    Some(format!(
+        "{key} lies outside the private folder {folder}; if you mean {meant}, delete this key"
+    ))
+}
+
+/// A note if `key` reads private values in the log.
+pub(crate) async fn of_log_reader(remote: &Remote, key: &PublicKey) -> Option<String> {
+    let rights = Rights::of(remote).await.ok()?;
+    let has_private = rights.grants.iter().any(|(_, it)| it.exclusive && reserves_reads(it));
+    let reads_log = rights.with_roles(key).any(|it| it.covers(&Need::new(SYS, "log_read")));
+    (has_private && reads_log).then(|| READS_LOG.into())
+}
+
+const READS_LOG: &str = "with sys/log_read, it sees the names and values of private folders too; the role household does not";

@@ -29,16 +29,16 @@ pub struct EntryAt<'a> {
     pub is_verified: bool,
 }
 
-/// What an entry gave.
+/// The effects of an entry.
 #[derive(Debug)]
 pub struct Applied {
-    /// What changes in the state.
+    /// The changes to the state.
     pub writes: Writes,
-    /// Outcomes, and the digest of the writes: what the chain of results covers.
+    /// The outcomes, and the digest of the writes. The chain of results covers both.
     pub result: v1::Result,
     /// The log's clock after the entry.
     pub timestamp_us: u64,
-    /// What guests wrote to their log: on this node only, in no digest.
+    /// The log lines of guests: on this node only, in no digest.
     pub logs: Vec<LogLine>,
     /// The grants under which instructions ran, in order: on this node only, in no digest.
     pub granted: Vec<Granted>,
@@ -60,9 +60,9 @@ pub struct Granted {
 pub struct LogLine {
     /// Index of the entry.
     pub index: u64,
-    /// The program that wrote it.
+    /// The program that wrote the line.
     pub program: String,
-    /// The actor that wrote it, when the program is one.
+    /// The actor that wrote the line, for an actor program.
     pub actor: Option<String>,
     /// `debug`, `info`, `warn` or `error`.
     pub level: &'static str,
@@ -84,8 +84,8 @@ pub(crate) struct EntryRun<'a> {
     may_switch: bool,
     prepared: Option<&'a v1::Prepared>,
     scope: Option<Scope>,
-    /// Sessions and decided outcomes: apart from the scope, so that no instruction's use of its
-    /// budget keeps its verdict from being recorded.
+    /// Writes of sessions and decided outcomes. They bypass the scope, so an outcome is recorded even if instructions
+    /// have used up the write budget.
     books: Writes,
     pub(crate) logs: Vec<LogLine>,
     granted: Vec<Granted>,
@@ -95,8 +95,8 @@ pub(crate) struct EntryRun<'a> {
 }
 
 impl Machine {
-    /// Runs `at` over `view`. Signature, session, grant, route: in this order, for each
-    /// instruction; the verdict here counts.
+    /// Runs `at` over `view`. Checks the signature, then each instruction's session, grant and route. This verdict is
+    /// final, even if the door's was different.
     ///
     /// # Errors
     /// When this node cannot go on. A bad instruction is an outcome.
@@ -138,7 +138,7 @@ impl<'a> EntryRun<'a> {
         match &at.entry.kind {
             Some(v1::entry::Kind::Signed(_)) => self.after_entry(&mut scope)?,
             Some(v1::entry::Kind::Tick(_)) => outcomes = self.tick(&mut scope)?,
-            // What a checkpoint says is compared by the realm.
+            // The crate `realm` compares checkpoints.
             Some(v1::entry::Kind::Checkpoint(_)) | None => {}
         }
         let dropped = Dropped::of(&scope, self.timestamp_us);
@@ -181,8 +181,8 @@ impl<'a> EntryRun<'a> {
             if grants::is_touched(self.scope()?) {
                 self.table = self.machine.contracts.grants.get(self.scope()?)?;
             }
-            // An instruction may have closed the session it is in: then nothing of it is kept, and
-            // the rest of the batch is refused.
+            // If an instruction closed its own session, the session's records are dropped, and the rest of the batch is
+            // refused.
             if self.scope()?.writes().get(&key) == Some(None) {
                 self.books = Writes::new();
                 let closed = sessions::not_open(&batch.author, batch.session);
@@ -241,7 +241,7 @@ impl<'a> EntryRun<'a> {
         Ok(verdict)
     }
 
-    /// Runs one admitted instruction: all of it, or nothing of it, reaches the scope.
+    /// Runs one admitted instruction. Its writes are undone if it fails.
     fn run(
         &mut self,
         batch: &Batch,
@@ -292,7 +292,7 @@ impl<'a> EntryRun<'a> {
         Ok(outcome)
     }
 
-    /// Runs a native program or a contract. Gives back what it did, its fuel, and its output.
+    /// Runs a native program or a contract. Returns `work`, the fuel used, and the output.
     fn program(
         &self,
         mut work: Work,

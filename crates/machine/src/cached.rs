@@ -1,12 +1,12 @@
-//! What is read from many keys and asked often: kept in memory, and read again when it has changed.
+//! A cache for a table that is built from many keys and read often.
 
 use crate::{Fault, Halt, grants::Read};
 use althing_protocol::Hash;
 use althing_state::{Key, Scope, Value};
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// The last one used. Its version is a value of the state, a hash of all changes so far, each with all
-/// that it says: equal versions are equal content, also where a savepoint was rolled back.
+/// The most recently used table, with its version. The state stores the version, a hash chain over the full content of
+/// all changes. So equal versions mean equal tables, even after a savepoint was rolled back.
 #[derive(Debug)]
 pub(crate) struct Cached<T>(Mutex<Option<(Value, Arc<T>)>>);
 
@@ -17,7 +17,7 @@ impl<T> Default for Cached<T> {
 }
 
 impl<T> Cached<T> {
-    /// What `load` reads, of the version that `state` has at `key`.
+    /// The table of the version that `state` has at `key`. Calls `load` on a cache miss.
     pub(crate) fn get<S: Read>(
         &self,
         state: &S,
@@ -36,7 +36,7 @@ impl<T> Cached<T> {
         Ok(content)
     }
 
-    /// Does with what is in memory what was done with the state, if it is what was there before.
+    /// Repeats a change of the state in the cached table, if the cache holds `versions.old`.
     pub(crate) fn amend(&self, versions: Versions, amend: impl FnOnce(&mut T))
     where
         T: Clone,
@@ -51,14 +51,14 @@ impl<T> Cached<T> {
     }
 }
 
-/// Before a change, and after it.
+/// A table's versions before and after a change.
 #[derive(Debug)]
 pub(crate) struct Versions {
     old: Value,
     new: Value,
 }
 
-/// Marks what has its version at `key` as changed by `change`.
+/// Hashes `change` into the version at `key`.
 pub(crate) fn touch(scope: &mut Scope, key: Key, change: &[u8]) -> Result<Versions, Fault> {
     let old = scope.get(&key)?.unwrap_or_default();
     let new = Value::from(Hash::of(&[&old, change].concat()).0.as_slice());
@@ -109,11 +109,11 @@ mod tests {
         assert_eq!(get(1), [1]);
         amend(1, 2);
         assert_eq!((get(2), loads.get()), (vec![1, 2], 1));
-        // It was done to another state than the one in memory.
+        // The change starts from a version that is not cached.
         amend(1, 3);
         assert_eq!((get(2), loads.get()), (vec![1, 2], 1));
         assert_eq!((get(3), loads.get()), (vec![3], 2));
-        // What was amended was rolled back.
+        // The state rolls back to the version before the change.
         amend(3, 4);
         assert_eq!((get(3), loads.get()), (vec![3], 3));
     }

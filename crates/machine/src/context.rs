@@ -1,4 +1,4 @@
-//! What an instruction may know about itself.
+//! The context, the events and the log lines of an instruction.
 
 use crate::LogLine;
 use althing_protocol::{Error, Hash, PublicKey, Result, limits, v1};
@@ -6,7 +6,7 @@ use althing_protocol::{Error, Hash, PublicKey, Result, limits, v1};
 /// Where, when and on whose authority an instruction runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Context {
-    /// Who signed it.
+    /// The key that signed the instruction.
     pub author: PublicKey,
     /// Index of its entry.
     pub index: u64,
@@ -27,7 +27,7 @@ pub(crate) struct Events {
     pub(crate) bytes: usize,
 }
 
-/// How far the events are, to go back to.
+/// A position that [`Events::rewind`] can return to.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct EventsMark {
     count: usize,
@@ -39,7 +39,7 @@ impl Events {
         EventsMark { count: self.list.len(), bytes: self.bytes }
     }
 
-    /// Drops what was emitted since `mark`.
+    /// Drops the events emitted since `mark`.
     pub(crate) fn rewind(&mut self, mark: EventsMark) {
         self.list.truncate(mark.count);
         self.bytes = mark.bytes;
@@ -90,7 +90,7 @@ pub(crate) struct Logs {
 
 impl Logs {
     pub(crate) fn add(&mut self, line: LogLine) {
-        // Its end counts too, so that empty ones are bounded.
+        // The line end counts too, so that the number of empty lines is bounded.
         let bytes = self.bytes + line.text.len() + 1;
         if bytes > limits::GUEST_LOG_BYTES_MAX + 1 {
             self.dropped = self.dropped.saturating_add(1);
@@ -100,12 +100,12 @@ impl Logs {
         self.lines.push(line);
     }
 
-    /// Who logs next has the limit for itself.
+    /// Resets the byte count, so that the next guest has the whole limit.
     pub(crate) fn renew(&mut self) {
         self.bytes = 0;
     }
 
-    /// Adds a line about what was logged.
+    /// Adds a line of the host, which does not count against the limit.
     pub(crate) fn note(&mut self, line: LogLine) {
         self.lines.push(line);
     }

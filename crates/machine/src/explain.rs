@@ -1,7 +1,6 @@
-//! Looking into a run: what each instruction of an entry did, step by step.
+//! Traces the instructions of an entry, step by step.
 //!
-//! The entry is run again, as it was run first; only that notes are taken. What it would write stays
-//! with who asked.
+//! The entry runs again as it first ran, but with tracing. The writes go to the caller and are not stored.
 
 use crate::{
     Applied, EntryAt, Halt, Machine,
@@ -14,62 +13,62 @@ use althing_sandbox::Observed;
 use althing_state::{Change, View};
 use std::mem;
 
-/// Host calls that are noted of one instruction; the rest is counted.
+/// The most host calls recorded for one instruction. Further calls are only counted.
 pub const HOST_CALLS_EXPLAINED_MAX: usize = 10_000;
 
-/// What an entry did.
+/// The trace of an entry.
 #[derive(Debug)]
 pub struct Explained {
-    /// What it gave, as [`Machine::apply`] gives it.
+    /// The same result that [`Machine::apply`] returns.
     pub applied: Applied,
-    /// Its instructions in order. None when the envelope itself is refused: then the outcome says why.
+    /// The instructions in order. Empty if the envelope itself is refused; the outcome then says why.
     pub instructions: Vec<InstructionExplained>,
-    /// Messages delivered to actors behind them, or by a tick, in order.
+    /// Messages delivered to actors after the instructions, or by a tick, in order.
     pub deliveries: Vec<DeliveryExplained>,
 }
 
-/// What became of a message to an actor.
+/// The result of delivering a message to an actor.
 #[derive(Clone, Debug, PartialEq)]
 pub struct DeliveryExplained {
     /// The actor.
     pub actor: String,
-    /// The step that it became, unless it did not even reach the actor.
+    /// The recorded step, or `None` if the message did not reach the actor.
     pub step: Option<v1::ActorStep>,
-    /// Why it is a dead letter now, if it is.
+    /// The reason, if the message became a dead letter.
     pub failure: Option<v1::Failure>,
 }
 
-/// What an instruction did.
+/// The trace of an instruction.
 #[derive(Clone, Debug)]
 pub struct InstructionExplained {
-    /// Who signed it.
+    /// The key that signed the instruction.
     pub author: PublicKey,
-    /// The session it is in.
+    /// The author's session.
     pub session: u64,
     /// Its number in the session.
     pub sequence: u64,
     /// The instruction.
     pub instruction: v1::Instruction,
-    /// Whether it ran. If not, it was refused, or it is a retry of one that was decided before.
+    /// False if the instruction was refused, or is a retry of a decided instruction.
     pub ran: bool,
-    /// What it needed, and the grants that gave it.
+    /// The needs that were met, each with its grant.
     pub grants: Vec<GrantUsed>,
-    /// What its program asked of the host, in order.
+    /// The program's host calls, in order.
     pub calls: Vec<HostCall>,
     /// Host calls beyond [`HOST_CALLS_EXPLAINED_MAX`].
     pub calls_dropped: u64,
-    /// What it changed in the state, by key. Nothing, when it failed.
+    /// The changes to the state, by key. Empty if the instruction failed.
     pub changes: Vec<Change>,
-    /// What it gave.
+    /// The outcome.
     pub outcome: v1::Outcome,
 }
 
 /// A need, and the grant that met it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct GrantUsed {
-    /// What was to be done.
+    /// The access that the instruction needed.
     pub need: Need,
-    /// What allows it.
+    /// The grant that allows the access.
     pub grant: v1::Grant,
 }
 
@@ -78,16 +77,16 @@ pub struct GrantUsed {
 pub struct HostCall {
     /// Function, arguments, result and fuel.
     pub observed: Observed,
-    /// What the program did that was called, when one was.
+    /// The callee's trace, if the host call ran another program.
     pub callee: Option<CalleeExplained>,
 }
 
-/// What a program did that was called by another one.
+/// The trace of a program that another program called.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CalleeExplained {
-    /// What allowed the call.
+    /// The grant that allowed the call.
     pub grant: v1::Grant,
-    /// What it asked of the host, in order.
+    /// The callee's host calls, in order.
     pub calls: Vec<HostCall>,
 }
 
@@ -97,7 +96,7 @@ pub(crate) struct Trace {
     calls: Vec<HostCall>,
     noted: usize,
     dropped: u64,
-    /// Of the call that is about to be noted.
+    /// The callee of the host call that `add` records next.
     callee: Option<CalleeExplained>,
 }
 
@@ -113,12 +112,12 @@ impl Trace {
         self.calls.push(HostCall { observed, callee });
     }
 
-    /// A program is entered: gives the notes on the one that waits.
+    /// Starts the trace of a callee. Returns the caller's host calls so far.
     pub(crate) fn enter(&mut self) -> Vec<HostCall> {
         mem::take(&mut self.calls)
     }
 
-    /// It has ended: goes on with the notes on the one that waited.
+    /// Ends the trace of a callee, and resumes the caller's trace.
     pub(crate) fn leave(&mut self, waiting: Vec<HostCall>, grant: v1::Grant) {
         let calls = mem::replace(&mut self.calls, waiting);
         self.callee = Some(CalleeExplained { grant, calls });
@@ -130,7 +129,7 @@ impl Trace {
 pub(crate) struct Notes {
     pub(crate) instructions: Vec<InstructionExplained>,
     pub(crate) deliveries: Vec<DeliveryExplained>,
-    /// Of the instruction that runs.
+    /// The trace of the running instruction.
     pub(crate) trace: Box<Trace>,
     pub(crate) changes: Vec<Change>,
 }
@@ -168,10 +167,10 @@ impl Notes {
 }
 
 impl Machine {
-    /// Runs `at` over `view` like [`apply`](Self::apply), and says what it did.
+    /// Runs `at` over `view` like [`apply`](Self::apply), and traces each instruction.
     ///
     /// # Errors
-    /// When this node cannot run it.
+    /// When this node cannot run the entry.
     pub fn explain(&self, view: View, at: EntryAt<'_>) -> Result<Explained, Halt> {
         let mut run = EntryRun::new(self, view, &at)?;
         run.notes = Some(Box::default());

@@ -1,4 +1,4 @@
-//! The state a realm is born with.
+//! The initial state of a realm.
 
 use crate::{grants, keyspace, members};
 use althing_protocol::{
@@ -8,7 +8,7 @@ use althing_protocol::{
 use althing_state::{Key, Writes};
 use prost::Message;
 
-/// What members sign in the log.
+/// The methods of `sys` that members call with their node keys.
 const NODE_METHODS: &str = "member_join|member_report|member_leave";
 
 /// Decodes a genesis that this binary can run.
@@ -53,8 +53,8 @@ pub fn check_genesis(bytes: &[u8]) -> Result<v1::Genesis> {
     Ok(genesis)
 }
 
-/// The writes of index 0: the founder holds every grant, the first node is a member, members may
-/// do what members do, and the grants of the genesis are there.
+/// The writes of index 0. They make the first node a member, set the semantics, and store the [`genesis_grants`]:
+/// everything for the founder, the membership methods for nodes, and the grants listed in the genesis.
 ///
 /// # Errors
 /// As [`check_genesis`].

@@ -22,10 +22,10 @@ use std::{
     sync::Arc,
 };
 
-/// Value that names the table's content; changes with every grant, revocation, role and switch.
+/// The key of the table's version, which changes with every grant, revocation, role and switch.
 const VERSION: &[u8] = b"grants";
 
-/// Of a path that an error names: all of it, if it is an actor's id.
+/// An error shows this many bytes of a path, enough for any actor's id.
 const PATH_BYTES_SHOWN: usize = limits::ACTOR_ID_BYTES_MAX;
 
 /// A reader of views and scopes alike.
@@ -69,7 +69,7 @@ impl Read for Scope {
     }
 }
 
-/// Who does something: an author, or a program that calls another one.
+/// The holder of a grant: an author, or a program that calls another program.
 #[derive(Clone, Copy, Debug)]
 pub enum Subject<'a> {
     /// A key, with the roles it has.
@@ -84,7 +84,7 @@ impl Subject<'_> {
     }
 }
 
-/// As grants name it.
+/// Formats the subject as it appears in a grant.
 impl fmt::Display for Subject<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -113,7 +113,7 @@ impl Held {
     }
 }
 
-/// All grants and roles of one state, ready to be asked.
+/// All grants and roles of one state, indexed by subject.
 #[derive(Debug, Default)]
 pub struct GrantTable {
     by_key: BTreeMap<PublicKey, Vec<Held>>,
@@ -163,7 +163,7 @@ impl GrantTable {
         self.semantics
     }
 
-    /// Whether `subject` may do what `need` says at time `now_us`.
+    /// Checks that `subject` has a grant for `need` at time `now_us`.
     ///
     /// # Errors
     /// As [`granting`](Self::granting).
@@ -176,7 +176,7 @@ impl GrantTable {
         self.granting(subject, need, now_us).map(drop)
     }
 
-    /// The grant that lets `subject` do what `need` says at time `now_us`: the most specific one.
+    /// The most specific grant of `subject` that covers `need` at time `now_us`.
     ///
     /// Where exclusive grants reach, the one with the longest prefix decides: only grants of that
     /// prefix or a longer one count.
@@ -206,7 +206,7 @@ impl GrantTable {
         self.find(subject.into(), need, now_us).is_ok()
     }
 
-    /// Without a grant, it gives whether an exclusive one reserves it for others.
+    /// If no grant matches, the error says whether an exclusive grant reserves `need`.
     fn find(
         &self,
         subject: Subject<'_>,
@@ -263,7 +263,7 @@ impl GrantTable {
         own.into_iter().chain([&self.to_any]).chain(of_roles).flatten()
     }
 
-    /// Whether a key could still change the grants at `now_us`: nobody may lock everybody out.
+    /// Whether some key holds a permanent grant of `sys/grant`, directly or through a role.
     pub(crate) fn has_grantor(&self) -> bool {
         let need = Need::new(althing_protocol::SYS, "grant");
         let lasting = |held: &Held| held.grant.expires_us == 0 && held.grant.covers(&need);
@@ -292,7 +292,7 @@ fn denial(subject: Subject<'_>, need: &Need, reserved: bool) -> Error {
     ))
 }
 
-/// As much of a path as an error has room for, twice, with the remedy behind it.
+/// Shortens a path, so that an error has room for two copies and the remedy.
 fn start(path: &[u8]) -> String {
     match path.split_at_checked(PATH_BYTES_SHOWN) {
         Some((start, rest)) if !rest.is_empty() => format!("{}...", start.escape_ascii()),
@@ -377,7 +377,7 @@ fn version_key() -> Key {
     Key::new(keyspace::META, VERSION)
 }
 
-/// The last table used.
+/// Caches the most recently used table.
 #[derive(Debug, Default)]
 pub(crate) struct GrantCache(Cached<GrantTable>);
 

@@ -1,15 +1,15 @@
-//! What stops a node, and what is only an instruction's own fault.
+//! Separates the failures of a node from the errors of an instruction.
 
 use althing_protocol::Error;
 use althing_state::StateError;
 
-/// Why this node cannot go on. Other nodes may well be able to, so it is never an outcome.
+/// Why this node cannot go on. Other nodes may succeed, so a halt is never an outcome.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct Halt(String);
 
 impl Halt {
-    /// Names the thing, the reason and the remedy.
+    /// A halt whose text names the failed part, the cause and the remedy.
     pub fn new(reason: impl Into<String>) -> Self {
         Self(reason.into())
     }
@@ -27,13 +27,13 @@ impl From<althing_sandbox::Halt> for Halt {
     }
 }
 
-/// Either of the two: what running an instruction can fail with.
+/// A failure while running an instruction.
 #[derive(Debug, thiserror::Error)]
 pub enum Fault {
     /// An outcome: the same on every node.
     #[error(transparent)]
     Outcome(#[from] Error),
-    /// This node's trouble.
+    /// A failure of this node.
     #[error(transparent)]
     Halt(#[from] Halt),
 }
@@ -51,7 +51,7 @@ impl From<althing_sandbox::Halt> for Fault {
 }
 
 impl Fault {
-    /// Splits a result: the outcome stays, a halt goes up.
+    /// Splits a result: a halt becomes the outer error, and an outcome the inner error.
     pub(crate) fn outcome<T>(result: Result<T, Self>) -> Result<Result<T, Error>, Halt> {
         match result {
             Ok(value) => Ok(Ok(value)),

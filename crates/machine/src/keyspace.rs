@@ -19,7 +19,7 @@ pub(crate) const MEMBER: &str = "sys.member";
 pub(crate) const INVITE: &str = "sys.invite";
 /// program id -> `ProgramInfo`.
 pub(crate) const PROGRAM: &str = "sys.program";
-/// name -> a value of its own.
+/// name -> a value whose format depends on the name.
 pub(crate) const META: &str = "sys.meta";
 
 /// A key of `sys`'s own store of keys and values.
@@ -27,7 +27,7 @@ pub(crate) fn kv(key: &[u8]) -> Key {
     Key::new(SYS, key)
 }
 
-/// Decodes what we stored ourselves.
+/// Decodes a record of the state. The machine wrote the record, so a failure is `internal`.
 pub(crate) fn stored<M: Message + Default>(what: &str, bytes: &[u8]) -> Result<M> {
     M::decode(bytes).map_err(|e| Error::internal(format!("{what} in the state: {e}")))
 }

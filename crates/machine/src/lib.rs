@@ -2,29 +2,29 @@
 //!
 //! Every node runs the same entries through [`Machine::apply`] and arrives at the same state. So
 //! nothing here reads a clock, draws a random number, opens a file or a socket, or depends on the
-//! order of a hash map: time and chance come from the entry.
+//! order of a hash map: time and randomness come from the entry.
 //!
 //! ```text
 //!   Machine        dispatcher: admits a batch, routes each instruction on its program
 //!     | sessions   exactly once: a window of decided outcomes per session
-//!     | grants     who may do what, and where: one table, the door's and apply's
+//!     | grants     permissions: one table for the door and for apply
 //!     | programs   which images run
 //!     | members    which nodes the realm is to have
 //!     | semantics  which number of the rules is in force, and the switch to a higher one
-//!     | proposal   the questions of the door, before an entry exists
-//!     | upkeep     work that no instruction asks for: ticks, and the hooks behind instructions
+//!     | proposal   the checks of the door, before an entry exists
+//!     | upkeep     work that no instruction asks for: ticks, and the hooks after instructions
 //!     |-- Native   trait of programs in Rust; `sys` is one, and so is each family of its methods
-//!     |-- actor    another one: actors, their mail and their history
+//!     |-- actor    a native program: actors, their mail and their history
 //!     |-- jobs     a family: the queue, workers, schedules; `calendar` finds their firings
 //!     |-- leases   a family: names that one key holds for a time
 //!     |-- capsules a family: holds, mounts, and calls that open capsules through [`Contents`]
 //!     |-- contract a WASM program, its keyspace given by the scope of the instruction; it may call
 //!     |            others, each within its own part of that scope
-//!     `-- explain  the same run with notes: what each instruction asked, was granted and changed
+//!     `-- explain  the same run with a trace of each instruction's host calls, grants and changes
 //! ```
 //!
 //! An error of an instruction is an outcome, the same everywhere. A [`Halt`] is this node's own
-//! trouble (disk, memory, a missing image): it stops the realm and is never an outcome.
+//! failure (disk, memory, a missing image): it stops the realm and is never an outcome.
 
 mod actor;
 mod apply;

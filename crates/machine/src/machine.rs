@@ -1,4 +1,4 @@
-//! The dispatcher: who may, and where to.
+//! The dispatcher, which authorises and routes instructions.
 
 use crate::{
     Contents, Halt, Native,
@@ -14,7 +14,7 @@ use althing_sandbox::Image;
 use althing_state::View;
 use std::{fmt, sync::Arc};
 
-/// Where images come from. The realm sees to it that an image is there before it is needed.
+/// The source of images. The realm provides each image before the machine needs it.
 pub trait Images: Send + Sync {
     /// The compiled image of `hash`. The inner error is a refusal, the same on every node.
     ///
@@ -23,7 +23,7 @@ pub trait Images: Send + Sync {
     fn image(&self, hash: &Hash) -> Result<Result<Arc<Image>>, Halt>;
 
     /// The bytes of the image `hash`. Only a stage that fails under an old number of the semantics needs
-    /// them, for the words of that number.
+    /// them, for the error text of that number.
     ///
     /// # Errors
     /// When the image is missing here, or cannot be read.
@@ -56,12 +56,12 @@ pub(crate) struct Asked<'a> {
 
 /// The verdict on one instruction, given at the door and again at apply, where it counts.
 pub(crate) enum Verdict {
-    /// Run it; a WASM program's active image is at hand already.
+    /// Run the instruction. Holds the active image if the program is a contract.
     Run(Option<v1::ImageInfo>),
     Decided(v1::Outcome),
-    /// It has no seat in its session; nothing is recorded.
+    /// Refused without using up a sequence number. Nothing is recorded.
     Unseated(Error),
-    /// It has a seat and uses it up, but grant or route refuse it.
+    /// Refused for its args, grant or route. The sequence number is used up.
     Refused(Error),
 }
 
@@ -132,7 +132,7 @@ impl Machine {
         if opens {
             return Ok(match table.knows(author, now_us) {
                 true => Verdict::Run(None),
-                // Recorded nowhere: a stranger leaves no trace in the state.
+                // Not recorded, so a key without grants cannot add to the state.
                 false => Verdict::Unseated(stranger(author)),
             });
         }
@@ -171,7 +171,7 @@ impl Machine {
         self.needs_of(semantics, instruction)
     }
 
-    /// The grants that `instruction` needs under the number `semantics`, whoever signs it.
+    /// The grants that `instruction` needs under the number `semantics`, for any author.
     ///
     /// # Errors
     /// `invalid` or `not-found`, when a native program refuses method or args.

@@ -1,7 +1,6 @@
-//! Which nodes the realm is to have.
+//! The intended members of the realm.
 //!
-//! This is what is wanted. The node that leads makes it so in the log's own membership, one step at
-//! a time; that it takes a while is no concern of the state.
+//! The leader changes the log's own membership to match, one step at a time. The state does not track these steps.
 //!
 //! A member's record stays when its membership ends. So an id is never given out twice, and a key
 //! that was removed never comes back: a node that lost its disk might vote twice under its old name.
@@ -25,7 +24,7 @@ pub(crate) fn invite_key(invite: &[u8]) -> Key {
     Key::new(keyspace::INVITE, invite)
 }
 
-/// All there ever were, by id.
+/// All current and former members, by id.
 pub(crate) fn list(state: &impl Read) -> Result<Vec<v1::Member>, Halt> {
     let pairs = state.pairs(keyspace::MEMBER, b"", limits::MEMBERS_MAX + 1)?;
     pairs.iter().map(|(_, bytes)| decode_stored("member", bytes)).collect()
@@ -61,7 +60,7 @@ pub(crate) fn next_id(all: &[v1::Member]) -> u64 {
 }
 
 impl Machine {
-    /// All members there ever were, by id; [`v1::Member::is_current`] says which are members still.
+    /// All current and former members, by id. [`v1::Member::is_current`] tells them apart.
     ///
     /// # Errors
     /// When this node's disk fails.

@@ -24,14 +24,13 @@ pub trait Native: Send + Sync {
     /// The first number of the semantics that has this code. Under a lower number the code never runs.
     fn since(&self) -> u32;
 
-    /// What the author needs to be granted for this call. Checks the args as well: what this
-    /// refuses is not proposed.
+    /// The grants that the author needs for this call. Also checks the args; a refused call is not proposed.
     ///
     /// # Errors
     /// `invalid` or `not-found`, naming method or field.
     fn needs(&self, semantics: u32, method: &str, args: &[u8]) -> Result<Vec<Need>>;
 
-    /// Runs a call that was admitted. Whatever it wrote is undone when it fails.
+    /// Runs an admitted call. The machine undoes the writes if the call fails.
     ///
     /// # Errors
     /// An outcome, or a halt of this node.
@@ -43,7 +42,7 @@ pub trait Native: Send + Sync {
     }
 
     /// The keys of `sys` that the call may write, if a node may merge the call with other calls into one
-    /// entry. None for a call that is prepared, emits events, or changes who may do what. Decides no outcome.
+    /// entry. None for a call that is prepared, emits events, or changes permissions. Decides no outcome.
     fn footprint(&self, _method: &str, _args: &[u8]) -> Option<Vec<Vec<u8>>> {
         None
     }
@@ -111,29 +110,28 @@ pub trait Native: Send + Sync {
     }
 }
 
-/// What a native program works with.
+/// The state and the context of one call of a native program.
 pub struct Call<'a> {
     /// The state, and the writes so far.
     pub scope: &'a mut Scope,
-    /// Where, when and on whose authority.
+    /// The entry, time and author of the instruction.
     pub context: &'a Context,
     /// Events emitted so far.
     pub(crate) events: &'a mut Events,
     /// The program that runs.
     pub(crate) program: &'a str,
-    /// What runs contracts, for it and in its place.
     pub(crate) guests: Guests<'a>,
 }
 
-/// What the code of contracts needs that a native program runs.
+/// The context for the guests that a native program runs.
 pub(crate) struct Guests<'a> {
     pub(crate) contracts: &'a Arc<Contracts>,
     pub(crate) logs: &'a mut Logs,
     pub(crate) nested: &'a mut u32,
     pub(crate) trace: &'a mut Option<Box<Trace>>,
-    /// What they used: it becomes the outcome's.
+    /// The fuel that the guests used. The outcome reports this number.
     pub(crate) fuel: &'a mut u64,
-    /// The field of the entry.
+    /// The entry's field `Signed.prepared`.
     pub(crate) prepared: Option<&'a v1::Prepared>,
 }
 
@@ -145,7 +143,7 @@ impl fmt::Debug for Call<'_> {
 }
 
 impl Call<'_> {
-    /// The actors, as this call finds them.
+    /// The context for running actors within this call.
     pub(crate) fn actors(&mut self) -> Actors<'_> {
         let Context { index, timestamp_us, .. } = *self.context;
         Actors {

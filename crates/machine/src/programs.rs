@@ -1,4 +1,4 @@
-//! Which images run, and who may change that.
+//! The records of programs: their images, limits and managers.
 
 use crate::{
     Halt, Machine,
@@ -30,14 +30,14 @@ pub(crate) fn list(state: &impl Read) -> Result<Vec<v1::ProgramInfo>, Halt> {
     pairs.iter().map(|(_, bytes)| decode_stored("program", bytes)).collect()
 }
 
-/// Whether `author` may do what `need` says to a program of somebody. It is asked after the grant
-/// table: a grant lets a key manage programs of its own, and make some.
+/// If `need` manages an existing program, checks that `author` is a manager. This check follows the grant check: a
+/// grant alone lets a key create programs and manage its own.
 ///
-/// The owner may, members of the program's role may, and so may who could grant itself anything: a
-/// program whose owner lost the key is not lost.
+/// The managers are the owner, the members of the program's role, and the holders of `sys/grant`. So a program can
+/// still be managed after its owner has lost the key.
 ///
 /// # Errors
-/// `denied`, naming the owner and what the owner can do about it.
+/// `denied`, naming the owner and the command that gives access.
 pub(crate) fn check_manager(
     state: &impl Read,
     table: &GrantTable,
@@ -153,7 +153,7 @@ pub(crate) fn unknown(program: &str) -> Error {
     Error::not_found(format!("program {program}: not in this realm; `althing deploy` adds one"))
 }
 
-/// Not `unavailable`, which clients try again for: another node says the same.
+/// The kind is `conflict`. After `unavailable` clients would retry, and every node gives the same answer.
 pub(crate) fn not_running(program: &str, disabled: &v1::Disabled) -> Error {
     let remedy = match disabled.removing {
         true => format!("it is being removed; `althing remove {program}` goes on with it"),
@@ -166,7 +166,7 @@ pub(crate) fn not_running(program: &str, disabled: &v1::Disabled) -> Error {
     ))
 }
 
-/// Limits of one call, of what the manifest asks for and the realm allows.
+/// The fuel and memory limits of one call: the manifest's values or the defaults, capped at the realm's limits.
 pub(crate) fn call_limits(image: &v1::ImageInfo) -> (u64, u64) {
     let manifest = image.manifest.as_ref();
     let (fuel, memory_bytes) =
@@ -178,7 +178,7 @@ pub(crate) fn call_limits(image: &v1::ImageInfo) -> (u64, u64) {
     )
 }
 
-/// Checks what a package asks for.
+/// Checks the fields of a manifest against their limits.
 ///
 /// # Errors
 /// `invalid`, naming the field and its limit.
@@ -194,7 +194,7 @@ pub(crate) fn check_manifest(manifest: &v1::Manifest) -> Result<()> {
     at_most("length of description", manifest.description.len() as u64, text)
 }
 
-/// Makes `image` the active one as of entry `index`, and keeps the one before, which it gives.
+/// Activates `image` as of entry `index`. Keeps the previous image for rollbacks, and returns it.
 pub(crate) fn take_over(
     info: &mut v1::ProgramInfo,
     image: v1::ImageInfo,
@@ -218,7 +218,7 @@ fn is_same(one: &v1::ImageInfo, other: &v1::ImageInfo) -> bool {
     (&one.image, &one.manifest) == (&other.image, &other.manifest)
 }
 
-/// What calling a WASM program needs: it has no paths.
+/// The grant needed to call a WASM program. The need has no path.
 pub(crate) fn call_need(program: &str, method: &str) -> Result<Vec<Need>> {
     ProgramId::new(program)?;
     Ok(vec![Need::new(program, method)])

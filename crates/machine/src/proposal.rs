@@ -1,4 +1,4 @@
-//! The questions of the door, before an entry exists. No answer here decides an outcome.
+//! The checks of the door, before an entry exists. None of them decides an outcome.
 
 use crate::{
     Fault, Halt, Machine, Native, actor,
@@ -9,12 +9,12 @@ use crate::{
 use althing_protocol::{Batch, Hash, Result, v1};
 use althing_state::View;
 
-/// What the door does with a batch.
+/// The door's decision on a batch.
 #[derive(Debug, PartialEq)]
 pub enum Admission {
-    /// Propose it.
+    /// Propose the batch.
     Propose,
-    /// It is a retry of a batch whose instructions are all decided: these are their outcomes.
+    /// The batch is a retry, and all its instructions are decided. These are their outcomes.
     Decided(Vec<v1::Outcome>),
 }
 
@@ -48,8 +48,8 @@ pub enum Prerequisite {
 }
 
 impl Machine {
-    /// What the door asks before it proposes a batch whose signature is good: the checks of apply,
-    /// on the state of now. The inner error refuses the whole batch.
+    /// Runs the checks of apply on `view`, before the door proposes a batch with a valid signature. The inner error
+    /// refuses the whole batch.
     ///
     /// # Errors
     /// When this node's disk fails.

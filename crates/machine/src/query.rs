@@ -1,4 +1,4 @@
-//! Reading a view: what queries are made of.
+//! Reads a view, for queries.
 
 use crate::{
     Context, Fault, Halt, LogLine, Machine, actor,
@@ -11,7 +11,7 @@ use althing_sandbox::Deadline;
 use althing_state::{Value, View};
 use std::ops::Bound;
 
-/// Keys of a program counted at once, and the bytes read to count them: a view does not live long.
+/// Limits of one count of a program's keys, in keys and in bytes read. A view must not be held for long.
 const KEYS_COUNTED_MAX: usize = 100_000;
 const BYTES_COUNTED_MAX: usize = 64 << 20;
 
@@ -20,7 +20,7 @@ const BYTES_COUNTED_MAX: usize = 64 << 20;
 pub struct KvPage {
     /// Keys and stored values; [`decode_pair`] reads the latter.
     pub pairs: Pairs,
-    /// Whether there is more after the last one.
+    /// Whether more keys follow.
     pub more: bool,
 }
 
@@ -71,7 +71,7 @@ impl Machine {
             .collect()
     }
 
-    /// All roles and who holds them.
+    /// All roles with their member keys.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -80,7 +80,7 @@ impl Machine {
         pairs.iter().map(|(key, _)| split_role(key)).collect()
     }
 
-    /// The open sessions of `author`, and the number its next session_open has in session 0.
+    /// The sequence number of the author's next `session_open` in session 0, and the author's open sessions.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -96,7 +96,7 @@ impl Machine {
     /// Asks a contract's read-only `query`, which must answer before `deadline`.
     ///
     /// # Errors
-    /// `not-found` for an unknown program, what the guest says, or a halt.
+    /// `not-found` for an unknown program, the guest's error, or a halt.
     pub fn query(
         &self,
         view: View,
@@ -112,7 +112,7 @@ impl Machine {
             index: view.applied().index,
             position: 0,
             timestamp_us: view.applied().timestamp_us,
-            // A query is asked of one node, at any time: it gets no chance.
+            // A query runs on one node and has no entry, so it gets no randomness.
             seed: [0; 32],
         };
         let index = context.index;
@@ -121,7 +121,7 @@ impl Machine {
         Ok((finished.output?, finished.fuel_used, work.logs.into_lines(index, program)))
     }
 
-    /// A program, if it is there.
+    /// The record of a program, if the program exists.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -129,7 +129,7 @@ impl Machine {
         programs::find(view, program)
     }
 
-    /// How many keys a program has; with whether there are more, where counting ended.
+    /// Counts a program's keys up to a limit. Also returns whether uncounted keys remain.
     ///
     /// # Errors
     /// When this node's disk fails.

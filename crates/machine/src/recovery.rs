@@ -193,7 +193,7 @@ fn grant_reserved(scope: &mut Scope, operator: &PublicKey) -> Result<(), Fault> 
     give(scope, 0xfe, &v1::Grant { prefix: RESERVED.into(), exclusive: true, ..owner })
 }
 
-/// A call of such a program would wait for the image, and all later entries would wait too.
+/// Disables programs whose active image is missing. A call would wait for the image and block all later entries.
 fn disable_without_image(scope: &mut Scope, heir: Heir<'_>) -> Result<Vec<String>, Fault> {
     let mut disabled = Vec::new();
     for mut info in programs::list(scope)? {

@@ -1,4 +1,4 @@
-//! Exactly once, bounded.
+//! Sessions let each instruction take effect exactly once, with bounded state.
 //!
 //! A session keeps the outcomes of its last [`limits::SESSION_WINDOW`] sequence numbers in a ring
 //! of slots. Below the window everything is decided, so a captured envelope is useless; inside it
@@ -19,24 +19,24 @@ use prost::Message;
 pub struct Session {
     /// Its number, unique for the author.
     pub session: u64,
-    /// What the state keeps about it.
+    /// The stored record of the session.
     pub state: v1::SessionState,
 }
 
-/// Where a sequence number stands.
+/// The state of a sequence number.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Seat {
     /// Not decided yet.
     Free,
-    /// Decided: the outcome of the first time.
+    /// Decided, with the recorded outcome.
     Decided(v1::Outcome),
 }
 
-/// Finds the seat of one instruction in a session whose highest number is `highest`.
+/// Looks up `sequence` in a session whose highest decided number is `highest`.
 ///
 /// # Errors
-/// `conflict` when the number is decided and this is no retry; `invalid` when it is no number of
-/// this window.
+/// `conflict` if the number is below the window or was used for another instruction; `invalid` if the number is 0 or
+/// too far ahead.
 pub(crate) fn seat(
     state: &impl Read,
     author: &PublicKey,
@@ -81,7 +81,7 @@ pub(crate) fn seat(
 /// The author's session.
 ///
 /// # Errors
-/// `not-found` when it was never opened, or is closed.
+/// `not-found` when the session was never opened, or is closed.
 pub(crate) fn find(
     state: &impl Read,
     author: &PublicKey,
@@ -94,7 +94,7 @@ pub(crate) fn find(
     }
 }
 
-/// What is said of a session that was never opened, or is closed.
+/// The error for a session that was never opened, or is closed.
 pub(crate) fn not_open(author: &PublicKey, session: u64) -> Error {
     Error::not_found(format!(
         "session {session} of key {author}: not open; it may have been closed as the least \
@@ -102,7 +102,7 @@ pub(crate) fn not_open(author: &PublicKey, session: u64) -> Error {
     ))
 }
 
-/// Records what was decided for `sequence`, and gives the outcome back.
+/// Records the outcome of `sequence`, and returns that outcome.
 pub(crate) fn decide(
     writes: &mut Writes,
     author: &PublicKey,

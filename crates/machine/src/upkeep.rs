@@ -1,4 +1,4 @@
-//! Work that no instruction asks for: ticks, and the hooks behind instructions.
+//! Work that no instruction asks for: ticks, and the hooks after instructions.
 
 use crate::{
     Fault, Halt, Machine, Native,
@@ -30,7 +30,7 @@ impl Due {
     }
 }
 
-/// One native program's share of a tick. Once a number is reached, the program begins no further step.
+/// One native program's share of a tick. Once a limit is reached, the program begins no further step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
     /// Pieces of work, like a message that is delivered.

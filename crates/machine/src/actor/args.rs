@@ -1,4 +1,4 @@
-//! Calls of the program `actor`: decoded, checked, and what they need.
+//! Decodes and checks calls of the program `actor`, and names the grants that they need.
 
 use super::{timers, topics};
 use althing_protocol::{ACTOR, ActorId, Error, Need, ProgramId, Result, decode, json, limits, v1};
@@ -47,7 +47,7 @@ impl Args {
         })
     }
 
-    /// Checks the args, and says what the author must be granted.
+    /// Checks the args, and returns the grants that the author needs.
     pub(super) fn needs(&self, method: &str) -> Result<Vec<Need>> {
         let mut needs = vec![Need::new(ACTOR, method).at(self.actor())];
         ActorId::new(self.actor())?;
@@ -70,7 +70,7 @@ impl Args {
         Ok(needs)
     }
 
-    /// The topic of the event when it is done, if it has one.
+    /// The topic of the event that the call emits on success, if any.
     pub(super) fn topic(&self) -> Option<&'static str> {
         match self {
             Self::Spawn(_) => Some("spawned"),
@@ -81,7 +81,7 @@ impl Args {
         }
     }
 
-    /// The actor that it is about.
+    /// The actor that the call addresses.
     pub(super) fn actor(&self) -> &str {
         match self {
             Self::Spawn(args) => &args.actor,
@@ -97,7 +97,7 @@ impl Args {
     }
 }
 
-/// A message must be canonical when it comes: then what is signed, kept and hashed is one text.
+/// A message must arrive as canonical JSON, so that the same bytes are signed, stored and hashed.
 pub(super) fn check_message(actor: &str, message: &[u8]) -> Result<()> {
     if message.len() > limits::ACTOR_MESSAGE_BYTES_MAX {
         return Err(Error::invalid(format!(

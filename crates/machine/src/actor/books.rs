@@ -1,7 +1,7 @@
-//! What is kept of actors: keys, records, and how they are read and written.
+//! The keyspaces of actors, and the functions that read and write their records.
 //!
-//! Ids of actors, programs and timers have no zero byte, so a zero ends each of them in a key, and
-//! keys are in the order of what they are made of.
+//! Ids of actors, programs and timers have no zero byte. So a zero separates the parts of a key, and keys sort by their
+//! parts.
 
 use super::Actors;
 use crate::{
@@ -39,7 +39,7 @@ pub(crate) const DUE: &str = "actor.due";
 /// program ‖ 0 ‖ topic ‖ 0 ‖ actor ‖ 0 ‖ prefix -> `ActorSubscription`.
 pub(crate) const TOPIC: &str = "actor.topic";
 /// actor ‖ 0 ‖ program ‖ 0 ‖ topic ‖ 0 ‖ prefix -> nothing, or the number (8 bytes, big-endian) of the dead
-/// letter that says that the actor was not told of something.
+/// letter that reports a missed notification.
 pub(crate) const SUBSCRIBED: &str = "actor.subscribed";
 /// program -> `ActorProgram`.
 pub(crate) const PROGRAM: &str = "actor.program";
@@ -68,25 +68,25 @@ pub(crate) fn queue_key() -> Key {
     Key::new(META, b"queue")
 }
 
-/// The key of what an actor has by number: states, steps and mail; and of what a program has.
+/// The key of a numbered row: a state, step or message of an actor, or a dead letter of a program.
 pub(crate) fn numbered_key(keyspace: &str, actor: &str, number: u64) -> Key {
     Key::new(keyspace, &numbered(actor, number))
 }
 
-/// The same, without its keyspace.
+/// The bytes of a [`numbered_key`], without the keyspace.
 pub(crate) fn numbered(actor: &str, number: u64) -> Vec<u8> {
     let mut key = of_actor(actor);
     key.extend_from_slice(&number.to_be_bytes());
     key
 }
 
-/// The number at the end of such a key.
+/// The big-endian number in the last 8 bytes of `key`.
 pub(crate) fn number_of(key: &[u8]) -> Result<u64, Halt> {
     let number = key.last_chunk::<8>().map(|number| u64::from_be_bytes(*number));
     number.ok_or_else(|| Halt::new("state: a key of an actor has no number"))
 }
 
-/// What the keys of all that an actor has begin with, where they begin with the actor.
+/// The prefix of an actor's rows, in the keyspaces whose keys begin with the actor.
 pub(crate) fn of_actor(actor: &str) -> Vec<u8> {
     let mut key = Vec::with_capacity(actor.len() + 9);
     key.extend_from_slice(actor.as_bytes());
@@ -98,7 +98,7 @@ pub(crate) fn ready_key(turn: u64, actor: &str) -> Key {
     Key::new(READY, &[&turn.to_be_bytes()[..], actor.as_bytes()].concat())
 }
 
-/// The actor that has a place in the queue.
+/// The actor in a key of [`READY`].
 pub(crate) fn split_ready(key: &[u8]) -> Result<&str, Halt> {
     let actor = key.split_first_chunk::<8>().and_then(|(_, id)| std::str::from_utf8(id).ok());
     actor.ok_or_else(|| Halt::new("state: a place in the queue of actors is malformed"))
@@ -149,7 +149,7 @@ pub(crate) fn topic_of_subscribed(key: &[u8]) -> Option<Key> {
     Some(Key::new(TOPIC, &joined(&[program, topic, actor, prefix])))
 }
 
-/// What a subscription is to, of the key by which its actor has it.
+/// Decodes a key of [`SUBSCRIBED`].
 pub(crate) fn split_subscribed(key: &[u8]) -> Result<v1::ActorTopic, Halt> {
     let mut parts = key.splitn(4, |byte| *byte == 0);
     let mut part = || parts.next().map(<[u8]>::to_vec).unwrap_or_default();
@@ -160,7 +160,7 @@ pub(crate) fn split_subscribed(key: &[u8]) -> Result<v1::ActorTopic, Halt> {
     Ok(v1::ActorTopic { actor, program, topic, prefix: part() })
 }
 
-/// The number of that letter.
+/// The number of the dead letter in a value of [`SUBSCRIBED`], if any.
 pub(crate) fn noted(subscribed: &[u8]) -> Result<Option<u64>, Halt> {
     match subscribed {
         [] => Ok(None),
@@ -180,17 +180,16 @@ fn record<M: Message + Default>(
     state.read(key)?.map(|bytes| decode_stored(what, &bytes)).transpose()
 }
 
-/// The actor, if it is there.
 pub(crate) fn info(state: &impl Read, actor: &str) -> Result<Option<v1::ActorInfo>, Halt> {
     record(state, "actor", &info_key(actor))
 }
 
-/// What is known of all actors.
+/// The counters of all actors of the realm.
 pub(crate) fn queue(state: &impl Read) -> Result<v1::ActorQueue, Halt> {
     decode_stored("queue of actors", state.read_often(&queue_key())?.as_deref().unwrap_or_default())
 }
 
-/// What is known of the actors of a program.
+/// The actor count and the upgrade status of a program.
 pub(crate) fn program(state: &impl Read, program: &str) -> Result<v1::ActorProgram, Halt> {
     let found = record(state, "actors of a program", &program_key(program))?;
     Ok(found.unwrap_or_else(|| v1::ActorProgram {
@@ -234,13 +233,12 @@ pub(crate) fn timer(
     record(state, "timer of an actor", &timer_key(actor, timer))
 }
 
-/// What a timer sends.
 pub(crate) fn timer_message(state: &impl Read, timer: &v1::ActorTimer) -> Result<Vec<u8>, Halt> {
     let found = state.read(&timer_message_key(timer))?;
     Ok(found.ok_or_else(|| missing("the message of a timer", &timer.actor))?.to_vec())
 }
 
-/// What a program's actors have of what all of them share.
+/// A program's use of the shared queue, timers and dead letters.
 pub(crate) fn share(state: &impl Read, program: &str) -> Result<v1::ActorShare, Halt> {
     Ok(record(state, "share of a program", &share_key(program))?.unwrap_or_default())
 }
@@ -249,7 +247,7 @@ pub(crate) fn letter(state: &impl Read, letter: u64) -> Result<Option<v1::ActorL
     record(state, "dead letter", &letter_key(letter))
 }
 
-/// A record that a key of ours must have.
+/// The halt for a record that must exist and is missing.
 pub(crate) fn missing(what: &str, actor: &str) -> Halt {
     Halt::new(format!("state: {what} of actor {actor} is missing"))
 }
@@ -289,7 +287,7 @@ impl Actors<'_> {
         share(self.scope, program)
     }
 
-    /// One that says nothing is not kept.
+    /// A share that equals the default is not stored.
     pub(crate) fn put_share(&mut self, program: &str, share: &v1::ActorShare) -> Result<(), Fault> {
         let key = share_key(program);
         match *share == v1::ActorShare::default() {

@@ -1,7 +1,7 @@
-//! Delivery: what waits for actors, behind the instructions of an entry and in ticks.
+//! Delivers waiting messages to actors, after the instructions of an entry and in ticks.
 //!
-//! A message that is refused is no outcome of an instruction: whoever sent it has one already. It
-//! becomes a failed step of the actor, and a dead letter.
+//! A refused message fails no instruction, because the sender has its outcome already. The message becomes a failed
+//! step of the actor, and a dead letter.
 
 use super::{
     Actors, books, history::Happened, mail::Mailbox, running, running::Running, topics, upgrade,
@@ -12,8 +12,8 @@ use std::ops::Bound;
 use v1::{actor_sender::Sender, actor_step::Kind};
 
 impl Actors<'_> {
-    /// Delivers up to `max` messages; begins none more when `fuel_max` is used, or when it has written as
-    /// much as it may. `seen` gets what became of them.
+    /// Delivers up to `max` messages. Starts no further delivery once `fuel_max` or the write budget is used up. Adds
+    /// the result of each delivery to `seen`.
     pub(crate) fn deliver(
         &mut self,
         max: usize,
@@ -34,16 +34,16 @@ impl Actors<'_> {
         Ok(())
     }
 
-    /// Whether one more message may be handled here: whatever came before it has its own part of the
-    /// scope, and what one message writes fits into what is left.
+    /// Whether one more delivery may start. Earlier writes do not count against the budget of deliveries, but the scope
+    /// must still have room for the writes of one message.
     fn has_room(&self, bytes_before: usize) -> bool {
         let most = limits::DELIVERIES_WRITES_BYTES_MAX;
         let bytes = self.scope.writes().bytes();
         bytes.saturating_sub(bytes_before) < most && bytes < limits::SCOPE_WRITES_BYTES_MAX - most
     }
 
-    /// The actor whose turn it is. There may be a place before all that were there a moment ago: each
-    /// delivery asks again.
+    /// The actor at the front of the queue. A delivery may put another actor at the front, so each delivery reads the
+    /// queue again.
     fn next_place(&self) -> Result<Option<String>, Halt> {
         let queue = self.queue()?;
         if queue.ready == 0 {
@@ -57,8 +57,8 @@ impl Actors<'_> {
         Ok(Some(books::split_ready(key)?.to_owned()))
     }
 
-    /// The actor's turn has come: it gets its next message, and another place if there is one more. While
-    /// it is paused it gives up the place, and keeps its mail.
+    /// Delivers the actor's next message, and queues the actor again if more mail waits. A paused actor leaves the
+    /// queue and keeps its mail.
     fn next_of(&mut self, actor: &str) -> Result<Option<DeliveryExplained>, Fault> {
         let info = self.info(actor)?.ok_or_else(|| books::missing("info", actor))?;
         let mut mailbox = self.mailbox(info)?;
@@ -126,7 +126,7 @@ impl Actors<'_> {
         }
     }
 
-    /// Notes a message that the actor did not take.
+    /// Records a refused message as a failed step and a dead letter.
     fn refused(
         &mut self,
         mut info: v1::ActorInfo,
@@ -148,8 +148,8 @@ impl Actors<'_> {
         Ok(step)
     }
 
-    /// Whether whoever sent `mail` may still send to this actor, and may still know what it says. An author
-    /// was asked when the instruction ran; actors of one program may send to each other.
+    /// Checks that the sender of `mail` may still send to this actor, and may still read the topic, if any. Signed mail
+    /// was checked when its instruction ran. Actors of one program need no grant to send to each other.
     pub(super) fn check_sender(
         &self,
         info: &v1::ActorInfo,

@@ -1,4 +1,4 @@
-//! The history of an actor: a chain of steps, and the way back along it.
+//! The history of an actor: a hash chain of steps, and rollbacks to earlier steps.
 
 use super::{
     Actors, At, books,
@@ -13,18 +13,17 @@ use prost::Message;
 use std::ops::Bound;
 use v1::actor_step::Kind;
 
-/// What happened to an actor: a step, but for what the history adds.
+/// The fields of a step that the caller of [`append`] supplies.
 pub(crate) struct Happened {
     pub(crate) kind: Kind,
-    /// The state after it. None: it is as it was.
+    /// The state after the step, or `None` if the state is unchanged.
     pub(crate) state: Option<Value>,
     pub(crate) fuel: u64,
     pub(crate) failure: Option<v1::Failure>,
     pub(crate) sends: Vec<v1::ActorOut>,
 }
 
-/// Adds a step to the history of `info`, which the caller writes: what happened at `at`, to an actor
-/// that `image` runs.
+/// Appends a step that `image` ran to the actor's history. The caller stores `info`.
 pub(super) fn append(
     scope: &mut Scope,
     info: &mut v1::ActorInfo,
@@ -63,9 +62,8 @@ pub(super) fn append(
     Ok(record)
 }
 
-/// Makes `state` the one in force. One that another version made stays for good: a replay can begin behind
-/// it, when what led to it cannot be run again. Of the others the oldest one goes when too many are kept:
-/// never this one.
+/// Makes `state` the current state. A migrated state is never evicted, so a replay can start there when earlier steps
+/// can no longer run. If too many other states are kept, the oldest is deleted, never the current one.
 fn put_state(
     scope: &mut Scope,
     info: &mut v1::ActorInfo,
@@ -94,7 +92,7 @@ fn put_state(
 }
 
 impl Actors<'_> {
-    /// Adds a step to the history of `info`, which the caller writes.
+    /// Appends a step to the actor's history. The caller stores `info`.
     pub(crate) fn append(
         &mut self,
         info: &mut v1::ActorInfo,
@@ -104,8 +102,8 @@ impl Actors<'_> {
         append(self.scope, info, self.at, &running.image, happened)
     }
 
-    /// Puts the state after an earlier step back, if the active version agrees with it. Messages that
-    /// wait, and what was sent since, stay as they are.
+    /// Restores the state after an earlier step, if the active version accepts that state. Waiting messages and
+    /// messages sent since that step are not affected.
     pub(super) fn rollback(
         &mut self,
         author: &PublicKey,
@@ -147,7 +145,7 @@ pub(super) fn given(actor: &str, step: &v1::ActorStep, state: Vec<u8>) -> Result
 pub(super) struct Gone {
     actor: String,
     step: u64,
-    /// The steps from this one on compute it: the state before it is kept, or it is the first one.
+    /// The step at which a replay must start: the step after the nearest earlier kept state, or step 1.
     pub(super) from: u64,
 }
 
@@ -174,7 +172,7 @@ pub(super) fn kept(
     let newest = scope.range(books::STATE, range, 1, usize::MAX)?.pairs.pop();
     let mut from = 1;
     if let Some((key, state)) = newest {
-        // One that came between them is gone when it is another.
+        // If the hashes differ, a later step changed the state, and that state was evicted.
         if Hash::of(&state).0[..] == step.after[..] {
             return Ok(Ok(state));
         }

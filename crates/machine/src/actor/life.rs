@@ -1,4 +1,4 @@
-//! The life of an actor: its beginning, and its end.
+//! Spawning, stopping and removing actors.
 
 use super::{
     Actors, books,
@@ -11,7 +11,7 @@ use althing_state::Key;
 use std::ops::Bound;
 use v1::{actor_info::Status, actor_step::Kind};
 
-/// Timers and subscriptions, each, that one instruction ends of an actor that is removed.
+/// One `actor/remove` ends at most this many timers, and as many subscriptions.
 const FORGET_MAX: usize = 256;
 /// When to try again, while messages for a stopped actor become dead letters, in milliseconds.
 const RETRY_MS: u64 = 200;
@@ -69,9 +69,8 @@ impl Actors<'_> {
         Ok(v1::ActorDone { info: Some(info) })
     }
 
-    /// Lets an actor take no more messages. Those that wait become dead letters when their turn comes,
-    /// also while its program is disabled; its timers and subscriptions end when they would have sent
-    /// one.
+    /// Stops an actor. Waiting messages become dead letters when their turn comes, even while the program is disabled.
+    /// Each timer and subscription ends when its next message is due.
     pub(super) fn stop(&mut self, args: &v1::ActorName) -> Result<v1::ActorDone, Fault> {
         let mut info = self.info(&args.actor)?.ok_or_else(|| unknown(&args.actor))?;
         check_running(&info)?;
@@ -80,8 +79,7 @@ impl Actors<'_> {
         Ok(v1::ActorDone { info: Some(self.line_up(info)?) })
     }
 
-    /// Deletes what one instruction may delete of a stopped actor. Its id is free when there is no
-    /// more.
+    /// Deletes a bounded part of a stopped actor's rows. The id is free once no row is left.
     pub(super) fn remove(&mut self, args: &v1::ActorName) -> Result<v1::ActorRemoved, Fault> {
         let mut info = self.info(&args.actor)?.ok_or_else(|| unknown(&args.actor))?;
         if info.status() == Status::Running {
@@ -117,7 +115,7 @@ impl Actors<'_> {
         Ok(removed)
     }
 
-    /// Deletes states and steps, as far as there is room. There is no mail: nobody can send any.
+    /// Deletes states and steps, up to the limits of one instruction. The inbox is empty and takes no mail.
     fn clear(&mut self, info: &v1::ActorInfo, removed: &mut v1::ActorRemoved) -> Result<(), Fault> {
         let prefix = books::of_actor(&info.actor);
         let (mut keys, mut bytes) = (limits::REMOVE_KEYS_MAX, limits::REMOVE_BYTES_MAX);
@@ -138,7 +136,7 @@ impl Actors<'_> {
         Ok(())
     }
 
-    /// Deletes the last of it.
+    /// Deletes the actor's last records, and lowers the actor counts.
     fn forget(&mut self, info: &v1::ActorInfo) -> Result<(), Fault> {
         let mut of = self.program(&info.program)?;
         let mut queue = self.queue()?;

@@ -1,10 +1,9 @@
-//! Mail: what waits for actors, in which order they get it, and what could not be delivered.
+//! Inboxes, the delivery queue, and dead letters.
 //!
-//! Mail waits for each actor in the order in which it came. An actor with mail has one place in the
-//! queue of all, at which it gets one message. Places are numbered by turns, and a program gets one place
-//! a turn: the first turn that is not served yet and lies behind the last place of the program, which the
-//! fuel that its actors use moves on. So one program with many actors, or with slow ones, has as much of
-//! the queue as another one with a single actor.
+//! Each inbox is first in, first out. An actor with mail has one place in the realm's queue, and gets one message at
+//! that place. Places are numbered by turns, and a program gets one place a turn: the first unserved turn after the
+//! program's last place. Fuel that its actors use delays the program's next place. So a program with many actors, or
+//! with slow ones, gets the same share of the queue as a program with a single actor.
 //!
 //! ```text
 //!   turn      5      6      7      8
@@ -19,20 +18,20 @@ use prost::Message;
 use std::{fmt, ops::Bound};
 use v1::actor_sender::Sender;
 
-/// What all actors of a realm share, and what is left of it. A program has at most as much as is left, so
-/// none can take all of it, however long its actors do not run.
+/// A quota that all actors of a realm share. A program may hold at most as much as is still free. So no program can
+/// take the whole quota, however long its actors are paused.
 pub(super) struct Room<'a> {
     pub(super) what: &'static str,
     pub(super) program: &'a str,
-    /// What the program has, and all of them, this one too.
+    /// The use by this program. `all` is the use by all programs, including this one.
     pub(super) own: u64,
     pub(super) all: u64,
-    /// What all of them may have.
+    /// The limit for all programs together.
     pub(super) most: u64,
 }
 
 impl Room<'_> {
-    /// Whether the program may have so much `more`, for the sake of `thing`.
+    /// Checks that the program may take `more`. `thing` and `remedy` go into the error.
     pub(super) fn check(&self, more: u64, thing: fmt::Arguments<'_>, remedy: &str) -> Result<()> {
         let Self { what, program, own, all, most } = self;
         let left = most.saturating_sub(*all);
@@ -83,7 +82,7 @@ impl Mailbox {
         room.check(bytes, thing, remedy)
     }
 
-    /// Has the program wait longer for its next place, by the fuel that a delivery used.
+    /// Delays the program's next place in the queue, in proportion to the fuel of a delivery.
     pub(super) fn charge(&mut self, fuel: u64) {
         self.share.turn = self.share.turn.saturating_add(fuel / limits::ACTOR_TURN_FUEL);
     }
@@ -123,10 +122,9 @@ impl Actors<'_> {
     /// Writes nothing when it fails.
     ///
     /// # Errors
-    /// `not-found` and `conflict` for an actor that is not there or stopped; `exhausted` when too
-    /// much waits already.
+    /// `not-found` for an unknown actor; `conflict` for a stopped actor; `exhausted` when too much mail waits.
     pub(crate) fn post(&mut self, to: &str, mail: &v1::ActorMail) -> Result<u64, Fault> {
-        // What a guest names can be anything.
+        // A guest can pass any string as `to`.
         ActorId::new(to)?;
         let info = self.info(to)?.ok_or_else(|| running::unknown(to))?;
         running::check_running(&info)?;
@@ -161,7 +159,7 @@ impl Actors<'_> {
         self.put_queue(queue)
     }
 
-    /// Has the actor wait for its turn, if mail waits for it; gives it back as it is then.
+    /// Queues the actor if it has mail. Stores and returns the updated `info`.
     pub(super) fn line_up(&mut self, info: v1::ActorInfo) -> Result<v1::ActorInfo, Fault> {
         let mut mailbox = self.mailbox(info)?;
         self.enqueue(&mut mailbox)?;
@@ -177,14 +175,14 @@ impl Actors<'_> {
             return Ok(());
         }
         share.turn = share.turn.max(queue.turn).saturating_add(1);
-        // 0 is no place.
+        // Turn 0 means that the actor is not queued.
         info.turn = share.turn;
         queue.placed += 1;
         queue.ready += 1;
         Ok(self.scope.put(books::ready_key(info.turn, &info.actor), *b"")?)
     }
 
-    /// Takes the actor's place away: its turn is served. The caller writes the records.
+    /// Removes the actor from the queue, and marks its turn as served. The caller writes the records.
     pub(super) fn dequeue(&mut self, mailbox: &mut Mailbox) -> Result<(), Fault> {
         let Mailbox { info, queue, .. } = mailbox;
         self.scope.delete(books::ready_key(info.turn, &info.actor))?;
@@ -194,8 +192,8 @@ impl Actors<'_> {
         Ok(())
     }
 
-    /// Takes the first message out of the inbox: the timer that sent it may send the next. The caller
-    /// writes the records.
+    /// Takes the oldest message out of the inbox, and reschedules the timer that sent it. The caller writes the
+    /// records.
     pub(super) fn take(&mut self, mailbox: &mut Mailbox) -> Result<v1::ActorMail, Fault> {
         let info = &mailbox.info;
         let number = info.next_mail.saturating_sub(info.waiting);
@@ -207,8 +205,8 @@ impl Actors<'_> {
         Ok(mail)
     }
 
-    /// Keeps a message that could not be delivered. The oldest one of its program goes when there are too
-    /// many of that, the oldest one of all when there are too many.
+    /// Stores a dead letter. At the program's limit, the program's oldest letter is deleted. At the realm's limit, the
+    /// oldest letter of all is deleted.
     pub(crate) fn letter(
         &mut self,
         actor: &str,
@@ -237,7 +235,7 @@ impl Actors<'_> {
         self.put_share(&record.program, &share)
     }
 
-    /// Whose letter it is: of whom it comes from, so that none takes the room of others.
+    /// The program that a dead letter counts against. A sending actor pays, so it cannot use up the receiver's quota.
     fn program_of(&self, actor: &str, mail: &v1::ActorMail) -> Result<String, Halt> {
         if let Some(v1::ActorSender { sender: Some(Sender::Actor(of)) }) = &mail.from {
             return Ok(of.program.clone());
@@ -247,7 +245,7 @@ impl Actors<'_> {
 
     fn make_room_for_letter(&mut self, program: &str) -> Result<(), Fault> {
         let (mut queue, mut share) = (self.queue()?, self.share(program)?);
-        // What was deleted at the front is not walked over again.
+        // The scans start at `first_letter`, to skip the deleted rows at the front.
         let number = if share.letters >= limits::PROGRAM_LETTERS_MAX {
             let start = books::numbered(program, share.first_letter);
             let number = self.first_number(books::LETTER_OF, &start, &books::of_actor(program))?;
@@ -288,13 +286,13 @@ impl Actors<'_> {
         self.put_share(program, &share)
     }
 
-    /// Forgets what a program that is removed has of what all share; but for its dead letters.
+    /// Resets the turn of a removed program. Its dead letters still count.
     pub(super) fn forget_share(&mut self, program: &str) -> Result<(), Fault> {
         let share = v1::ActorShare { turn: 0, ..self.share(program)? };
         self.put_share(program, &share)
     }
 
-    /// Sends a dead letter again, as a message of whom it was from.
+    /// Sends a dead letter again, with its original sender.
     pub(super) fn retry(&mut self, args: &v1::ActorRetry) -> Result<v1::ActorSent, Fault> {
         let found = books::letter(self.scope, args.letter)?;
         let letter = found.filter(|letter| letter.actor == args.actor).ok_or_else(|| {
@@ -304,13 +302,13 @@ impl Actors<'_> {
             ))
         })?;
         self.drop_letter(&letter)?;
-        // Somebody wants it sent: the chain of messages that it was part of begins anew.
+        // An author asked for the retry, so the message starts a new chain.
         let mail = v1::ActorMail { hops: 0, spent: 0, ..letter.mail.unwrap_or_default() };
         Ok(v1::ActorSent { waiting: self.post(&args.actor, &mail)? })
     }
 }
 
-/// A message that somebody signed.
+/// A message from the author of an instruction.
 pub(super) fn signed(author: &PublicKey, message: Vec<u8>, index: u64) -> v1::ActorMail {
     let sender = Sender::Key(author.0.to_vec());
     let from = Some(v1::ActorSender { sender: Some(sender) });

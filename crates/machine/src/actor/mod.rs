@@ -1,22 +1,22 @@
 //! The native program `actor`: JSON state behind contracts, messages, history.
 //!
 //! ```text
-//!   Actor          the program: decodes, says what is needed, dispatches (args)
+//!   Actor          the program: decodes, names the needed grants, dispatches (args)
 //!     | life       spawn, stop, remove
 //!     | mail       inboxes, the queue of actors with mail, dead letters
 //!     | turn       one message to one actor
-//!     | deliver    what waits, behind the instructions of an entry and in ticks, in bounded parts
-//!     | history    a hash-chained record of steps; going back
+//!     | deliver    waiting mail, after the instructions of an entry and in ticks, in bounded parts
+//!     | history    a hash-chained record of steps; rollbacks
 //!     | timers     messages at a time
-//!     | topics     who subscribed to events and changed keys (subscribers)
-//!     | tell       those become messages to them (news)
+//!     | topics     subscriptions to events and changed keys (subscribers)
+//!     | tell       events and changed keys become messages to subscribers (news)
 //!     | upgrade    another version takes over all actors of a program, or none
-//!     | tick       what is due
+//!     | tick       due timers, deliveries and upgrades
 //!     `-- books    the keys and records below all of them
 //! ```
 //!
-//! A message is handled whole or not at all: what a guest returned and sent is written once all of
-//! its contracts have agreed, through the scope of the entry.
+//! A message is handled atomically. The new state and the sent messages are written to the entry's scope only after all
+//! contracts of the actor have passed.
 
 mod args;
 pub(crate) mod books;
@@ -52,7 +52,7 @@ use args::Args;
 use prost::Message;
 use std::sync::Arc;
 
-/// Where in the log something happens.
+/// The index and the time of an entry.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct At {
     /// Index of the entry.
@@ -61,13 +61,13 @@ pub(crate) struct At {
     pub(crate) timestamp_us: u64,
 }
 
-/// What actors are run with: during an instruction, or behind those of an entry.
+/// The context in which actors run: in an instruction, after the instructions of an entry, or in a tick.
 pub(crate) struct Actors<'a> {
     pub(crate) scope: &'a mut Scope,
     pub(crate) contracts: &'a Arc<Contracts>,
     pub(crate) at: At,
     pub(crate) logs: &'a mut Logs,
-    /// What guests have used so far.
+    /// The fuel that guests have used so far.
     pub(crate) fuel: u64,
 }
 
@@ -132,7 +132,7 @@ impl Native for Actor {
     }
 }
 
-/// The actors as a hook finds them, the topics of the entry, and the notes of a run that is explained.
+/// Splits `upkeep` into the actors' context, the entry's notification state, and the notes of an explained run.
 fn split<'a>(
     upkeep: &'a mut Upkeep<'_>,
 ) -> (Actors<'a>, &'a mut Told, Option<&'a mut Vec<DeliveryExplained>>) {
@@ -142,7 +142,7 @@ fn split<'a>(
     (Actors { scope, contracts, at, logs, fuel: 0 }, &mut memory.told, seen)
 }
 
-/// What a call gives, and the event of it: a topic, and the actor.
+/// The output of a call, and the topic and actor of its event, if any.
 type Done = (Vec<u8>, Option<(&'static str, String)>);
 
 impl Actors<'_> {
@@ -177,8 +177,7 @@ impl Actors<'_> {
     }
 }
 
-/// Whether instructions since the view of `scope` gave an actor a place in the queue. Without any
-/// that concerned actors, nothing is read.
+/// Whether the writes of `scope` queued an actor. Reads no state unless they changed the queue's record.
 fn has_mail(scope: &Scope) -> Result<bool, Halt> {
     if scope.writes().get(&books::queue_key()).is_none() {
         return Ok(false);
@@ -186,8 +185,8 @@ fn has_mail(scope: &Scope) -> Result<bool, Halt> {
     Ok(books::queue(scope)?.placed > books::queue(scope.view())?.placed)
 }
 
-/// Behind the instructions there is nobody to whom an error could be told: delivery makes a dead
-/// letter of what a message fails with, and within its limits nothing else can fail.
+/// Turns an error into a halt, because no instruction could report it. Such an error is a defect: a failed message
+/// becomes a dead letter, and nothing else can fail within the limits of delivery.
 fn settled<T>(done: Result<T, Fault>) -> Result<T, Halt> {
     Fault::outcome(done)?.map_err(|error| {
         Halt::new(format!("mail of actors: {}: a defect of the machine", error.message))

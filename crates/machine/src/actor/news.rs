@@ -1,4 +1,4 @@
-//! What actors are told of an event, or of a changed key: the text of a message.
+//! Builds the message that notifies an actor of an event or a changed key.
 
 use super::topics::KV;
 use crate::{Halt, sys};
@@ -7,7 +7,7 @@ use althing_state::Change;
 use data_encoding::BASE64;
 use serde_json::{Map, json};
 
-/// Something that actors may be told.
+/// An event or a changed key.
 pub(super) struct News<'a> {
     pub(super) program: &'a str,
     pub(super) topic: &'a str,
@@ -32,7 +32,7 @@ impl<'a> News<'a> {
         (self.program, self.topic) == (SYS, KV)
     }
 
-    /// The message of it, in the first form that fits.
+    /// The message for subscribers, in the first form that fits the size and depth limits.
     pub(super) fn message(&self, index: u64) -> Result<Vec<u8>, Halt> {
         let mut forms = Vec::new();
         let mut short = Map::new();
@@ -70,7 +70,7 @@ impl<'a> News<'a> {
     }
 }
 
-/// Says only that there was something.
+/// A truncated message that names only the entry, the program and the topic.
 pub(super) fn bare(index: u64, topic: &v1::ActorTopic) -> Vec<u8> {
     truncated((index, &topic.program, &topic.topic), Map::new())
 }
@@ -80,7 +80,7 @@ fn truncated(topic: (u64, &str, &str), mut about: Map<String, serde_json::Value>
     of_event(topic, &about).unwrap_or_default()
 }
 
-/// The message, unless it is too long for one.
+/// The message as canonical JSON, or `None` if it exceeds a limit.
 fn of_event(
     (index, program, topic): (u64, &str, &str),
     about: &Map<String, serde_json::Value>,
@@ -117,7 +117,7 @@ mod tests {
             (b"no json", r#""data_text":"no json","#, ""),
             (b"{\"a\":1,\"a\":2}", r#""data_text":"{\"a\":1,\"a\":2}","#, ""),
             (&[0xff, 0], r#""data_base64":"/wA=","#, ""),
-            // With what is around it there are too many levels.
+            // Inside the message, the data would be nested too deeply.
             (deep.as_bytes(), &format!(r#""data_text":"{deep}","#), ""),
             (long.as_bytes(), "", r#","truncated":true"#),
         ] {

@@ -1,4 +1,4 @@
-//! Reading actors of a view: what queries are made of.
+//! Reads the actors of a view, for queries.
 
 use super::{books, history, running, upgrade};
 use crate::{Fault, Halt, Machine, grants::decode_stored, programs};
@@ -9,12 +9,12 @@ use prost::Message;
 use std::ops::Bound;
 use v1::image_info::Kind;
 
-/// One page of something that actors have.
+/// One page of actors, steps, timers or subscriptions.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ActorPage<T> {
-    /// In order.
+    /// The items, in order.
     pub items: Vec<T>,
-    /// Whether there is more after the last one.
+    /// Whether more items follow.
     pub more: bool,
 }
 
@@ -25,10 +25,9 @@ pub struct ActorState {
     pub info: v1::ActorInfo,
     /// The step.
     pub step: u64,
-    /// BLAKE3 of the state after it.
+    /// BLAKE3 of the state after the step.
     pub hash: Vec<u8>,
-    /// That state, canonical JSON; or else the step from which a replay computes it, when it is not
-    /// kept.
+    /// The state as canonical JSON. If the state is not kept, the step from which a replay computes it.
     pub state: Result<Value, u64>,
 }
 
@@ -37,12 +36,12 @@ pub struct ActorState {
 pub struct ActorLetters {
     /// Oldest first.
     pub letters: Vec<v1::ActorLetter>,
-    /// Where to go on, when there may be more: behind this one.
+    /// The `after` of the next page, if more letters may follow.
     pub next: Option<u64>,
 }
 
-/// An actor as it is now, and a scope in which the rest of it is as well: what another version has made
-/// of it is its state before it is written as such. Nothing of the scope is merged.
+/// The actor's current record, and a scope for reading its other rows. The scope has the migrated state of a finished
+/// upgrade, even if no entry has stored that state yet. The scope is never merged.
 pub(super) fn now(view: &View, actor: &str) -> Result<(v1::ActorInfo, Scope), Fault> {
     let info = books::info(view, actor)?.ok_or_else(|| running::unknown(actor))?;
     as_of_now(view, info)
@@ -54,7 +53,7 @@ fn as_of_now(view: &View, info: v1::ActorInfo) -> Result<(v1::ActorInfo, Scope),
     Ok((info, scope))
 }
 
-/// The same, of an actor whose history is whole.
+/// Like [`now`], but refuses an actor that is being removed.
 pub(super) fn whole(view: &View, actor: &str) -> Result<(v1::ActorInfo, Scope), Fault> {
     let (info, scope) = now(view, actor)?;
     running::check_whole(&info)?;
@@ -70,10 +69,10 @@ impl Machine {
         Ok(now(view, actor)?.0)
     }
 
-    /// The state of an actor: of now, or after `step`.
+    /// The current state of an actor, or its state after `step`.
     ///
     /// # Errors
-    /// `not-found`, when there is no such actor or step; `conflict`, while it is being removed; or a halt.
+    /// `not-found`, when there is no such actor or step; `conflict`, while the actor is being removed; or a halt.
     pub fn actor_state(
         &self,
         view: &View,
@@ -112,10 +111,10 @@ impl Machine {
         Ok(ActorPage { items, more: page.more })
     }
 
-    /// Steps of an actor's history: behind step `after` in `order`, or from the start or the end.
+    /// A page of an actor's history in `order`. The page starts after the step `after`, if given.
     ///
     /// # Errors
-    /// `not-found`; `conflict`, while it is being removed; or a halt.
+    /// `not-found`; `conflict`, while the actor is being removed; or a halt.
     pub fn actor_history(
         &self,
         view: &View,
@@ -137,7 +136,7 @@ impl Machine {
         Ok(decoded("step", page)?)
     }
 
-    /// Dead letters behind number `after`: of one actor, or of all.
+    /// Dead letters with numbers above `after`: of one actor, or of all.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -150,7 +149,7 @@ impl Machine {
     ) -> Result<ActorLetters, Halt> {
         let after = after.map(|letter| letter.to_be_bytes().to_vec());
         let of = |letter: &v1::ActorLetter| actor.is_none_or(|actor| letter.actor == actor);
-        // Those of others are read as well: they count for what one page reads.
+        // Letters of other actors are read too, and count against the scan's limit.
         let page = page(view, books::LETTER, b"", after, limits::SCAN_PAIRS_MAX)?;
         let ActorPage { items, mut more } = decoded::<v1::ActorLetter>("dead letter", page)?;
         let mut letters = Vec::new();
@@ -204,7 +203,7 @@ impl Machine {
         Ok(ActorPage { items, more })
     }
 
-    /// What an actor is subscribed to, by program, topic and prefix.
+    /// The subscriptions of an actor, by program, topic and prefix.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -227,7 +226,7 @@ impl Machine {
         Ok(ActorPage { items, more: page.more })
     }
 
-    /// What is known of the actors of a program: how many there are, and of upgrades.
+    /// The actor count and the upgrade status of a program.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -235,12 +234,11 @@ impl Machine {
         books::program(view, program)
     }
 
-    /// What the active version of a program says about messages and states of its actors, canonical
-    /// JSON; none, when it says nothing. It keeps to `deadline`, on a thread with the stack of a guest.
+    /// The active version's description of its messages and states, as canonical JSON, if it has one. The guest runs
+    /// until `deadline` at most. The calling thread needs enough stack for a guest.
     ///
     /// # Errors
-    /// `not-found`, when there is no such program or none is active; `invalid` for a contract; what the
-    /// guest failed with; or a halt.
+    /// `not-found` for an unknown or inactive program; `invalid` for a contract; the guest's error; or a halt.
     pub fn actor_describe(
         &self,
         view: &View,
@@ -254,7 +252,7 @@ impl Machine {
         Ok(self.contracts.compiled(&active)?.actor_describe(&allowed)??)
     }
 
-    /// What is known of all actors: how many there are, and how much waits.
+    /// The realm's counts of actors, waiting mail, timers, subscriptions and dead letters.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -271,7 +269,7 @@ pub(super) fn no_step(info: &v1::ActorInfo, step: u64) -> Error {
     ))
 }
 
-/// A page of keys with `prefix`, behind the key `after`.
+/// A page of keys with `prefix`, after the key `after`.
 fn page(
     view: &View,
     keyspace: &str,

@@ -1,14 +1,13 @@
 //! Replay: an actor's history is run again, and every hash in it is proved.
 //!
-//! A step says which component ran on which message, and what it was allowed to use; the state it began
-//! with is what the step before gave. So nothing else is needed. What a message may use of fuel, and
-//! how errors are worded, may differ between versions of this program: they are not compared.
+//! A step records its component, its message and its limits, and the previous step gives its starting state. So a
+//! replay needs no other input. Fuel use and error texts may differ between binaries, and are not compared.
 //!
-//! What a component ran that the realm does not keep any more can be proved no more. The states that
-//! other versions made of what it left stay, so a replay can begin behind each of them.
+//! A step cannot be verified once the realm has dropped its component. Migrated states are never evicted, so a replay
+//! can start after each migration.
 //!
-//! A state that came back is kept as long as those of messages. Later it is what its own steps give, which
-//! are found along the ways back that lead there and run once more.
+//! A state that a rollback restored is evicted like the state after a message. A replay then computes that state again:
+//! it follows rollbacks to their targets, and reruns the steps that first produced the state.
 
 use super::{
     books, history,
@@ -27,32 +26,32 @@ use v1::actor_step::Kind;
 /// A part of a history that was replayed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ActorReplay {
-    /// Steps that were found to be right.
+    /// The number of verified steps.
     pub steps: u64,
-    /// The first thing that is not.
+    /// The first mismatch.
     pub difference: Option<ActorDifference>,
-    /// Where to go on, with [`state`](Self::state), when this was not all.
+    /// The step at which to continue with [`state`](Self::state), if the replay is incomplete.
     pub next: Option<u64>,
-    /// The last step that was found to be right, and the state after it.
+    /// The last verified step.
     pub step: u64,
-    /// Canonical JSON.
+    /// The state after `step`, as canonical JSON.
     pub state: Value,
 }
 
-/// A step that says something else than what running it again gives.
+/// A mismatch between a recorded step and its replay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActorDifference {
     /// The step.
     pub step: u64,
-    /// What of it.
+    /// The part of the step that differs.
     pub what: String,
-    /// As the history has it.
+    /// The value in the history.
     pub recorded: String,
-    /// As it came out now.
+    /// The value that the replay computed.
     pub replayed: String,
 }
 
-/// What running a step again gave.
+/// The result of running a step again.
 struct Rerun {
     state: Value,
     failure: Option<Error>,
@@ -83,16 +82,16 @@ struct Replayer<'a> {
     program: v1::ProgramInfo,
     deadline: Deadline,
     image: Option<Arc<Image>>,
-    /// The step that is proved, and what was run for all of them so far.
+    /// The step being verified. `runs` and `fuel` are totals of the whole replay.
     step: u64,
     runs: usize,
     fuel: u64,
 }
 
 impl Machine {
-    /// Replays the history of an actor from one step to another one, or to the end: at most
-    /// [`limits::ACTOR_REPLAY_STEPS_MAX`] of it, before `deadline`. `state` is the one before the first of
-    /// these steps, if the realm does not keep it.
+    /// Replays an actor's history from step `from` to step `to`, or to the end. Stops after
+    /// [`limits::ACTOR_REPLAY_STEPS_MAX`] steps, or at `deadline`. `state` supplies the state before `from`, if the
+    /// realm no longer keeps it.
     ///
     /// # Errors
     /// `not-found`, when actor, step, state or component are not kept; `conflict`, while the actor is being
@@ -170,7 +169,7 @@ impl Replayer<'_> {
                     replay.difference = Some(found);
                     break;
                 }
-                // The time is over: what was done so far is of use.
+                // The deadline has passed. Return the steps verified so far.
                 Err(Stop::Fault(Fault::Outcome(error)))
                     if error.kind == ErrorKind::Exhausted && replay.steps > 0 =>
                 {
@@ -189,7 +188,7 @@ impl Replayer<'_> {
         Ok(replay)
     }
 
-    /// One step: it follows the one before, and running it again gives what it says.
+    /// Checks that a step continues the chain, and that a rerun gives the recorded result.
     fn step(&mut self, step: u64, chain: &mut Hash, state: &Value) -> Result<Value, Stop> {
         self.step = step;
         let (record, bytes) = self.record(step)?;
@@ -205,7 +204,7 @@ impl Replayer<'_> {
         Ok(rerun.state)
     }
 
-    /// At the end of the history: what is kept as the actor's chain and state follows from it.
+    /// Checks the actor's stored chain and state against the end of the replayed history.
     fn end(&self, chain: &Hash, state: &Value) -> Result<Option<ActorDifference>, Fault> {
         let v1::ActorInfo { actor, step, state_step, .. } = &self.info;
         let stored = books::state(&self.scope, actor, *state_step)?;
@@ -244,7 +243,7 @@ impl Replayer<'_> {
         self.finished(turn, state, limits.fuel)
     }
 
-    /// The state after a step that was proved before, or in another replay: it is kept, or computed.
+    /// The state after a step that this or another replay has verified. Computes the state if it is not kept.
     fn state_after(&mut self, record: &v1::ActorStep) -> Result<Value, Stop> {
         let (state, path) = self.path_to(record)?;
         path.iter().rev().try_fold(state, |state, step| {
@@ -255,8 +254,8 @@ impl Replayer<'_> {
         })
     }
 
-    /// A state that is kept, and the steps that lead from it to the one after `record`, last first: none of
-    /// them is a way back, since that leads on to the step whose state it is.
+    /// A kept state, and the steps from there to the state after `record`, last step first. The path has no rollback,
+    /// because the search jumps to the target of each rollback.
     fn path_to(&self, record: &v1::ActorStep) -> Result<(Value, Vec<u64>), Fault> {
         let actor = &self.info.actor;
         let (mut record, mut path, mut fuel) = (record.clone(), Vec::new(), 0_u64);
@@ -290,8 +289,8 @@ impl Replayer<'_> {
                 let sends = sends.iter().map(super::turn::out).collect();
                 Ok(Rerun { state: state.into(), failure: None, sends })
             }
-            // This node has no slot, or the time is over: the history is not to blame. A guest that is
-            // exhausted has used all its fuel.
+            // This node has no free instance, or the deadline has passed. Neither is a mismatch. A guest that fails
+            // with `exhausted` by itself has used all its fuel.
             Err(error) if error.kind == ErrorKind::Exhausted && turn.fuel_used < fuel_max => {
                 Err(error.into())
             }
@@ -339,7 +338,7 @@ impl Replayer<'_> {
         )))
     }
 
-    /// The state of a way back takes more than a page of steps to compute.
+    /// The error for a rollback whose state takes too many steps or too much fuel to compute.
     fn is_far(&self) -> Result<Error, Fault> {
         let (actor, step, remedy) = (&self.info.actor, self.step, self.remedy()?);
         Ok(Error::not_found(format!(
@@ -350,7 +349,7 @@ impl Replayer<'_> {
         )))
     }
 
-    /// What can be done about a step that cannot be proved.
+    /// The advice in the error for a step that cannot be replayed.
     fn remedy(&self) -> Result<String, Fault> {
         Ok(match self.start_behind(self.step)? {
             Some(from) => format!("what is behind can be, with --from {from}"),
@@ -358,12 +357,11 @@ impl Replayer<'_> {
         })
     }
 
-    /// The first step behind `step` at which a replay can begin: its component is kept, and the state
-    /// before it.
+    /// The first step after `step` at which a replay can start: its component and its starting state are kept.
     fn start_behind(&self, step: u64) -> Result<Option<u64>, Fault> {
         let prefix = books::of_actor(&self.info.actor);
         let mut at = step;
-        // Each is a state that stays, but for the last ones.
+        // Apart from the most recent states, only migrated states are stored.
         for _ in 0..limits::SCAN_PAIRS_MAX {
             let start = books::numbered(&self.info.actor, at);
             let start = Bound::Included(start.as_slice());

@@ -1,4 +1,4 @@
-//! What runs an actor: the active version of its program, and what it may use.
+//! The active version of an actor's program, and its limits.
 
 use super::{Actors, books};
 use crate::{Fault, Halt, LogLine, grants::Read, programs};
@@ -14,17 +14,17 @@ pub(crate) struct Running {
     pub(crate) limits: ActorLimits,
 }
 
-/// What a version lets one message use.
+/// The fuel and memory that `image` may use for one message.
 pub(crate) fn limits_of(image: &v1::ImageInfo) -> ActorLimits {
     let (fuel, memory_bytes_max) = programs::call_limits(image);
     ActorLimits { fuel, memory_bytes_max, deadline: None }
 }
 
 impl Actors<'_> {
-    /// What runs the actors of `program`.
+    /// The version that runs the actors of `program`.
     ///
     /// # Errors
-    /// `conflict` while they are paused: it is disabled, or being upgraded.
+    /// `conflict` while the program is disabled or being upgraded.
     pub(crate) fn running(&self, program: &str) -> Result<Running, Fault> {
         if self.contracts.natives.contains(program) {
             let text = format!("program {program}: is part of the binary, and has no actors");
@@ -38,7 +38,7 @@ impl Actors<'_> {
         Ok(Running { image, compiled, limits })
     }
 
-    /// An actor that takes messages, and what runs it.
+    /// The record of a running actor, and the active version of its program.
     pub(crate) fn standing(&self, actor: &str) -> Result<(v1::ActorInfo, Running), Fault> {
         let info = self.info(actor)?.ok_or_else(|| unknown(actor))?;
         check_running(&info)?;
@@ -46,13 +46,13 @@ impl Actors<'_> {
         Ok((info, running))
     }
 
-    /// Whether the actor is there, and takes messages.
+    /// Checks that the actor exists and is not stopped.
     pub(super) fn takes_messages(&self, actor: &str) -> Result<Result<()>, Halt> {
         let info = self.info(actor)?;
         Ok(info.ok_or_else(|| unknown(actor)).and_then(|info| check_running(&info)))
     }
 
-    /// Accounts for a run: its log, and its fuel, which it gives.
+    /// Records the log lines and the fuel of a turn. Returns that fuel.
     pub(crate) fn used(&mut self, info: &v1::ActorInfo, turn: &Turn) -> u64 {
         self.logs.renew();
         let line = |level, text| LogLine {
@@ -99,7 +99,7 @@ pub(crate) fn unknown(actor: &str) -> Error {
 }
 
 /// # Errors
-/// `conflict`, when some of the actor is deleted already.
+/// `conflict` while the actor is being removed.
 pub(crate) fn check_whole(info: &v1::ActorInfo) -> Result<()> {
     if info.status() != Status::Removing {
         return Ok(());

@@ -1,8 +1,7 @@
-//! Who is to be told of what: all subscriptions of one state, ready to be asked.
+//! An in-memory index of all subscriptions of one state.
 //!
-//! Prefixes reach keys by whole segments. So of all that there are, few can reach one key: those that end
-//! where one of its segments does. They are kept in an order in which what is under a prefix stands
-//! right behind it.
+//! A prefix matches a key by whole segments. So a look-up tries only the prefixes that end at a segment boundary of the
+//! key. Prefixes are sorted so that the descendants of a prefix follow it directly.
 
 use super::{books, topics};
 use crate::{
@@ -18,7 +17,7 @@ use std::{collections::BTreeMap, ops::Bound, sync::Arc};
 pub(crate) struct Subscriber {
     pub(super) topic: v1::ActorTopic,
     pub(super) author: PublicKey,
-    /// What its author must hold for it to go on: what subscribing asked.
+    /// The grants that subscribing needed. The subscription lasts only while its author holds them.
     pub(super) needs: [Need; 2],
 }
 
@@ -48,7 +47,7 @@ impl Topics {
         Ok(topics)
     }
 
-    /// Those to a topic, if there are any.
+    /// The subscribers of a topic, if any.
     pub(super) fn of(&self, program: &str, topic: &str) -> Option<&Subscribers> {
         self.0.get(program)?.get(topic)
     }
@@ -58,8 +57,8 @@ impl Topics {
         self.0.keys().any(|program| !natives::PROGRAMS.contains(&program.as_str()))
     }
 
-    /// Whether a subscription reaches one of `keys`, or finding that out takes more looks than each
-    /// instruction of a full entry can have.
+    /// Whether a subscription matches one of `keys`. Also true if the search takes more look-ups than one instruction's
+    /// share of a full entry.
     pub(crate) fn watch_keys(&self, keys: &[Vec<u8>]) -> bool {
         let Some(subscribers) = self.of(SYS, topics::KV) else { return false };
         let mut looks = 0;
@@ -71,7 +70,7 @@ impl Topics {
         })
     }
 
-    /// Adds a subscription, in the place of the same one of another author.
+    /// Adds a subscription. Replaces one with the same actor, topic and prefix, even of another author.
     pub(super) fn insert(&mut self, subscriber: Subscriber) {
         let v1::ActorTopic { actor, program, topic, prefix } = &subscriber.topic;
         let of_program = self.0.entry(program.clone()).or_default();
@@ -98,18 +97,17 @@ impl Topics {
     }
 }
 
-/// Those to one topic: by prefix, in the order of [segments](by_segments), and by actor. Prefixes can be
-/// long; a copy shares them.
+/// The subscribers of one topic, by prefix in [segment order](by_segments), then by actor. Prefixes can be long, so
+/// clones share them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Subscribers(BTreeMap<Arc<[u8]>, BTreeMap<String, Arc<Subscriber>>>);
 
 impl Subscribers {
-    /// All of them.
     pub(super) fn all(&self) -> impl Iterator<Item = &Arc<Subscriber>> {
         self.0.values().flat_map(BTreeMap::values)
     }
 
-    /// Those that `key` reaches, by actor; and how many prefixes and subscriptions were looked at.
+    /// The subscriptions that match `key`, by actor, and the number of prefixes and subscriptions examined.
     pub(super) fn reached(&self, key: &[u8]) -> (Vec<&Arc<Subscriber>>, usize) {
         let key = by_segments(key);
         let mut looks = 0;
@@ -123,13 +121,13 @@ impl Subscribers {
         (reached, looks)
     }
 
-    /// How many are reached at most by one key under `prefix`: in one pass over the prefixes there.
+    /// The most subscriptions that any one key under `prefix` matches. Takes one pass over the prefixes there.
     pub(super) fn most_reached(&self, prefix: &[u8]) -> usize {
         let prefix = by_segments(prefix);
         let at = |end: usize| self.0.get(&prefix[..end]).map(BTreeMap::len);
         let above: usize = ends(&prefix).filter_map(at).sum();
         let mut most = above;
-        // The prefixes around the one that is looked at, with how many reach each.
+        // A stack of the current prefix's ancestors, each with its count of matching subscriptions.
         let mut around = vec![(prefix.as_slice(), above)];
         let behind = (Bound::Excluded(prefix.as_slice()), Bound::Unbounded);
         for (inner, own) in self.0.range::<[u8], _>(behind) {
@@ -147,7 +145,7 @@ impl Subscribers {
     }
 }
 
-/// Has the end of a segment come before all that can be in one.
+/// Recodes `key` so that `/` sorts before every other byte.
 fn by_segments(key: &[u8]) -> Vec<u8> {
     let place = |byte: &u8| match *byte {
         b'/' => 0,
@@ -157,13 +155,13 @@ fn by_segments(key: &[u8]) -> Vec<u8> {
     key.iter().map(place).collect()
 }
 
-/// As [`is_prefix`](althing_protocol::is_prefix), of keys in that order.
+/// As [`is_prefix`](althing_protocol::is_prefix), for keys that [`by_segments`] has recoded.
 fn reaches(prefix: &[u8], key: &[u8]) -> bool {
     let Some(rest) = key.strip_prefix(prefix) else { return false };
     prefix.is_empty() || prefix.ends_with(&[0]) || rest.is_empty() || rest.starts_with(&[0])
 }
 
-/// Where prefixes end that reach a key.
+/// The lengths of the prefixes that match the recoded `key`.
 fn ends(key: &[u8]) -> impl Iterator<Item = usize> {
     (0..=key.len()).filter(|end| {
         let at = |n: usize| key.get(n) == Some(&0);
@@ -178,7 +176,7 @@ mod tests {
     use althing_protocol::is_prefix;
     use proptest::prelude::*;
 
-    /// Keys of few bytes, which are below, above and beside the one that ends segments.
+    /// Short keys made of `/`, a byte that sorts below it, and a byte that sorts above it.
     fn keys() -> impl Strategy<Value = Vec<String>> {
         prop::collection::vec("[/!a]{0,5}", 1..20)
     }
@@ -214,7 +212,7 @@ mod tests {
                 let actors: Vec<_> = reached.iter().map(|s| s.topic.actor.clone()).collect();
                 prop_assert_eq!(actors, reached_by(key), "{}", key);
                 prop_assert!(looks <= key.len() + 1 + reached.len());
-                // The most are reached by a key that is a prefix itself.
+                // The maximum occurs at a key that equals a prefix.
                 let under = prefixes.iter().filter(|p| is_prefix(key.as_bytes(), p.as_bytes()));
                 let most = under.chain([key]).map(|key| reached_by(key).len()).max();
                 prop_assert_eq!(Some(subscribers.most_reached(key.as_bytes())), most, "{}", key);

@@ -1,13 +1,11 @@
-//! Telling: events of programs, and changed keys, become messages to the actors that subscribed.
+//! Turns events and changed keys into messages for the actors that subscribed.
 //!
-//! What an instruction emitted and changed is told when it has succeeded, and with it. Telling fails no
-//! instruction, and loses nothing in silence: of a subscription that is not told of something a dead
-//! letter says so, without what it was, and it is the only one while it is kept. Entries have room for
-//! these beyond the limit of their instructions. A key that the author of a subscription may not read is
-//! none of it: nobody said that it would be told.
+//! Subscribers are notified after an instruction has succeeded, within its savepoint. Notifying never fails the
+//! instruction. If a subscription misses a notification, a dead letter reports that, without the data. The subscription
+//! gets no second report while that letter is kept. Entries have room for these letters beyond the write limit of
+//! instructions. A key that the subscription's author may not read is skipped, and does not count as missed.
 //!
-//! A subscription ends when its actor takes no messages any more, or when its author lost what
-//! subscribing asked: with one dead letter.
+//! A subscription ends with one dead letter when its actor has stopped, or its author has lost a needed grant.
 
 use super::{
     Actors, books,
@@ -29,33 +27,33 @@ use std::{
 };
 use v1::actor_sender::Sender;
 
-/// What a note writes at most: the prefix twice, in the letter and in the key that has its number, and
-/// what is around them.
+/// The most bytes that `Actors::note` writes. The prefix counts twice: in the dead letter, and in the key that stores
+/// the letter's number. The rest is overhead.
 const NOTE_BYTES_MAX: usize = 2 * limits::ACTOR_PREFIX_BYTES_MAX + 1_536;
 
-// An entry notes each subscription once, also one that came with it.
+// An entry notes each subscription at most once, including subscriptions that the entry adds.
 const _: () = assert!(
     (limits::ACTOR_SUBSCRIPTIONS_MAX as usize + limits::BATCH_PAYLOADS_MAX) * NOTE_BYTES_MAX
         <= limits::ENTRY_NOTES_BYTES_MAX
 );
 
-/// What the topics of an entry have become so far.
+/// The notifications of one entry so far.
 #[derive(Debug, Default)]
 pub(crate) struct Told {
     messages: usize,
     bytes: usize,
     /// Prefixes and subscriptions that were looked at.
     looks: usize,
-    /// There are no more messages in this entry.
+    /// Whether the entry has reached a limit, and sends no further notification.
     full: bool,
-    /// Subscriptions of which it was noted that they were not told of something.
+    /// Subscriptions whose missed notification is noted already.
     noted: BTreeSet<Key>,
-    /// Topics of which all were, by program; with the subscriptions that came since.
+    /// Topics whose subscriptions were all noted, by program. Each has the subscriptions added since.
     ended: BTreeMap<String, BTreeMap<String, Vec<Subscriber>>>,
 }
 
 impl Told {
-    /// The subscriptions that a key reaches; none when the entry has looked at as many as it may.
+    /// The subscriptions that match `key`, or `None` if the entry has used up its look-ups.
     fn look<'a>(
         &mut self,
         subscribers: &'a Subscribers,
@@ -69,8 +67,8 @@ impl Told {
         Some(reached)
     }
 
-    /// Whether there may be one more message, of so many bytes, to an entry that has `written` so many:
-    /// then there is room for it, or for a dead letter in its place and the end of a subscription.
+    /// Counts one more message of `bytes`, if the entry's limits allow it. `written` is the size of the entry's writes.
+    /// If true, there is room for the message, or for a dead letter and the end of the subscription.
     fn take(&mut self, bytes: usize, written: usize) -> bool {
         self.full |= self.messages == limits::ENTRY_TOPIC_MESSAGES_MAX
             || self.bytes + bytes > limits::ENTRY_TOPIC_BYTES_MAX
@@ -87,12 +85,12 @@ impl Told {
         self.ended.entry(program.to_owned()).or_default().entry(topic.to_owned()).or_default();
     }
 
-    /// Those that came since the topic ended, unless it did not.
+    /// The subscriptions added since the topic ended, or `None` if the topic has not ended.
     fn since_end(&mut self, program: &str, topic: &str) -> Option<&mut Vec<Subscriber>> {
         self.ended.get_mut(program)?.get_mut(topic)
     }
 
-    /// Keeps the subscriptions among `changes` that came to topics which have ended.
+    /// Remembers the subscriptions that `changes` add to ended topics.
     fn came(&mut self, changes: &[Change]) -> Result<(), Halt> {
         let topics = changes.iter().filter(|change| change.key.keyspace() == books::TOPIC);
         for bytes in topics.filter_map(|change| change.new.as_deref()) {
@@ -106,20 +104,20 @@ impl Told {
     }
 }
 
-/// What an instruction found a subscription to be.
+/// The state of a subscription during the notifications of one instruction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Standing {
     Lasts,
-    /// Its author lost what subscribing asked.
+    /// The author has lost a grant that subscribing needed.
     Lapsed,
     Ended,
 }
 
-/// What is asked of the grants while an instruction is told: a subscription's standing once, what an
-/// author may know once for each news. They do not change meanwhile.
+/// Caches grant checks for the notifications of one instruction, during which no grant changes. A subscription is
+/// checked once. An author's read access is checked once for each changed key.
 struct Asked<'a> {
     allows: &'a dyn Fn(&PublicKey, &Need) -> bool,
-    /// By where a subscription is, in the topics that all of the instruction is told with.
+    /// Keyed by address, which is stable because the whole instruction uses one `Topics`.
     standing: BTreeMap<*const Subscriber, Standing>,
     may_know: BTreeMap<PublicKey, bool>,
 }
@@ -141,7 +139,7 @@ impl<'a> Asked<'a> {
         self.standing.insert(Arc::as_ptr(subscriber), Standing::Ended);
     }
 
-    /// Whether `author` may know what stands at the key that changed.
+    /// Whether `author` may read the changed key. Always true for an event.
     fn may_know(&mut self, author: &PublicKey, news: &News<'_>) -> bool {
         if !news.is_kv() {
             return true;
@@ -168,8 +166,8 @@ fn limit_reached() -> Error {
 }
 
 impl Actors<'_> {
-    /// Tells actors what an instruction of `program` emitted, and which keys it changed since the
-    /// innermost savepoint. While nobody has subscribed, it costs one read.
+    /// Notifies subscribers of an instruction's events, and of the keys changed since the innermost savepoint. Costs
+    /// one read if the realm has no subscriptions.
     pub(crate) fn tell(
         &mut self,
         program: &str,
@@ -218,7 +216,7 @@ impl Actors<'_> {
             } else if let Some(reached) = told.look(subscribers, news.key) {
                 self.tell_one(&reached, &news, &table, &mut asked, told)?;
             } else {
-                // Who would be told of what is left is not known: it may be any of them.
+                // No look-ups are left, so any subscriber of the topic may miss a notification.
                 told.end(news.program, news.topic);
                 for subscriber in subscribers.all() {
                     self.note(subscriber, told)?;
@@ -228,7 +226,7 @@ impl Actors<'_> {
         Ok(())
     }
 
-    /// Each actor is told once, however many of its subscriptions reach it.
+    /// Notifies each actor once, even if several of its subscriptions match.
     fn tell_one(
         &mut self,
         reached: &[&Arc<Subscriber>],
@@ -272,7 +270,7 @@ impl Actors<'_> {
             };
             let mail = self.mail_to(subscriber, key, text);
             if let Err(error) = stands {
-                // Nothing can come of it any more.
+                // The actor has stopped, or the author has lost a grant.
                 self.end_subscription(topic)?;
                 self.letter(&topic.actor, mail, &error)?;
                 asked.ended(subscriber);
@@ -284,8 +282,8 @@ impl Actors<'_> {
         Ok(())
     }
 
-    /// Notes that a subscription was not told of something, not of what: once for an entry, and while
-    /// there is no letter that says so. Something before this in the same instruction may have ended it.
+    /// Reports a missed notification in a dead letter without data: at most once an entry, and only if no earlier such
+    /// letter is kept. The subscription may have ended earlier in the same instruction.
     fn note(&mut self, to: &Subscriber, told: &mut Told) -> Result<(), Fault> {
         let key = books::subscribed_key(&to.topic);
         if told.noted.contains(&key) {

@@ -1,16 +1,15 @@
-//! Ticks: what is due without anybody asking for it.
+//! The actors' part of a tick: timers, deliveries and upgrades.
 //!
-//! A tick has no work list: what is due stands in the state, and is done in the order of its keys, as far
-//! as a tick may. What it leaves is due again, and one that finds nothing changes nothing. Timers,
-//! deliveries and upgrades have a part of its writes each; they cannot take it from each other. Fuel is
-//! used by deliveries and upgrades: together the fuel of the [`Budget`], and one run more.
+//! A tick has no work list. It finds due work in the state, and does that work in key order, up to its limits. Leftover
+//! work stays due, and a tick without work changes nothing. Timers, deliveries and upgrades each have their own write
+//! budget. Deliveries and upgrades share the fuel of the [`Budget`], and may exceed it by one run.
 
 use super::{Actors, books, timers};
 use crate::{Budget, DeliveryExplained, Due, Fault, Halt, context::Events};
 use althing_state::View;
 
-/// When a tick has work for actors. Whenever this says now, a tick does some of the work: mail of actors that
-/// do not run now has no place in the queue.
+/// When a tick has work for actors. After [`Due::Now`] a tick always makes progress, because paused actors leave the
+/// queue.
 pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
     let queue = books::queue(view)?;
     if queue.ready > 0 || queue.upgrading > 0 {
@@ -27,7 +26,7 @@ pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
 }
 
 impl Actors<'_> {
-    /// Does what is due. `seen` gets what became of the messages that it delivers.
+    /// Does the due work. Adds the result of each delivery to `seen`.
     pub(crate) fn tick(
         &mut self,
         budget: Budget,
@@ -40,8 +39,8 @@ impl Actors<'_> {
         if queue.upgrading == 0 {
             return self.deliver(deliveries, fuel, seen);
         }
-        // What comes first begins nothing more once half of the fuel is used, what comes behind it once
-        // all of it is. They take turns: when one run of the first uses all, the other one is next.
+        // The first phase starts no run once half of the fuel is used, the second once all is used. One run can use all
+        // the fuel, so upgrades and deliveries take turns at going first.
         let upgrades_first = queue.upgrades_first;
         queue.upgrades_first = !upgrades_first;
         self.put_queue(&queue)?;

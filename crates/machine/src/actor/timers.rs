@@ -1,12 +1,12 @@
 //! Timers: messages at a time, by the log's clock.
 //!
-//! A timer is due when an entry's time has come to it. Firings that are missed come as one, be it that
-//! nobody led or that the actor did not get the one before: a timer that goes on has at most one message
-//! in the inbox, and its next time is the first that lies ahead. While that message waits it has no time
-//! at all: delivery gives it one. So timers of actors that do not run cause no ticks.
+//! A timer is due once an entry's time reaches `due_us`. Missed firings merge into one, whether the realm had no leader
+//! or the previous message still waited. A periodic timer has at most one message in the inbox, and is not scheduled
+//! while that message waits. Delivery schedules the timer for its first future time. So the timers of paused actors
+//! cause no ticks.
 //!
-//! A timer ends when nothing can come of it any more: it was to fire once, its actor takes no messages, or
-//! who set it may not send any. In the last two cases its message is the dead letter that says so.
+//! A timer ends after its only firing, when its actor has stopped, or when its author may no longer send. In the last
+//! two cases its message becomes a dead letter with the reason.
 
 use super::{Actors, args, books, mail::Room, running};
 use crate::{
@@ -71,7 +71,7 @@ impl Actors<'_> {
         self.set_timer(author, actor, timer, (first_us, period_us), message)
     }
 
-    /// Sets a timer, in the place of the one with its name if there is one.
+    /// Sets a timer. Replaces the actor's timer of the same name, if any.
     fn set_timer(
         &mut self,
         author: &PublicKey,
@@ -97,7 +97,7 @@ impl Actors<'_> {
             index: self.at.index,
             sent: None,
         };
-        // One in the place of another that took as much room needs no more.
+        // A replacement needs no further room unless its message is larger.
         if before.is_none_or(|before| before.message_bytes < timer.message_bytes) {
             self.check_timer_room(&info.program, &timer)?;
         }
@@ -139,7 +139,7 @@ impl Actors<'_> {
         self.put_share(program, &share)
     }
 
-    /// One whose message waits has no time.
+    /// Stores a timer, and schedules it unless its message still waits.
     fn put_timer(&mut self, timer: &v1::ActorTimer) -> Result<(), Fault> {
         if timer.sent.is_none() {
             self.scope.put(books::due_key(timer), Vec::new())?;
@@ -185,8 +185,8 @@ impl Actors<'_> {
         self.put_share(&program, &share)
     }
 
-    /// Fires the timers that are due, those of the earliest times first, and as many as a tick may. One
-    /// that goes on gets a later time, so those that are left are the first of the next tick.
+    /// Fires due timers, earliest first, up to the limits of a tick. A periodic timer gets a later time, so the
+    /// leftover timers come first in the next tick.
     pub(super) fn fire_timers(&mut self) -> Result<(), Fault> {
         if self.queue()?.timers == 0 {
             return Ok(());
@@ -207,13 +207,13 @@ impl Actors<'_> {
         Ok(())
     }
 
-    /// Sends the message of a timer, and ends it if that was the last one.
+    /// Sends the message of a timer, and ends the timer after its last firing.
     fn fire(&mut self, mut timer: v1::ActorTimer) -> Result<(), Fault> {
         let info = self.info(&timer.actor)?.ok_or_else(|| books::missing("info", &timer.actor))?;
         let mail = self.mail_of(&timer)?;
         let may = self.check_sender(&info, &mail)?;
         let runs = running::check_running(&info).is_ok();
-        // The first time that is behind the pause, when there is no room.
+        // If the message finds no room, the timer fires again at its first time after this pause.
         let retry_us = self.at.timestamp_us.saturating_add(limits::ACTOR_TIMER_RETRY_US);
         let retry_us = next_us(&timer, retry_us).filter(|_| runs && may.is_ok());
         let Some(retry_us) = retry_us else {
@@ -231,8 +231,8 @@ impl Actors<'_> {
         self.put_timer(&timer)
     }
 
-    /// Message `number` of an actor does not wait any more: a timer that sent it has a time again, the
-    /// first that lies ahead.
+    /// Called when message `number` leaves the inbox. If a periodic timer sent the message, schedules that timer for
+    /// its first future time.
     pub(super) fn wake_timer(
         &mut self,
         actor: &str,
@@ -243,13 +243,13 @@ impl Actors<'_> {
         else {
             return Ok(());
         };
-        // It may be another one of that name.
+        // Another timer of the same name may have replaced the sender.
         let timer = books::timer(self.scope, actor, &of.timer)?;
         let Some(mut timer) = timer.filter(|timer| timer.sent == Some(number)) else {
             return Ok(());
         };
         timer.sent = None;
-        // One that lies beyond all times does not come.
+        // If the next time overflows, the timer never fires again.
         timer.due_us = next_us(&timer, self.at.timestamp_us).unwrap_or(u64::MAX);
         self.put_timer(&timer)
     }
@@ -262,13 +262,13 @@ impl Actors<'_> {
     }
 }
 
-/// When a timer fires next that has fired at `now_us`; none when it does not.
+/// The timer's next firing after `now_us`. `None` for a one-shot timer, or on overflow.
 fn next_us(timer: &v1::ActorTimer, now_us: u64) -> Option<u64> {
     let missed = now_us.saturating_sub(timer.due_us).checked_div(timer.period_us)?;
     timer.period_us.checked_mul(missed + 1)?.checked_add(timer.due_us)
 }
 
-/// Time, actor and name of a timer, of the key by which it is found when it is due.
+/// Splits a key of [`books::DUE`] into time, actor and timer name.
 pub(super) fn split_due(key: &[u8]) -> Result<(u64, &str, &str), Halt> {
     let parts = || {
         let (due_us, name) = key.split_first_chunk::<8>()?;
@@ -296,7 +296,7 @@ mod tests {
             (10, 5, 14, Some(15)),
             (10, 5, 15, Some(20)),
             (10, 5, 1_000_004, Some(1_000_005)),
-            // It lies beyond all times.
+            // The next time overflows.
             (u64::MAX - 3, 4, u64::MAX - 3, None),
             (0, u64::MAX, 7, Some(u64::MAX)),
             (1, u64::MAX, 7, None),

@@ -1,6 +1,6 @@
-//! Subscriptions: actors that are to be told of a program's events, or of changed keys.
+//! Subscriptions of actors to a program's events, or to changed keys.
 //!
-//! What subscribing asks of an author is asked again whenever there is something to tell.
+//! The grants that subscribing needs are checked again at each notification.
 
 use super::{
     Actors, books, running,
@@ -21,7 +21,7 @@ use v1::image_info::Kind;
 /// The topic of `sys` that stands for changed keys.
 pub(super) const KV: &str = "kv";
 
-/// The last ones used.
+/// Caches the subscriptions of the most recently used state.
 pub(crate) type TopicCache = Cached<Topics>;
 
 /// All subscriptions of `state`.
@@ -56,7 +56,7 @@ pub(super) fn check(topic: &v1::ActorTopic) -> Result<()> {
 }
 
 /// # Errors
-/// `invalid`, when the program is one of actors.
+/// `invalid` for an actor program, which emits no events.
 fn check_emits(program: &v1::ProgramInfo) -> Result<()> {
     let mut images = program.active.iter().chain(&program.staged);
     if images.all(|image| image.kind() != Kind::Actor) {
@@ -68,7 +68,7 @@ fn check_emits(program: &v1::ProgramInfo) -> Result<()> {
     )))
 }
 
-/// What it takes to know of a topic: of a key, or of all those under a prefix.
+/// The grant needed to read a topic. For changed keys, `key` is one key or a prefix.
 pub(super) fn need(program: &str, topic: &str, key: &[u8]) -> Need {
     match (program, topic) {
         (SYS, KV) => Need::new(SYS, "get").at(key),
@@ -103,7 +103,7 @@ impl Actors<'_> {
     }
 
     /// # Errors
-    /// `exhausted`, when there would be something that reaches too many.
+    /// `exhausted` if one event or key would match too many subscriptions.
     fn check_reach(&self, topic: &v1::ActorTopic) -> Result<(), Fault> {
         let topics = self.topics()?;
         let subscribers = topics.of(&topic.program, &topic.topic);
@@ -166,8 +166,7 @@ impl Actors<'_> {
         self.amend_topics(&gone, |topics| topics.remove(topic))
     }
 
-    /// Marks the subscriptions as changed by one that came, or went: that one has no author. What is in
-    /// memory changes with them.
+    /// Gives the subscriptions a new version, and updates the cache. For a removal, `change` has no author.
     fn amend_topics(
         &mut self,
         change: &v1::ActorSubscription,

@@ -8,8 +8,7 @@ use althing_state::Value;
 use prost::Message;
 use v1::{actor_sender::Sender, actor_step::Kind};
 
-/// Room in an outcome for what a reply says beside the state and the messages that were sent, and
-/// for how all of it is encoded.
+/// Bytes of an outcome reserved for a reply's encoding, and for its fields other than state and sent messages.
 const REPLY_BYTES: usize = 24 << 10;
 
 /// A message that was handled.
@@ -20,7 +19,7 @@ pub(super) struct Handled {
     pub(super) sends: Vec<Sent>,
 }
 
-/// What the guest said to a message: nothing of it is written yet.
+/// The guest's result for a message, before anything is written.
 pub(super) struct Answer {
     pub(super) mail: v1::ActorMail,
     pub(super) result: Result<Next>,
@@ -43,8 +42,8 @@ impl Actors<'_> {
         Ok(Answer { mail, result: turn.result, fuel })
     }
 
-    /// Writes what became of a message that all contracts agreed to: the state, the step, and what was
-    /// sent. A message that cannot be sent is a dead letter of its receiver.
+    /// Stores the state, the step and the sent messages of a turn that passed all contracts. A message that cannot be
+    /// sent becomes a dead letter of its receiver.
     pub(super) fn commit(
         &mut self,
         mut info: v1::ActorInfo,
@@ -94,7 +93,7 @@ impl Actors<'_> {
         }
     }
 
-    /// Delivers a message within its instruction: when it is refused, so is the instruction.
+    /// Delivers a message within its instruction. If the actor refuses the message, the instruction fails.
     pub(super) fn request(
         &mut self,
         author: &PublicKey,
@@ -109,8 +108,7 @@ impl Actors<'_> {
         Ok(reply(handled))
     }
 
-    /// A request overtakes what others sent before; but not much of it, and nothing that its author
-    /// sent.
+    /// A request may overtake a limited number of waiting messages, but none of its own author.
     fn check_overtakes(&self, info: &v1::ActorInfo, author: &PublicKey) -> Result<(), Fault> {
         let first = info.next_mail.saturating_sub(info.waiting);
         let own = |mail: &v1::ActorMail| match &mail.from {
@@ -137,17 +135,17 @@ impl Actors<'_> {
     }
 }
 
-/// What the history says of a message that was sent: the message itself is in the receiver's.
+/// The sender's history has only the hash of a sent message. The receiver's history has the bytes.
 pub(super) fn out(sent: &Sent) -> v1::ActorOut {
     let hash = Hash::of(&sent.message).0.to_vec();
     v1::ActorOut { to: sent.to.clone(), message: Vec::new(), hash }
 }
 
-/// Hops of `count` messages that are sent at once, and what each of them has spent, by those of the one
-/// that is handled. They and all that follow from them are no more than that one may cause.
+/// Computes `hops` and `spent` for each of the `count` messages that one turn sends. The messages split the remaining
+/// allowance of the handled message, which bounds them and all their descendants.
 ///
 /// # Errors
-/// Why none of them may be sent.
+/// The reason why none of the messages may be sent.
 fn caused((hops, spent): (u32, u32), count: usize) -> Result<(u32, u32), String> {
     let (hops_max, most) = (limits::ACTOR_HOPS_MAX, limits::ACTOR_CAUSED_MAX);
     if hops >= hops_max {
@@ -170,7 +168,7 @@ fn caused((hops, spent): (u32, u32), count: usize) -> Result<(u32, u32), String>
 fn reply(handled: Handled) -> v1::ActorReply {
     let Handled { mut step, chain, state, sends } = handled;
     let outs = std::mem::take(&mut step.sends);
-    // Who asked has the message.
+    // The author of the request has the message already.
     if let Some(Kind::Mail(mail)) = &mut step.kind {
         mail.message = Vec::new();
     }
@@ -196,7 +194,7 @@ mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
 
-    /// Messages that follow from one, when each of them sends `count`, and hops of the last ones.
+    /// Counts the descendants of a message if each turn sends `count`. Also returns the hops of the last ones.
     fn all(before: (u32, u32), count: u32) -> (u64, u32) {
         match caused(before, count as usize) {
             Ok(each) => {
@@ -214,7 +212,7 @@ mod tests {
             assert_eq!(last, hops, "{count} at once");
             assert!(messages <= u64::from(limits::ACTOR_CAUSED_MAX), "{count} at once: {messages}");
         }
-        // Who sends nothing uses nothing up.
+        // A turn that sends nothing spends nothing.
         assert_eq!(caused((3, 7), 0), Ok((4, 7)));
         let reason = caused((2, limits::ACTOR_CAUSED_MAX - 5), 6).unwrap_err();
         assert!(reason.contains("one of 6 that were sent at once, and 5 are left"), "{reason}");

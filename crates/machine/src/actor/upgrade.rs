@@ -1,16 +1,15 @@
-//! Another version takes over all actors of a program, or none.
+//! Upgrades all actors of a program to another version, or none of them.
 //!
 //! ```text
 //!   begin     sys/activate, sys/rollback: the program's actors pause, their mail waits
-//!   migrate   ticks: the state of each actor, as the next version wants it, beside the one in force
+//!   migrate   ticks: each actor's migrated state is stored as a shadow, beside the current state
 //!   flip      one tick: the next version is the active one | discard: a state could not be migrated
-//!   sweep     ticks: each actor takes its state over | drops it; those with mail are in the queue again
+//!   sweep     ticks: each actor adopts its shadow | drops it; actors with mail are queued again
 //! ```
 //!
-//! Between flip and sweep an actor takes its state over before anything else happens to it, and who reads
-//! it reads what it has then: both with `adopt`. The step of it is of the flip, so it is the same whenever
-//! it is written. Generations count the flips. No number comes back, so nothing takes what a discarded
-//! upgrade left for its own.
+//! Between flip and sweep, `adopt` runs before each new step and each query of an actor. The migration step has the
+//! index and the time of the flip, so the step is the same whenever it is written. Each upgrade has a generation
+//! number. Numbers are never reused, so no actor adopts the shadow of a discarded upgrade.
 
 use super::{
     Actors, At, books,
@@ -29,19 +28,18 @@ use prost::Message;
 use std::ops::Bound;
 use v1::{actor_info::Status, actor_step::Kind};
 
-/// How an upgrade that failed is told to those who follow events.
+/// The topic of the event of a failed upgrade.
 const FAILED: &str = "program.upgrade_failed";
-/// When to try again, while actors are migrated or looked after, in milliseconds.
+/// When to try again, while actors are migrated or swept, in milliseconds.
 const RETRY_MS: u64 = 500;
 
-/// The actor as it is now: what the active version made of its state is its state, also when nothing
-/// has happened to it since that one took over.
+/// Brings an actor to its program's generation: the migrated state, if any, becomes the current state.
 pub(super) fn adopt(scope: &mut Scope, mut info: v1::ActorInfo) -> Result<v1::ActorInfo, Fault> {
     let of = books::program(scope, &info.program)?;
     if info.generation == of.generation {
         return Ok(info);
     }
-    // A stopped one has none. The history of one that is being removed does not go on.
+    // A stopped actor was not migrated. An actor that is being removed gets no further step.
     let shadow = books::shadow(scope, &info.actor)?
         .filter(|shadow| shadow.generation == of.generation && info.status() != Status::Removing);
     if let Some(shadow) = shadow {
@@ -63,7 +61,6 @@ pub(super) fn adopt(scope: &mut Scope, mut info: v1::ActorInfo) -> Result<v1::Ac
     Ok(info)
 }
 
-/// Forgets what another version has made of an actor's state.
 fn drop_shadow(scope: &mut Scope, actor: &str) -> Result<(), Fault> {
     let key = books::shadow_key(actor);
     match scope.get(&key)? {
@@ -78,8 +75,8 @@ fn program_info(state: &impl Read, program: &str) -> Result<v1::ProgramInfo, Hal
 }
 
 impl Actors<'_> {
-    /// Has `image` take over the actors of a program in the course of the ticks to come. False when there
-    /// is nothing to wait for: it is no other component, or has no actors yet.
+    /// Starts an upgrade to `image`, which later ticks carry out. Returns false if no migration is needed: the
+    /// component is unchanged, or the program has no actors.
     ///
     /// # Errors
     /// `conflict` while an upgrade goes on.
@@ -109,10 +106,10 @@ impl Actors<'_> {
         Ok(true)
     }
 
-    /// Has the mail delivered that waited while the program was disabled.
+    /// Starts a sweep, which queues the actors whose mail waited while the program was disabled.
     pub(crate) fn resume(&mut self, program: &str) -> Result<(), Fault> {
         let mut of = self.program(program)?;
-        // An upgrade ends with the same.
+        // An upgrade ends with a sweep anyway.
         if of.actors == 0 || of.upgrade.is_some() {
             return Ok(());
         }
@@ -153,9 +150,8 @@ impl Actors<'_> {
         self.put_queue(&queue)
     }
 
-    /// Goes on with the upgrades, program by program, as far as a tick may: behind the one at which the
-    /// last tick ended, so none waits for the end of another one's.
-    /// Begins nothing more when `fuel_max` is used.
+    /// Advances the upgrades, program by program, up to the limits of a tick. Starts after the program at which the
+    /// last tick ended, so no upgrade waits for another to finish. Starts no further run once `fuel_max` is used.
     pub(super) fn go_on_with_upgrades(
         &mut self,
         fuel_max: u64,
@@ -205,7 +201,7 @@ impl Actors<'_> {
             }
             budget.actors -= 1;
             let info = self.info(&actor)?.ok_or_else(|| books::missing("info", &actor))?;
-            // One that is stopped runs no more: it keeps the state that it stopped with.
+            // A stopped actor never runs again, so it keeps its state.
             if info.status() == Status::Running {
                 if let Err(error) = self.migrate(&info, &from, &next, upgrade.generation)? {
                     return self.discard(of, &upgrade, actor, &error, events);
@@ -218,7 +214,7 @@ impl Actors<'_> {
         self.flip(of, upgrade, program, events)
     }
 
-    /// Puts the state of an actor beside the one in force, as the next version wants it.
+    /// Migrates an actor's state with `next`, and stores the result as the actor's shadow.
     fn migrate(
         &mut self,
         info: &v1::ActorInfo,
@@ -226,7 +222,7 @@ impl Actors<'_> {
         next: &Running,
         generation: u32,
     ) -> Result<Result<()>, Fault> {
-        // The sweep of the upgrade before has ended: none is behind.
+        // The previous upgrade's sweep has ended, so the stored state is current.
         let state = books::state(self.scope, &info.actor, info.state_step)?
             .ok_or_else(|| books::missing("the state", &info.actor))?;
         let from_version = from.manifest.as_ref().map_or("", |manifest| &manifest.version);
@@ -298,7 +294,7 @@ impl Actors<'_> {
             budget.actors -= 1;
             let info = self.info(&actor)?.ok_or_else(|| books::missing("info", &actor))?;
             let info = adopt(self.scope, info)?;
-            // That of an upgrade that was discarded.
+            // A discarded upgrade may have left a shadow.
             drop_shadow(self.scope, &actor)?;
             if info.waiting > 0 && info.turn == 0 {
                 self.line_up(info)?;
@@ -310,14 +306,14 @@ impl Actors<'_> {
         self.count_upgrading(-1)
     }
 
-    /// A version, whether or not it runs now.
+    /// Loads `image`, which need not be the active version.
     fn version(&self, image: v1::ImageInfo) -> Result<Running, Halt> {
         let compiled = self.contracts.compiled(&image)?;
         let limits = limits_of(&image);
         Ok(Running { image, compiled, limits })
     }
 
-    /// The first actor of a program behind `after`.
+    /// The first actor of `program` whose id sorts after `after`.
     fn actor_after(&self, program: &str, after: &str) -> Result<Option<String>, Halt> {
         let prefix = books::of_actor(program);
         let after = [&prefix, after.as_bytes()].concat();
@@ -349,7 +345,7 @@ fn check_settled(of: &v1::ActorProgram) -> Result<()> {
     Ok(())
 }
 
-/// What a tick may still do to upgrades.
+/// The remaining budget of one tick for upgrades.
 struct Budget {
     actors: usize,
     fuel_max: u64,

@@ -50,7 +50,7 @@ pub struct Piece {
     pub bytes: Bytes,
 }
 
-/// All that may decide the stored bytes of a capsule that a contract writes.
+/// The only inputs, beside the content, that may decide the stored bytes of a capsule that a contract writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NewCapsule {
     /// The path that the record is sealed for.

@@ -1,4 +1,4 @@
-//! What a contract reaches: its own keyspace and capsules, in the scope of its instruction.
+//! The host functions of a contract. They reach its own keyspace and capsules, in the scope of its instruction.
 
 use super::{Contracts, Run, Work, streams::Streams};
 use crate::{Context, LogLine, capsules::Brought};

@@ -1,5 +1,5 @@
-//! Contracts: WASM programs. What an instruction has done so far travels into the sandbox, from one
-//! program to the next, and back.
+//! Runs contracts, which are WASM programs. An instruction's [`Work`] moves into the sandbox, from caller to callee,
+//! and back.
 
 mod capsules;
 mod host;
@@ -21,7 +21,7 @@ use althing_state::{Scope, View};
 use host::ContractHost;
 use std::{collections::BTreeSet, mem, sync::Arc};
 
-/// What it takes to run contracts. Calls in flight share it.
+/// The images and caches that all running contracts share.
 pub(crate) struct Contracts {
     pub(crate) images: Arc<dyn Images>,
     contents: Option<Arc<dyn Contents>>,
@@ -31,12 +31,12 @@ pub(crate) struct Contracts {
     pub(crate) natives: BTreeSet<&'static str>,
 }
 
-/// What an instruction has done so far.
+/// The writes, events and log lines of an instruction so far.
 pub(crate) struct Work {
     pub(crate) scope: Scope,
     pub(crate) events: Events,
     pub(crate) logs: Logs,
-    /// Calls of programs by programs.
+    /// The number of nested calls so far.
     pub(crate) nested: u32,
     /// Only when the run is to be explained.
     pub(crate) trace: Option<Box<Trace>>,
@@ -47,7 +47,7 @@ impl Work {
         Self { scope, events: Events::default(), logs: Logs::default(), nested: 0, trace: None }
     }
 
-    /// All of it, for a program that is called. What is put back in its place is the result.
+    /// Moves the work out for a callee. The caller must put the callee's returned work back.
     fn lend(&mut self) -> Self {
         let empty = Self::new(Scope::new(self.scope.view().clone()));
         mem::replace(self, empty)
@@ -65,9 +65,9 @@ struct Run<'a> {
     caller: Caller,
     /// Programs that wait for this one, the outermost first.
     waiting: Vec<String>,
-    /// What it may use, if that is less than what its manifest allows.
+    /// A fuel limit that applies in addition to the manifest's.
     fuel_max: u64,
-    /// Only in a query that no entry asks.
+    /// Set only for a query outside an entry.
     deadline: Option<Deadline>,
     brought: Option<Arc<Brought>>,
 }
@@ -149,10 +149,9 @@ impl Contracts {
         Ok(self.run(Work::new(Scope::new(view)), context, run)?)
     }
 
-    /// The active image of a program.
     pub(crate) fn compiled(&self, image: &v1::ImageInfo) -> Result<Arc<sandbox::Image>, Halt> {
         let hash = Hash::try_from(image.image.as_slice()).map_err(|e| Halt::new(e.message))?;
-        // It was accepted when it was staged: refusing it now is this node's trouble.
+        // The image was accepted when it was staged, so a refusal now is a failure of this node.
         self.images.image(&hash)?.map_err(|error| Halt::new(format!("image {hash}: {error}")))
     }
 
@@ -182,11 +181,10 @@ impl Contracts {
     }
 }
 
-/// Tells `image` of `program` that it takes over from another one, whose manifest says `from_version`,
-/// if it wants to be told.
+/// Runs the migration of `image`, if it has one. `from_version` is the manifest version of the replaced image.
 ///
 /// # Errors
-/// What it failed with: then nothing of the instruction may be kept.
+/// The guest's error. The caller must then undo the whole instruction.
 pub(crate) fn migrate(
     call: &mut native::Call<'_>,
     program: &str,

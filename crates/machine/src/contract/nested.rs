@@ -1,8 +1,8 @@
 //! A program that calls another one, inside the same scope.
 //!
-//! The one that calls needs the grant, whoever signed the instruction. What the callee wrote and
-//! emitted is undone when it fails; what it logged is not, and what it used is used. No program is
-//! entered twice, so none sees another one, or itself, half way.
+//! The calling program needs the grant; the author's grants do not count. If the callee fails, its writes and events
+//! are undone, but its log lines stay and its fuel is spent. Reentry is refused, so no program sees the half-done state
+//! of a running program.
 
 use super::{Run, host::ContractHost};
 use crate::{Context, Halt, Subject, programs};
@@ -19,16 +19,15 @@ impl From<Halt> for HostError {
 /// A callee that may be called.
 struct Admitted {
     image: v1::ImageInfo,
-    /// The grant that allows it.
+    /// The grant that allows the call.
     grant: v1::Grant,
 }
 
 impl ContractHost {
-    /// Calls `callee`, which with all that it calls may use `fuel`. Gives what became of it, and what
-    /// it used.
+    /// Calls `callee`. `fuel` limits the callee together with its nested calls. Returns the result and the fuel used.
     ///
     /// # Errors
-    /// Why it was not called, or a halt.
+    /// A refusal before the callee starts, or a halt.
     pub(super) fn nested(
         &mut self,
         callee: Callee<'_>,
@@ -78,7 +77,7 @@ impl ContractHost {
         Ok((finished.output, start.saturating_add(finished.fuel_used)))
     }
 
-    /// Programs that run: those that wait, and this one.
+    /// The call stack, from the outermost program to this one.
     fn chain(&self) -> impl Iterator<Item = &str> {
         self.waiting.iter().map(String::as_str).chain([self.call.program.as_str()])
     }
@@ -132,7 +131,7 @@ impl ContractHost {
         Ok(Admitted { image, grant: granted.unwrap_or_default() })
     }
 
-    /// Each call has a seed of its own. A query has none, wherever it is asked.
+    /// Each nested call in an entry has its own seed. A query outside an entry keeps its zero seed at every depth.
     fn nested_seed(&self) -> [u8; 32] {
         match self.deadline {
             Some(_) => self.context.seed,

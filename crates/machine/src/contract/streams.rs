@@ -74,7 +74,7 @@ impl Streams {
 }
 
 impl Reading {
-    /// An error is the node's. Then the reader stays where it was.
+    /// An error is a failure of this node, and leaves the offset unchanged.
     fn read(&mut self, length: usize, effort: &mut Effort) -> Result<Vec<u8>> {
         let length = self.size.saturating_sub(self.offset).min(length as u64) as usize;
         let mut bytes = Vec::with_capacity(length);
@@ -205,7 +205,7 @@ impl ContractHost {
     }
 }
 
-/// The node's failure must not become an outcome. A query has none.
+/// A node's failure must not become an outcome, so an entry halts. A query has no outcome, and gets the error.
 fn failed(occasion: Occasion, error: Error) -> Fault {
     match occasion {
         Occasion::Entry(_) => halt(error).into(),

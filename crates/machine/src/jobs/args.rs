@@ -30,7 +30,7 @@ impl Args {
             "jobs.retry" => Self::Retry(decode(what, args)?),
             "jobs.offer" => Self::Offer(decode(what, args)?),
             "jobs.claim" => Self::Claim(decode(what, args)?),
-            // A renewal is a report without news.
+            // A renewal is an empty progress report.
             "jobs.renew" => {
                 let held = Some(decode(what, args)?);
                 Self::Progress(v1::JobProgress { held, ..Default::default() })

@@ -80,7 +80,7 @@ impl Editor<'_> {
 }
 
 impl<'a> Books<'a> {
-    /// The books of `view`.
+    /// A reader of the jobs in `view`.
     pub fn of(view: &'a View) -> Self {
         Self(view)
     }

@@ -16,7 +16,7 @@ use v1::JobState;
 
 /// Old jobs wait this long for their tick, so that one tick deletes many. In microseconds.
 const SWEEP_WAIT_US: u64 = 1_000_000;
-/// If this number of jobs is beyond the realm's number, the tick does not wait.
+/// If at least this many jobs exceed `keep_jobs`, the tick does not wait.
 const SWEEP_JOBS: u64 = 128;
 
 pub(super) fn due(view: &View, now_us: u64) -> Result<Due, Halt> {
@@ -56,7 +56,7 @@ fn wake(editor: &mut Editor<'_>, mut job: v1::Job) -> Result<(), Fault> {
     filing::into_line(editor, &mut job).map(drop)
 }
 
-/// Moves one job that waits for `ended`. The alarm of `ended` rings until no such job is left.
+/// Moves one job that waits for `ended`. The alarm of `ended` stays due until no such job is left.
 fn tell_follower(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
     let floor = filing::follower_key(ended.id, ended.told);
     let Some(key) =
@@ -81,12 +81,12 @@ fn tell_follower(editor: &mut Editor<'_>, ended: v1::Job) -> Result<(), Fault> {
     filing::into_line(editor, &mut follower).map(drop)
 }
 
-/// The kept jobs of one end. Each end has its own number, so successes never push a dead letter out.
+/// The kept jobs of one final state. `keep_jobs` applies to each state, so successes never evict a dead letter.
 struct Shelf {
     state: JobState,
-    /// The [floor](rows::first) of the shelf.
+    /// The [floor](rows::first) of these jobs in [`BY_STATE`].
     oldest_us: u64,
-    /// Jobs beyond the realm's number.
+    /// The number of jobs beyond `keep_jobs`.
     excess: u64,
 }
 
@@ -102,7 +102,7 @@ fn shelves(totals: &v1::JobTotals, rules: &v1::JobRules) -> impl Iterator<Item =
     })
 }
 
-/// Deletes one old job, or raises the floor of a shelf.
+/// Deletes one old job, or raises the floor of a final state.
 fn sweep(editor: &mut Editor<'_>) -> Result<bool, Fault> {
     let (mut totals, rules, now_us) =
         (editor.books().totals()?, editor.books().rules()?, editor.now_us);

@@ -45,7 +45,7 @@ pub(super) fn revoke(call: &mut Call<'_>, id: u64) -> Result<Vec<u8>, Fault> {
 pub(super) fn role_add(call: &mut Call<'_>, member: &v1::RoleMember) -> Result<Vec<u8>, Fault> {
     let key = PublicKey::try_from(member.key.as_slice())?;
     let stored = role_key(&member.role, &key);
-    // What changes nothing marks nothing as changed: it would have the mark of a removal.
+    // A no-op must not call `touch`: the table would get the same version as after a removal.
     if call.scope.get(&stored)?.is_some() {
         return Ok(Vec::new());
     }

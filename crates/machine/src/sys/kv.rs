@@ -1,7 +1,7 @@
 //! Keys and values with their revisions.
 //!
-//! A stored value is create revision (8 bytes, big-endian) ‖ modify revision (8) ‖ value: raw, since
-//! it is the path that every file's metadata takes.
+//! A stored value is create revision (8 bytes, big-endian) ‖ modify revision (8) ‖ value. The format is raw for speed,
+//! because the metadata of every file is stored this way.
 
 use crate::{
     Fault, Halt,
@@ -27,7 +27,7 @@ pub struct Pair<'a> {
 /// Decodes a stored value.
 ///
 /// # Errors
-/// When it is not one of ours.
+/// When `stored` is too short to hold the revisions.
 pub fn decode_pair(stored: &[u8]) -> Result<Pair<'_>, Halt> {
     let parts = stored.split_first_chunk::<8>();
     let parts = parts.and_then(|(create, rest)| Some((create, rest.split_first_chunk::<8>()?)));

@@ -1,4 +1,4 @@
-//! Who manages a program, whether it runs, and its end.
+//! Setting the managers of a program, and disabling, enabling and removing the program.
 //!
 //! A disabled program answers `conflict`. Clients would soon try again after `unavailable`.
 
@@ -84,8 +84,8 @@ pub(super) fn enable(call: &mut Call<'_>, program: &str) -> Result<v1::ProgramIn
     Ok(info)
 }
 
-/// Deletes what one instruction may delete of a disabled program's keys and holds. From the first of them on
-/// it cannot be enabled again: nobody calls a program that lost half of its keys.
+/// Deletes a bounded part of a disabled program's keys and holds. After the first part the program cannot be enabled
+/// again, so it never runs with half of its keys.
 pub(super) fn remove(call: &mut Call<'_>, program: &str) -> Result<v1::Removed, Fault> {
     let mut info =
         programs::find(call.scope, program)?.ok_or_else(|| programs::unknown(program))?;
@@ -114,7 +114,7 @@ pub(super) fn remove(call: &mut Call<'_>, program: &str) -> Result<v1::Removed, 
     Ok(removed)
 }
 
-/// Takes away what was granted to the program: the next one of its name is not trusted for it.
+/// Revokes the program's grants, so that a later program with the same id does not inherit them.
 fn revoke_of(call: &mut Call<'_>, program: &str) -> Result<u64, Fault> {
     let subject = format!("program:{program}");
     let mut revoked = 0;

@@ -23,14 +23,14 @@ pub(super) fn check_uninvite(args: &v1::MemberUninvite) -> Result<()> {
     PublicKey::try_from(args.invite.as_slice()).map(drop)
 }
 
-/// The signature says that who makes the machine a member has the invitation's secret.
+/// The signature proves possession of the invitation's secret.
 pub(super) fn check_join(realm: &RealmId, args: &v1::MemberJoin) -> Result<()> {
     PublicKey::try_from(args.key.as_slice())?;
     check_said(&args.address, &args.labels)?;
     args.verify(realm)
 }
 
-/// What a member says of itself. One that others cannot reach, but that reaches them, has no address.
+/// Checks a member's address and labels. The address is empty if the member only makes outgoing connections.
 pub(super) fn check_said(address: &str, labels: &[v1::Label]) -> Result<()> {
     if !address.is_empty() {
         check_address(address)?;
@@ -50,7 +50,7 @@ pub(super) fn check_set(args: &v1::MemberSet) -> Result<()> {
     check_said(address.as_deref().unwrap_or_default(), given)
 }
 
-/// Those that expired go: nobody can use them.
+/// Stores an invitation, and deletes the expired ones.
 pub(super) fn invite(call: &mut Call<'_>, args: &v1::MemberInvite) -> Result<Vec<u8>, Fault> {
     let now_us = call.context.timestamp_us;
     if args.expires_us <= now_us {
@@ -99,8 +99,8 @@ pub(super) fn uninvite(call: &mut Call<'_>, invite: &[u8]) -> Result<Vec<u8>, Fa
     Ok(Vec::new())
 }
 
-/// Makes a machine a member, once for an invitation. The same machine may ask again, with the same
-/// invitation, as long as it does not know what became of it.
+/// Makes a machine a member. An invitation admits one machine. That machine may repeat the call with the same
+/// invitation, in case the answer was lost.
 pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Member, Fault> {
     let all = members::list(call.scope)?;
     let role = match ask(call.scope, &all, &args, call.context.timestamp_us)? {
@@ -130,9 +130,8 @@ pub(super) fn join(call: &mut Call<'_>, args: v1::MemberJoin) -> Result<v1::Memb
 }
 
 impl Machine {
-    /// What a node asks before it brings a join into the log whose signature is good: whoever holds no
-    /// invitation leaves no entry. The inner error refuses it; an invitation that expired a moment ago
-    /// may pass.
+    /// Checks a join with a valid signature before a node proposes it, so an uninvited machine causes no entry. The
+    /// inner error refuses the join. An invitation that expired after the last entry still passes.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -146,7 +145,7 @@ impl Machine {
     }
 }
 
-/// Who may join.
+/// A machine that may join.
 enum Asker<'a> {
     /// A member that asks again.
     Known(&'a v1::Member),
@@ -234,7 +233,7 @@ pub(super) fn report(call: &mut Call<'_>, args: v1::MemberReport) -> Result<v1::
     say(call, member, args.address, args.labels)
 }
 
-/// Nothing changes, and nobody is told, when nothing that is said is news.
+/// Updates a member's address and labels. Writes and emits nothing if both are unchanged.
 fn say(
     call: &mut Call<'_>,
     mut member: v1::Member,
@@ -268,7 +267,7 @@ fn save(call: &mut Call<'_>, member: &v1::Member, topic: &str) -> Result<(), Fau
     Ok(call.emit(topic, member.id.to_string().as_bytes())?)
 }
 
-/// What a member may do in the log is granted to this role.
+/// The grants that members need are given to this role.
 fn node_role(member: &v1::Member) -> v1::RoleMember {
     v1::RoleMember { role: NODE_ROLE.into(), key: member.key.clone() }
 }
@@ -298,7 +297,7 @@ fn current(all: &[v1::Member], id: u64) -> Result<&v1::Member> {
     }
 }
 
-/// Who joined with `invite`.
+/// The member that joined with `invite`.
 fn user<'a>(all: &'a [v1::Member], invite: &[u8]) -> Option<&'a v1::Member> {
     all.iter().find(|member| member.invite == invite)
 }

@@ -155,7 +155,7 @@ impl Args {
                 sessions::check(open)?;
                 Vec::new()
             }
-            // An author's sessions are its own.
+            // An author needs no grant to close its own session.
             Self::SessionClose(_) => Vec::new(),
             Self::Grant(grant) => {
                 crate::grants::check_grant(grant)?;
@@ -213,7 +213,7 @@ impl Args {
     }
 }
 
-/// What manages a program is granted at the program's id.
+/// The need of a managing method has the program's id as its path.
 fn program_need(method: &str, program: &str) -> Result<Vec<Need>> {
     ProgramId::new(program)?;
     Ok(vec![Need::new(SYS, method).at(program)])

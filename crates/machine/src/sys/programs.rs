@@ -1,4 +1,4 @@
-//! Staging, activating, and going back.
+//! Staging, activating and rolling back images.
 //!
 //! A rollback is an activation: the image that returns has its `migrate` called, with the version that it
 //! replaces. That version becomes the first of those that are kept.
@@ -13,7 +13,7 @@ use prost::Message;
 use std::sync::Arc;
 use v1::image_info::Kind;
 
-/// A signature that is there must be good, whether or not the program asks for one.
+/// If a signature is present, it must be valid, even if the program requires none.
 pub(super) fn check(stage: &v1::Stage) -> Result<()> {
     ProgramId::new(stage.program.as_str())?;
     if [SYS, ACTOR].contains(&stage.program.as_str()) {
@@ -40,8 +40,8 @@ pub(super) fn check_rollback(args: &v1::Rollback) -> Result<()> {
     args.image.as_deref().map(Hash::try_from).transpose().map(drop)
 }
 
-/// Accepts an image that the sandbox accepts. What it refuses is refused with the same words on
-/// every node: the check reads the bytes, which the hash names.
+/// Stages an image if the sandbox accepts it. A refusal has the same text on every node, because the check reads only
+/// the bytes that the hash names.
 pub(super) fn stage(
     call: &mut Call<'_>,
     images: &dyn Images,
@@ -97,7 +97,7 @@ fn accepted(
     Ok(sandbox::inspect_under(semantics, &images.component(hash)?).and(newest))
 }
 
-/// What was made of the states of one kind means nothing to another.
+/// A program keeps its kind, because one kind cannot use the state of another.
 fn check_kind(info: &v1::ProgramInfo, kind: Kind) -> Result<()> {
     match info.active.as_ref().map(v1::ImageInfo::kind) {
         Some(active) if active != kind => Err(Error::invalid(format!(
@@ -126,13 +126,13 @@ pub(super) fn activate(call: &mut Call<'_>, args: &v1::Activate) -> Result<v1::P
         ))
         .into());
     };
-    // The publishers may have changed since it was staged.
+    // The publishers may have changed since the image was staged.
     check_publisher(&info, image.signature.as_ref())?;
     switch(call, info, image, "program.activated")
 }
 
-/// Activates an image that was active before: the last one, or the one named. Publishers are not
-/// asked: it has run, and who goes back is in a hurry.
+/// Activates the previous image, or the named earlier one. Skips the check of publishers, because the image has run
+/// before and a rollback is urgent.
 pub(super) fn rollback(call: &mut Call<'_>, args: &v1::Rollback) -> Result<v1::ProgramInfo, Fault> {
     let info = existing(call, &args.program)?;
     let at = match &args.image {
@@ -166,7 +166,7 @@ fn not_kept(info: &v1::ProgramInfo, image: Option<&[u8]>) -> Error {
     }
 }
 
-/// Makes `image` the active one. Where actors run, that is the end of an upgrade that begins here.
+/// Activates `image`. If actors must migrate, only starts the upgrade, which activates the image at its end.
 fn switch(
     call: &mut Call<'_>,
     mut info: v1::ProgramInfo,

@@ -1,4 +1,4 @@
-//! The answers of `sys` to the questions of the door.
+//! The door's checks for the methods of `sys`.
 
 use super::Args;
 use crate::{Fault, Handling, Prerequisite, members, programs, semantics::SWITCH};

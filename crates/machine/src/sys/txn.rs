@@ -6,7 +6,7 @@ use althing_protocol::{Error, Need, Result, SYS, limits, v1};
 use std::cmp::Ordering;
 use v1::{condition::Comparison, condition::Target, op, op_result};
 
-/// Checks the transaction, and says what it touches: conditions read.
+/// Checks the transaction, and returns the grants that it needs. A condition needs `sys/get`.
 pub(crate) fn needs(txn: &v1::Txn) -> Result<Vec<Need>> {
     let lists = [txn.conditions.len(), txn.success.len(), txn.failure.len()];
     if lists.iter().any(|len| *len > limits::TXN_OPS_MAX) || lists[1] + lists[2] == 0 {

@@ -1,4 +1,4 @@
-//! The books of all actors, held against what is there: every count, place and index.
+//! Checks every count, queue place and index of the actors against the stored rows.
 
 use crate::common::World;
 use althing_protocol::{Hash, v1};
@@ -9,7 +9,7 @@ use std::{
     ops::Bound,
 };
 
-/// Fails when a count, a place or an index is not that of what is there.
+/// Panics if a count, a queue place or an index disagrees with the rows.
 pub fn audit(world: &World) {
     let books = Books::read(world);
     books.actors();
@@ -27,7 +27,7 @@ pub fn pairs(world: &World, keyspace: &str) -> Vec<(Vec<u8>, Value)> {
     world.view().scan(keyspace, Bound::Unbounded, b"", usize::MAX, usize::MAX).unwrap().pairs
 }
 
-/// The same, decoded.
+/// All pairs of a keyspace, with decoded values.
 pub fn records<M: Message + Default>(world: &World, keyspace: &str) -> Vec<(Vec<u8>, M)> {
     let decoded = |(key, bytes): (Vec<u8>, Value)| (key, M::decode(&*bytes).unwrap());
     pairs(world, keyspace).into_iter().map(decoded).collect()
@@ -124,8 +124,8 @@ impl<'a> Books<'a> {
         assert_eq!(found, (inbox.len() as u64, bytes));
     }
 
-    /// Who has mail has one place in the queue, unless it is paused; then somebody will give it one. One
-    /// that is stopped pauses no more.
+    /// An actor with mail has one place in the queue. A paused actor may have none until a sweep queues it. A stopped
+    /// actor never counts as paused.
     fn places(&self, world: &World) {
         let ready = self.keys("actor.ready");
         assert_eq!(self.queue.ready, ready.len() as u64);
@@ -178,7 +178,7 @@ impl<'a> Books<'a> {
             assert_eq!((timer.message_bytes, timer.message.len()), (message.len() as u64, 0));
             let of = of.entry(self.program_of(&timer.actor)).or_default();
             *of = (of.0 + 1, of.1 + timer.message_bytes);
-            // It has a time, or a message that waits.
+            // A timer is either scheduled or has a waiting message.
             match timer.sent {
                 None => drop(due.insert([&timer.due_us.to_be_bytes()[..], key].concat())),
                 Some(sent) => {
@@ -224,7 +224,7 @@ impl<'a> Books<'a> {
         }
     }
 
-    /// What is gone has left nothing behind.
+    /// A removed actor leaves no rows.
     fn orphans(&self) {
         for keyspace in ["state", "step", "inbox", "timer", "timer_message", "subscribed"] {
             for key in self.keys(&format!("actor.{keyspace}")) {
@@ -249,7 +249,7 @@ fn number_of(actor: &str, key: &[u8]) -> Option<u64> {
     Some(u64::from_be_bytes(number.try_into().ok()?))
 }
 
-/// What a message counts.
+/// The bytes that a message counts against the quotas.
 fn bytes_of(mail: &v1::ActorMail) -> u64 {
     mail.encoded_len() as u64
 }

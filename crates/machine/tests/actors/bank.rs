@@ -15,7 +15,7 @@ pub const PROGRAM: &str = "account";
 
 pub struct Bank {
     pub world: World,
-    /// What the last entry's guests logged.
+    /// The log lines of the last signed entry.
     pub logs: Vec<LogLine>,
     /// The digests of the results of all entries.
     pub digests: Vec<Vec<u8>>,
@@ -139,7 +139,7 @@ impl Bank {
         self.steps(id).into_iter().filter_map(|step| mail(&step)).map(|mail| text(&mail)).collect()
     }
 
-    /// Whom dead letters were for, what they say, and why they are.
+    /// Receiver, message and reason of each dead letter.
     pub fn letters(&self) -> Vec<(String, String, Error)> {
         let machine = &self.world.machine;
         let page = machine.actor_letters(&self.world.view(), None, None, 1_000).unwrap();

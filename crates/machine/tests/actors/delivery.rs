@@ -1,4 +1,4 @@
-//! What is sent is delivered: when, in which order, and to whom.
+//! The time, order and receivers of deliveries.
 
 use crate::{
     account::account,
@@ -8,7 +8,7 @@ use crate::{
 use althing_protocol::{Kind, actor, limits, sys, v1};
 use prost::Message;
 
-/// Each actor gets these messages in this order, whoever is served first.
+/// Sends `sent`, and checks that each actor in `got` receives its messages in that order.
 fn check(sent: &[(&str, &str)], got: &[(&str, &[&str])]) -> Bank {
     let ids: Vec<&str> = got.iter().map(|(id, _)| *id).collect();
     let mut bank = Bank::new(&ids);
@@ -36,7 +36,7 @@ fn in_the_order_of_sender_and_receiver() {
         &[("a", "+1"), ("b", "+2"), ("a", "+3"), ("a", "."), ("b", "+4")],
         &[("a", &["+1", "+3", "."]), ("b", &["+2", "+4"])],
     );
-    // What a sends while it handles comes behind what b has waiting already.
+    // Messages from the handler of `a` queue behind the mail that already waits for `b`.
     check(
         &[("a", "-1 b"), ("a", "-2 b"), ("b", "+9")],
         &[("a", &["-1 b", "-2 b"]), ("b", &["+9", "+1", "+2"])],
@@ -50,7 +50,7 @@ fn everybody_gets_a_share() {
     sent.extend([("x", "+1"), ("y", "+1")]);
     bank.send(&sent);
     let index = bank.world.index;
-    // The others did not have to wait for the end of it.
+    // `x` and `y` did not wait for the backlog of `busy`.
     assert_eq!(bank.steps("x")[1].index, index);
     assert_eq!(bank.steps("y")[1].index, index);
     let handled = bank.steps("busy").len() - 1;
@@ -67,7 +67,7 @@ fn an_entry_without_mail_delivers_nothing() {
     output(&bank.one(sys::put("/k", "v")));
     output(&bank.one(actor::spawn("c", PROGRAM)));
     assert_eq!(bank.queue().waiting, waiting);
-    // One that brings mail goes on with what is there.
+    // An entry that brings mail also delivers older mail.
     bank.send(&[("b", "+1")]);
     assert!(bank.queue().waiting < waiting);
 }
@@ -83,7 +83,7 @@ fn a_handler_that_fails_sends_nothing() {
         assert!(step.failure.is_some() && step.fuel > 0, "{text}");
         assert_eq!(bank.state("a"), "100", "{text}");
         assert_eq!(bank.letters().len(), 1, "{text}");
-        // Those behind it are not in its way.
+        // The failed message does not block later messages.
         bank.send(&[("a", "+1")]);
         assert_eq!(bank.state("a"), "101", "{text}");
         bank.prove("a");
@@ -93,7 +93,7 @@ fn a_handler_that_fails_sends_nothing() {
 #[test]
 fn fuel_of_an_entry_is_bounded() {
     let mut bank = Bank::new(&["a", "b"]);
-    // Each of them uses all that it may.
+    // Each message uses its whole fuel limit.
     let each = limits::FUEL_DEFAULT / 10;
     let most = usize::try_from(limits::DELIVERIES_FUEL_MAX / each).unwrap();
     bank.send(&[("a", "l"); 50]);

@@ -1,4 +1,4 @@
-//! An entry that is explained tells what was delivered behind it.
+//! Explaining an entry lists the deliveries that follow its instructions.
 
 use crate::bank::{Bank, quoted};
 use althing_protocol::actor;

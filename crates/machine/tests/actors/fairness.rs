@@ -1,4 +1,4 @@
-//! No program takes what others need: turns of the queue, room for mail, dead letters, fuel of a tick.
+//! No program starves another of queue turns, room for mail, dead letters, or the fuel of a tick.
 
 use crate::{
     account::{account, migrating},
@@ -29,7 +29,7 @@ fn share(bank: &Bank, program: &str) -> v1::ActorShare {
     v1::ActorShare::decode(&*stored.unwrap_or_default()).unwrap()
 }
 
-/// Makes it look as if so much waited: for the actors of a program, and in the realm.
+/// Overwrites the counts of waiting mail, for `PROGRAM` and for the realm.
 fn set_waiting(bank: &mut Bank, change: impl FnOnce(&mut v1::ActorShare, &mut v1::ActorQueue)) {
     let (mut share, mut queue) = (share(bank, PROGRAM), bank.queue());
     change(&mut share, &mut queue);
@@ -50,7 +50,7 @@ fn a_program_has_one_place_a_turn_however_many_actors_it_has() {
     let many: Vec<String> = (0..60).map(|n| format!("m/{n:02}")).collect();
     let many: Vec<&str> = many.iter().map(String::as_str).collect();
     let mut bank = beside(&many, "few");
-    // Two for each of the many, and then as many for the other one: it comes last.
+    // Two messages for each of the many actors. The messages for `few` are sent last.
     let mut sent: Vec<(&str, &str)> = many.iter().flat_map(|id| [(*id, "."); 2]).collect();
     sent.extend([("few", "."); 100]);
     bank.send(&sent);
@@ -79,7 +79,7 @@ fn who_comes_late_does_not_wait_for_the_end_of_the_queue() {
 #[test]
 fn who_uses_fuel_waits_longer() {
     let mut bank = beside(&[], "few");
-    // Each message of these uses as much as ten turns cost.
+    // Each message to `slow` uses the fuel of ten turns.
     let fuel = 10 * limits::ACTOR_TURN_FUEL;
     let image = bank.world.upload(&account());
     let manifest = Some(v1::Manifest { fuel_max: fuel, ..v1::Manifest::default() });
@@ -92,7 +92,7 @@ fn who_uses_fuel_waits_longer() {
     let mut sent = vec![("slow", "l"); 4];
     sent.extend([("few", "."); 45]);
     bank.send(&sent);
-    // The entry ends with the second one, which uses up its fuel: ten turns behind the first.
+    // The second slow message comes ten turns after the first, and uses up the entry's fuel.
     assert_eq!((got(&bank, "slow"), got(&bank, "few")), (2, 12));
     bank.tick();
     assert_eq!((got(&bank, "slow"), got(&bank, "few")), (4, 34));
@@ -113,7 +113,7 @@ fn a_program_that_does_not_run_leaves_room_for_others() {
     assert!(error.message.contains("actors of program account: 16384 wait, which"), "{error}");
     bank.send(&[("o", ".")]);
 
-    // As much as there is room left, and no more.
+    // A program may hold only as many messages as the realm still has room for.
     set_waiting(&mut bank, |share, queue| {
         share.waiting = 9;
         queue.waiting = limits::ACTORS_WAITING_MAX - 10;
@@ -125,7 +125,7 @@ fn a_program_that_does_not_run_leaves_room_for_others() {
     assert!(error.message.contains(words), "{error}");
     bank.send(&[("o", ".")]);
 
-    // One that has none: what is left is named, and what to look at.
+    // The realm is full, and the program has no mail. The error names the free room and a command.
     set_waiting(&mut bank, |share, queue| {
         share.waiting = 0;
         queue.waiting = limits::ACTORS_WAITING_MAX;
@@ -135,7 +135,7 @@ fn a_program_that_does_not_run_leaves_room_for_others() {
         assert!(error.message.contains(words), "{error}");
     }
 
-    // The same, in bytes.
+    // The same limit applies to bytes.
     let half = limits::ACTORS_WAITING_BYTES_MAX / 2;
     set_waiting(&mut bank, |share, queue| {
         (share.waiting, share.waiting_bytes) = (2, half);
@@ -162,7 +162,7 @@ fn what_waited_is_given_back() {
     }
 }
 
-/// An upgrade of `PROGRAM`, and messages for another one of which each uses all fuel of a tick.
+/// Starts an upgrade of `PROGRAM`, and queues messages for `OTHER` that each use all the fuel of a tick.
 fn busy_upgrade() -> Bank {
     let mut bank = Bank::new(&["a", "b"]);
     let image = bank.world.upload(&account());
@@ -188,7 +188,7 @@ fn deliveries_and_upgrades_of_a_tick_share_its_fuel() {
         let program = bank.world.machine.program(&bank.world.view(), PROGRAM).unwrap().unwrap();
         program.active.unwrap().manifest.unwrap().version
     };
-    // Until the actor that was disabled is in the queue again.
+    // Tick until the sweep has queued `o` again, and `o` gets its first message.
     while got(&bank, "o") == 0 {
         bank.tick();
     }
@@ -209,7 +209,7 @@ fn deliveries_and_upgrades_of_a_tick_share_its_fuel() {
 fn dead_letters_of_one_program_do_not_push_out_those_of_others() {
     let mut bank = beside(&["a"], "o");
     bank.send(&[("o", "?")]);
-    // Those for nobody are of the program whose actor sent them.
+    // Letters to an unknown actor count against the sender's program.
     let most = limits::PROGRAM_LETTERS_MAX;
     while share(&bank, PROGRAM).letters < most {
         bank.send(&[("a", "*64 x"); 3]);

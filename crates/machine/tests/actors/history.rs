@@ -1,4 +1,4 @@
-//! The history of an actor: what it proves, and the way back.
+//! The history of an actor: replays and rollbacks.
 
 use crate::{
     account::refusing,
@@ -19,7 +19,7 @@ fn rollback(bank: &mut Bank, to: u64, state: Option<&[u8]>) -> Result<v1::ActorI
     }
 }
 
-/// Messages that are taken and messages that are not, with a rollback between them.
+/// A history with accepted messages, refused messages, and a rollback.
 fn eventful() -> Bank {
     let mut bank = Bank::new(&["a", "b"]);
     bank.send(&[("a", "+1"), ("a", "?"), ("a", "-1 b"), ("a", "."), ("a", "l")]);
@@ -76,7 +76,7 @@ fn a_state_that_is_not_kept_is_given() {
     let error = rollback(&mut bank, to, Some(b"999")).unwrap_err();
     assert_eq!(error.kind, Kind::Invalid);
     assert!(error.message.contains("its hash is not the one"), "{error}");
-    // Where that command gets it from.
+    // Compute the state as the suggested command does.
     let replayed = bank.replay("a", 1, Some(to), None).unwrap();
     assert_eq!((replayed.step, replayed.difference), (to, None));
     rollback(&mut bank, to, Some(&replayed.state)).unwrap();
@@ -152,21 +152,20 @@ fn is_replayed_in_parts() {
         bank.settle();
     }
     let first = bank.replay("a", 1, None, None).unwrap();
-    // Two of them were run for the way back once more.
+    // Two runs of the limit went into recomputing the rollback's state.
     let next = limits::ACTOR_REPLAY_STEPS_MAX as u64 - 1;
     assert_eq!((first.next, first.difference), (Some(next), None));
     let rest = bank.replay("a", next, None, Some(&first.state)).unwrap();
     assert_eq!((rest.next, rest.difference, rest.step), (None, None, bank.info("a").step));
 }
 
-/// A state that came back is not kept for ever: its own steps give it once more, those of the ways back that
-/// lead there.
+/// The state of a rollback is evicted in time. A replay recomputes it, also through a chain of rollbacks.
 #[test]
 fn is_replayed_over_old_rollbacks() {
     let mut bank = eventful();
     rollback(&mut bank, 1, None).unwrap();
     rollback(&mut bank, 8, None).unwrap();
-    // Back to a way back.
+    // Step 9 is a rollback itself.
     rollback(&mut bank, 9, None).unwrap();
     assert_eq!(bank.state("a"), "100");
     bank.send(&[("a", "+1"); 60]);
@@ -181,7 +180,7 @@ fn is_replayed_over_old_rollbacks() {
     assert_eq!((rest.difference, rest.step), (None, bank.info("a").step));
 }
 
-/// There and back, without end: one state of the ring after the other.
+/// The states of repeated rollbacks share the bounded ring with the states of messages.
 #[test]
 fn ways_back_store_no_more_states_than_messages() {
     let mut bank = Bank::new(&["a"]);
@@ -222,17 +221,17 @@ fn a_way_back_to_what_takes_too_long_is_passed_over() {
     }
     let rest = bank.replay("a", from, None, None).unwrap();
     assert_eq!((rest.difference, rest.step), (None, bank.info("a").step));
-    // Or it is given, as the replay of the steps that made it gives it.
+    // The caller can also supply the state after the rollback.
     let rest = bank.replay("a", back + 1, None, Some(state.as_bytes())).unwrap();
     assert_eq!((rest.difference, rest.step), (None, bank.info("a").step));
 }
 
-/// The state before `step` of an actor that took 1 in each.
+/// The state before `step` of an account that received `+1` in each step.
 fn bank_state(step: u64) -> String {
     (100 + step - 2).to_string()
 }
 
-/// Replay names the step whose record is changed by `forge`, and what is wrong with it.
+/// Changes the record of `step` with `forge`, and expects a replay to report that step and `what`.
 fn check_forged(step: u64, what: &str, forge: impl Fn(&mut v1::ActorStep)) {
     let mut bank = eventful();
     let mut record = bank.steps("a")[step as usize - 1].clone();
@@ -261,7 +260,7 @@ fn a_forged_step_is_found() {
             mail.message = b"\"+2\"".to_vec();
         }
     });
-    // What nothing else shows, the chain does: at the step behind.
+    // Only the chain reveals a forged timestamp, and it does so at the next step.
     let mut bank = eventful();
     let mut record = bank.steps("a")[1].clone();
     record.timestamp_us += 1;
@@ -273,7 +272,7 @@ fn a_forged_step_is_found() {
     assert_eq!((difference.step, difference.what.as_str()), (3, "chain before it"));
 }
 
-/// Replaces the component until the first one is not kept any more: each time one message is taken.
+/// Upgrades until the first component is no longer kept. The actor gets one message after each upgrade.
 fn outdated() -> Bank {
     let mut bank = Bank::new(&["a"]);
     bank.send(&[("a", "+1"); 3]);
@@ -302,22 +301,22 @@ fn a_component_that_is_gone_is_named() {
 #[test]
 fn a_replay_begins_behind_what_another_version_took_over() {
     let mut bank = outdated();
-    // None of the messages before are kept.
+    // Evict the states of all earlier messages.
     bank.send(&[("a", "+1"); 60]);
     assert!(bank.info("a").kept[0] > 22);
-    // The first version that is kept took over in step 5; what it made of the state stays.
+    // The oldest kept version migrated the actor in step 5, and migrated states are never evicted.
     let error = bank.replay("a", 1, None, None).unwrap_err();
     assert!(error.message.contains("with --from 6"), "{error}");
     let rest = bank.replay("a", 6, None, None).unwrap();
     assert_eq!((rest.difference, rest.step), (None, bank.info("a").step));
-    // So does what comes behind it, to be computed and rolled back to.
+    // Later states can be recomputed and rolled back to.
     let error = rollback(&mut bank, 40, None).unwrap_err();
     assert!(error.message.contains("althing actor replay a --from 22 --to 40"), "{error}");
     let then = bank.replay("a", 22, Some(40), None).unwrap();
     rollback(&mut bank, 40, Some(&then.state)).unwrap();
     rollback(&mut bank, 7, None).unwrap();
     assert_eq!(bank.state("a"), "104");
-    // What is beyond is beyond.
+    // States before that migration cannot be recomputed.
     let error = rollback(&mut bank, 3, None).unwrap_err();
     assert!(error.message.contains("--from 1 --to 3"), "{error}");
     assert!(bank.replay("a", 1, Some(3), None).unwrap_err().message.contains("with --from 6"));

@@ -1,4 +1,4 @@
-//! Actors that keep every message that they got, and what is done with them in a world.
+//! A test actor that stores every message it gets, and helpers that run it in a `World`.
 
 use crate::{
     common::{World, founder, output},
@@ -35,7 +35,7 @@ pub const KEEPER: Guest<'_> = Guest {
     describe: None,
 };
 
-/// The same as another component.
+/// The component of `guest`, with a custom section that gives it another hash.
 pub fn another(guest: &Guest<'_>, mark: u8) -> Vec<u8> {
     let mut component = guest.component();
     component.extend([0, 3, 1, b'v', mark]);
@@ -64,7 +64,7 @@ pub fn spawn(world: &mut World, actor: &str) {
     done(world, actor::spawn(actor, PROGRAM));
 }
 
-/// Runs as the founder what succeeds.
+/// Runs an instruction as the founder, and expects success.
 pub fn done(world: &mut World, instruction: v1::Instruction) -> Vec<u8> {
     output(&world.run(&founder(), instruction))
 }
@@ -99,7 +99,6 @@ pub fn letters(world: &World) -> Vec<(String, String, String)> {
     found.into_iter().map(told).collect()
 }
 
-/// What is known of the program's actors.
 pub fn program(world: &World) -> v1::ActorProgram {
     let stored = world.view().get(&Key::new("actor.program", PROGRAM.as_bytes())).unwrap();
     v1::ActorProgram::decode(&*stored.unwrap_or_default()).unwrap()
@@ -110,7 +109,7 @@ pub fn queue(world: &World) -> v1::ActorQueue {
     v1::ActorQueue::decode(&*stored.unwrap_or_default()).unwrap()
 }
 
-/// Makes the realm look as if it had as much of something as there may be.
+/// Overwrites the realm's counters, so that a test reaches a limit cheaply.
 pub fn set_queue(world: &mut World, change: impl FnOnce(&mut v1::ActorQueue)) {
     let mut queue = queue(world);
     change(&mut queue);
@@ -119,7 +118,7 @@ pub fn set_queue(world: &mut World, change: impl FnOnce(&mut v1::ActorQueue)) {
     world.tip.merge(writes);
 }
 
-/// Pairs of a keyspace.
+/// The number of pairs in a keyspace.
 pub fn count(world: &World, keyspace: &str) -> usize {
     let page = world.view().scan(keyspace, Bound::Unbounded, b"", usize::MAX, usize::MAX);
     page.unwrap().pairs.len()

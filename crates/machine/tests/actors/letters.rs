@@ -1,4 +1,4 @@
-//! Dead letters: what could not be delivered, and why.
+//! Dead letters: undeliverable messages and their reasons.
 
 use crate::{
     bank::{Bank, PROGRAM},
@@ -34,7 +34,7 @@ fn say_whom_they_were_for_and_why() {
     check(("a", "{"), "a", "{", Kind::GuestFailed, "`handle` returned");
     check(("a", "!b"), "a", "!b", Kind::GuestFailed, "handle");
     check(("a", "l"), "a", "l", Kind::Exhausted, "fuel");
-    // The receiver is not there: the sender has done its part.
+    // The receiver does not exist, but the sender's step still counts.
     let bank = check(("a", "-1 nobody"), "nobody", "+1", Kind::NotFound, "does not exist");
     assert_eq!(bank.state("a"), "99");
 }

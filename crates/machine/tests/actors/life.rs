@@ -1,4 +1,4 @@
-//! Actors begin, are stopped, and go.
+//! Spawning, stopping and removing actors.
 
 use crate::{
     account::{indebted, refusing},
@@ -80,7 +80,7 @@ fn spawning_needs_two_grants_at_the_id() {
 #[test]
 fn one_that_is_stopped_takes_nothing_any_more() {
     let mut bank = Bank::new(&["a", "b"]);
-    // What waits when it is stopped becomes dead letters.
+    // Mail that waits when the actor stops becomes dead letters.
     let batch = vec![actor::send("a", quoted("+1")), actor::stop("a")];
     bank.run(&founder(), batch).iter().for_each(|outcome| drop(output(outcome)));
     let letters = bank.letters();
@@ -132,7 +132,7 @@ fn what_waits_for_one_that_is_stopped_becomes_dead_letters_before_it_goes() {
     output(&bank.one(sys::disable(PROGRAM)));
     bank.send(&[("a", "+1"); 70]);
     bank.send(&[("b", "+1")]);
-    // While its program is disabled, too: nothing is lost without a word.
+    // The mail becomes dead letters even while the program is disabled.
     let stop_and_remove = vec![actor::stop("a"), actor::remove("a")];
     let outcomes = bank.run(&founder(), stop_and_remove);
     output(&outcomes[0]);
@@ -146,7 +146,7 @@ fn what_waits_for_one_that_is_stopped_becomes_dead_letters_before_it_goes() {
     assert!(!v1::ActorRemoved::decode(&output(&bank.one(actor::remove("a")))[..]).unwrap().more);
 }
 
-/// An actor of which a part is removed, the last of an upgrade that is swept.
+/// The sweep of an upgrade runs while the actor is partly removed.
 #[test]
 fn much_is_removed_in_parts() {
     let mut bank = Bank::new(&["a", "b"]);
@@ -167,14 +167,14 @@ fn much_is_removed_in_parts() {
     let removed = v1::ActorRemoved::decode(&output(&bank.one(actor::remove("a")))[..]).unwrap();
     assert!(removed.more);
     let left = |bank: &Bank| keys(bank, "actor.step", "a") as u64;
-    // Its state is gone, and as much of its history as there was room for.
+    // The state is deleted, and as much history as one instruction may delete.
     assert_eq!((keys(&bank, "actor.state", "a"), left(&bank)), (0, steps + 1 - removed.keys));
     let left_before = left(&bank);
     assert!(1 < left_before && left_before < 25, "{left_before}");
     bank.settle();
     assert_eq!((keys(&bank, "actor.state", "a"), left(&bank)), (0, left_before), "no step follows");
 
-    // Whatever is asked of it says so.
+    // Queries and calls report that the actor is being removed.
     let back = v1::ActorRollback { actor: "a".into(), to: 1, state: None };
     let (machine, view) = (&bank.world.machine, bank.world.view());
     let outcome = |fault: Fault| match fault {

@@ -1,4 +1,4 @@
-//! Limits that take long to reach: of a realm, which the state is told to have reached, and in bytes.
+//! Limits that take long to reach: byte limits, and limits of the realm, whose counters the tests overwrite.
 
 use crate::{
     audit::records,
@@ -10,8 +10,7 @@ use crate::{
 };
 use althing_protocol::{Kind, actor, limits, sys, v1};
 
-/// An actor whose messages are numbers: it sends a text of so many bytes to `to`, four times. It refuses
-/// texts.
+/// An actor that takes a number N, and sends four strings of N bytes to the actor `to`. It refuses strings.
 const SENDER: Guest<'_> = Guest {
     items: "(func $number (param $at i32) (param $end i32) (result i32)
       (local $n i32)
@@ -41,7 +40,7 @@ const SENDER: Guest<'_> = Guest {
     describe: None,
 };
 
-/// A world with the actors `a`, which sends, and `to`, which is told.
+/// A world with the sender `a` and the receiver `to`.
 fn with_sender() -> World {
     let mut world = world();
     output(&activate(&mut world, "sender", "1", &SENDER.component()));
@@ -58,7 +57,7 @@ fn run(world: &mut World, instructions: Vec<v1::Instruction>) -> Vec<v1::Outcome
     world.apply(&envelope)
 }
 
-/// The instruction is refused, and says what makes room.
+/// Expects the instruction to fail with `exhausted`, and the error to contain `words`.
 fn exhausted(world: &mut World, instruction: v1::Instruction, words: &str) {
     let error = failure(&world.run(&founder(), instruction));
     assert_eq!(error.kind, Kind::Exhausted, "{error}");
@@ -80,7 +79,7 @@ fn actors_of_a_realm() {
 #[test]
 fn bytes_that_one_message_sends() {
     let mut world = with_sender();
-    // Each of the four counts with the two bytes of its receiver.
+    // Each of the four messages also counts the two bytes of its receiver's id.
     let most = limits::ACTOR_SENDS_BYTES_MAX / 4 - 2;
     done(&mut world, actor::request("a", most.to_string()));
     settle(&mut world);
@@ -97,7 +96,7 @@ fn bytes_that_one_message_sends() {
 fn bytes_that_deliveries_write() {
     let mut world = with_sender();
     done(&mut world, sys::disable("sender"));
-    // Refused, and so it costs little fuel; it is written into the history, and into a dead letter.
+    // A refused message costs little fuel, and is written twice: into the history and into a dead letter.
     let message = format!("\"{}\"", "x".repeat(limits::ACTOR_MESSAGE_BYTES_MAX - 2));
     let sent = limits::DELIVERIES_WRITES_BYTES_MAX / message.len() / 2 + 10;
     let sends = vec![actor::send("a", message); sent];
@@ -127,7 +126,7 @@ fn bytes_that_an_entry_tells() {
         actor::subscribe(&v1::ActorTopic { actor: id.clone(), program, topic, prefix })
     };
     run(&mut world, ids.iter().map(subscribe).collect());
-    // Nobody handles any of it: what waits is what was told.
+    // With the program disabled, all notifications stay in the inboxes.
     done(&mut world, sys::disable(PROGRAM));
     let value = "x".repeat(limits::ACTOR_MESSAGE_BYTES_MAX - 1_000);
     let puts = (0..6).map(|n| sys::put(format!("/k/{n}"), value.clone())).collect();
@@ -137,7 +136,7 @@ fn bytes_that_an_entry_tells() {
     let (told, one) = (bytes.clone().sum::<usize>(), bytes.max().unwrap());
     let most = limits::ENTRY_TOPIC_BYTES_MAX;
     assert!(told <= most && told + one > most, "{told}");
-    // One for each subscription of which something was not told.
+    // Each subscription that missed a notification has one dead letter.
     let letters = letters(&world);
     assert_eq!(letters.len(), ACTORS);
     let (_, message, reason) = &letters[0];

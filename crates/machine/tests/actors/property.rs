@@ -1,5 +1,5 @@
-//! Whatever happens: no money appears or goes, the books agree with what is there after every entry, every
-//! history can be proved, and it makes no difference what a machine remembers of earlier entries.
+//! For any log: money is conserved, counts and indexes match the rows after every entry, every history replays, and the
+//! caches of a machine change no result.
 
 use crate::{
     account::{account, migrating, refusing},
@@ -15,7 +15,7 @@ use proptest::{prelude::*, test_runner::TestRunner};
 use prost::Message;
 use std::sync::Arc;
 
-/// Actors that may exist, of which program, and one that never does.
+/// Actor ids with their programs. The last actor is never spawned.
 const IDS: [(&str, &str); 6] = [
     ("a", PROGRAM),
     ("b", PROGRAM),
@@ -26,7 +26,7 @@ const IDS: [(&str, &str); 6] = [
 ];
 const PROGRAMS: [&str; 2] = [PROGRAM, OTHER];
 const OTHER: &str = "other";
-/// Topics: of which program, and with which prefix.
+/// Program, topic and prefix of each subscription.
 const TOPICS: [(&str, &str, &str); 5] = [
     ("sys", "kv", ""),
     ("sys", "kv", "/k"),
@@ -34,9 +34,9 @@ const TOPICS: [(&str, &str, &str); 5] = [
     ("sys", "program.activated", ""),
     ("actor", "spawned", ""),
 ];
-/// Versions of both programs. An upgrade may fail, since one of them does not hold 101.
+/// The number of versions of each program. One version refuses the state 101, so an upgrade may fail.
 const VERSIONS: usize = 3;
-/// More of them would push out what replays the first steps.
+/// More upgrades would evict the images that a replay of the first steps needs.
 const UPGRADES_MAX: usize = 6;
 
 #[derive(Clone, Debug)]
@@ -62,13 +62,13 @@ enum Op {
 enum Entry {
     /// Under one signature, of one of two authors.
     Signed(usize, Vec<Op>),
-    /// Money may come back, or go again.
+    /// A rollback may change the total of money.
     Rollback(usize, u64),
-    /// Money goes with its account; sometimes it is stopped in the same entry.
+    /// Removes an account with its money. If the flag is set, the same entry stops the account first.
     Remove(usize, bool),
-    /// So long after the entry before.
+    /// A tick, this many microseconds after the previous entry.
     Tick(u64),
-    /// The second author loses what the founder granted, or gets it again.
+    /// Revokes or restores the second author's grant for `actor`.
     Grant,
 }
 
@@ -133,15 +133,15 @@ impl Versions {
 struct Run<'a> {
     world: World,
     versions: &'a Versions,
-    /// Whether each entry gets a machine of its own. Else there is one, which is asked before each entry
-    /// what would come of another one.
+    /// Whether each entry gets a fresh machine. Otherwise one machine runs all entries, and explains a variant of each
+    /// signed entry first.
     forgets: bool,
     /// Key, session, and next number of the authors.
     authors: Vec<(SecretKey, u64, u64)>,
-    /// What the second author may.
+    /// The id of the second author's grant for `actor`.
     grant: Option<u64>,
     upgrades: usize,
-    /// What there is, if none is lost.
+    /// The expected total of money.
     money: i64,
     results: Vec<v1::Result>,
 }
@@ -162,7 +162,7 @@ impl<'a> Run<'a> {
             Self { world, versions, forgets, authors, grant: None, upgrades: 0, money, results };
         let mut setup: Vec<v1::Instruction> =
             PROGRAMS.iter().flat_map(|program| run.activate(program, 0)).collect();
-        // The one may send to the actors of the other, and not the other way.
+        // `PROGRAM` may send to the actors of `OTHER`, but not the reverse.
         setup.push(sys::grant(&v1::Grant {
             subject: format!("program:{PROGRAM}"),
             program: "actor".into(),
@@ -181,7 +181,7 @@ impl<'a> Run<'a> {
         vec![staged, sys::activate(&v1::Activate { program, image: image.0.to_vec() })]
     }
 
-    /// Runs an entry, and audits what is there behind it.
+    /// Runs an entry, and audits the resulting state.
     fn entry(&mut self, entry: &Entry) {
         match entry {
             Entry::Signed(who, ops) => {
@@ -300,7 +300,7 @@ impl<'a> Run<'a> {
         self.world.envelope(key, *session, *sequence, instructions.to_vec())
     }
 
-    /// What would come of it if the other author signed it: a branch of history that is thrown away.
+    /// Explains the instructions as signed by the author `who`, and discards the result.
     fn explain(&self, who: usize, instructions: &[v1::Instruction]) {
         let envelope = Some(self.envelope(who, instructions));
         let kind =
@@ -318,13 +318,13 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// What an account holds, or held after a step.
+    /// The balance of an account, now or after `step`.
     fn held(&self, id: &str, step: Option<u64>) -> Option<i64> {
         let found = self.world.machine.actor_state(&self.world.view(), id, step).ok()?;
         Some(std::str::from_utf8(&found.state.ok()?).unwrap().parse().unwrap())
     }
 
-    /// Money in accounts, in the mail, and in letters that nobody got.
+    /// The total of money in accounts, inboxes and dead letters.
     fn there(&self) -> i64 {
         let actors = records::<v1::ActorInfo>(&self.world, "actor.info").into_iter();
         let held: i64 = actors.map(|(_, info)| self.held(&info.actor, None).unwrap()).sum();
@@ -334,7 +334,7 @@ impl<'a> Run<'a> {
         held + waiting.map(|(_, mail)| carried(&mail)).sum::<i64>() + letters.sum::<i64>()
     }
 
-    /// Lets everything come to its end.
+    /// Enables the programs, ticks until no work is due, and replays every history.
     fn finish(&mut self) {
         for program in 0..PROGRAMS.len() {
             self.entry(&Entry::Signed(0, vec![Op::Enable(program)]));
@@ -367,12 +367,12 @@ fn is_ok(outcome: &v1::Outcome) -> bool {
     matches!(outcome.result, Some(v1::outcome::Result::Output(_)))
 }
 
-/// What a message carries that was sent by an account.
+/// The amount that a message transfers.
 fn carried(mail: &v1::ActorMail) -> i64 {
     text(mail).strip_prefix('+').map_or(0, |n| n.parse().unwrap())
 }
 
-/// Runs these entries with a machine that remembers, and with others that do not.
+/// Compares the results of one long-lived machine with those of a fresh machine for each entry.
 fn check(versions: &Versions, entries: &[Entry]) {
     let (mut run, mut twin) = (Run::new(versions, false), Run::new(versions, true));
     for entry in entries {
@@ -397,8 +397,8 @@ fn money_is_conserved_and_the_books_agree() {
     TestRunner::new(config).run(&entries(), check).unwrap();
 }
 
-/// The same subscription again, as it was explained for another author just before: who subscribed is in
-/// what is told.
+/// Repeats a subscription just after it was explained for another author. A notification names the subscription's
+/// author, so a stale cache would change the result.
 #[test]
 fn what_was_only_explained_is_not_remembered() {
     let again = || Entry::Signed(0, vec![Op::Subscribe(0, 0)]);

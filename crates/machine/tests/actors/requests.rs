@@ -20,7 +20,7 @@ fn says_what_came_of_it() {
     assert_eq!(reply.chain, bank.info("a").chain);
     let sent = &reply.sends[0];
     assert_eq!((sent.to.as_str(), sent.message.as_slice()), ("b", &b"\"+30\""[..]));
-    // What it sent was delivered behind it, in the same entry.
+    // The actor's message was delivered after the request, in the same entry.
     assert_eq!(bank.states(&["a", "b"]), ["70", "130"]);
     let step = &bank.steps("b")[1];
     assert_eq!(step.index, bank.world.index);

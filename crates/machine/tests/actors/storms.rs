@@ -7,7 +7,7 @@ use crate::{
 };
 use althing_protocol::{Kind, actor, limits};
 
-/// What `first` begins among `actors` ends at the limit of hops.
+/// Checks that the chain of messages that `first` starts ends at the hop limit.
 fn check(actors: &[&str], first: (&str, &str)) {
     let mut bank = Bank::new(actors);
     bank.send(&[first]);
@@ -16,7 +16,7 @@ fn check(actors: &[&str], first: (&str, &str)) {
     bank.tick();
     assert_eq!(handled(&bank), limits::ENTRY_DELIVERIES_MAX + limits::TICK_DELIVERIES_MAX);
     bank.settle();
-    // The first one has no hops.
+    // The first message has zero hops.
     assert_eq!(handled(&bank), limits::ACTOR_HOPS_MAX as usize + 1);
     let letters = bank.letters();
     assert_eq!(letters.len(), 1);
@@ -35,7 +35,7 @@ fn in_a_cycle() {
     check(&["a", "b"], ("a", ">ba"));
 }
 
-/// Each message becomes eight, as many as are left of what the first one may cause.
+/// Each message causes eight more, until the first message's allowance is spent.
 #[test]
 fn in_width() {
     let handle = "(call $send 'a' (local.get $msg) (local.get $msg_len))".repeat(8)

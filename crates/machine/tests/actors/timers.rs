@@ -65,7 +65,7 @@ fn a_message_comes_when_its_time_has_come_and_once() {
     assert_eq!(due(&world), Due::Now);
     world.tick();
     assert_eq!((state(&world, "a"), due(&world)), ("[1]".into(), Due::Never));
-    // Another one of the same moment: the leader may have changed.
+    // A new leader may propose a second tick for the same time.
     assert!(world.tick().writes.is_empty());
     assert_eq!((count(&world, "actor.timer"), count(&world, "actor.due")), (0, 0));
     assert_eq!(queue(&world).timers, 0);
@@ -88,12 +88,12 @@ fn firings_that_were_missed_come_as_one() {
     done(&mut world, every("t", 0, SECOND, "1"));
     let Due::At(first) = due(&world) else { panic!("{:?}", due(&world)) };
     assert_eq!(first, world.now_us + SECOND, "one period from then");
-    // Nobody led for a year.
+    // The realm had no leader for a year.
     world.now_us = first + 365 * 24 * 3_600 * SECOND + 17;
     settle(&mut world);
     assert_eq!(state(&world, "a"), "[1]");
     assert_eq!(due(&world), Due::At(world.now_us - 17 + SECOND), "it keeps its times");
-    // A first time of its own.
+    // The author can choose the first firing.
     let first = world.now_us + 7;
     done(&mut world, every("t", first, SECOND, "2"));
     assert_eq!((due(&world), queue(&world).timers), (Due::At(first), 1));
@@ -133,7 +133,7 @@ fn a_realm_has_a_bounded_number_of_timers() {
     set_queue(&mut world, |queue| queue.timers = timers - 1);
     let error = failure(&world.run(&founder(), at("u", 1, "1")));
     assert_eq!(error.kind, Kind::Exhausted, "no more than is left: {error}");
-    // One in the place of another needs no room.
+    // Replacing a timer needs no room.
     set_queue(&mut world, |queue| queue.timers = timers);
     done(&mut world, at("t", 1, "2"));
     settle(&mut world);
@@ -189,7 +189,7 @@ fn a_timer_ends_with_its_actor_and_says_so_once() {
     let [(actor, message, reason)] = &letters(&world)[..] else { panic!("{:?}", letters(&world)) };
     assert_eq!((actor.as_str(), message.as_str()), ("a", "1"));
     assert!(reason.contains("is stopped"), "{reason}");
-    // One that is removed takes its timers along.
+    // Removing an actor deletes its timers.
     spawn(&mut world, "b");
     let of_b =
         v1::ActorSendAt { actor: "b".into(), timer: "t".into(), at_us: 1, message: "1".into() };
@@ -215,7 +215,7 @@ fn who_set_it_must_hold_the_grant_when_it_fires() {
     assert_eq!((state(&world, "a"), info(&world, "a").waiting), ("[1]".into(), 0));
     let [(_, _, reason)] = &letters(&world)[..] else { panic!("{:?}", letters(&world)) };
     assert!(reason.contains("actor/send_every"), "{reason}");
-    // It has ended with it.
+    // The refused firing ended the timer.
     assert_eq!((due(&world), queue(&world).timers, queue(&world).timer_bytes), (Due::Never, 0, 0));
 }
 
@@ -240,7 +240,7 @@ fn messages_of_timers_are_bounded_in_bytes() {
     let error = failure(&world.run(&founder(), at("u", 1, "1")));
     assert_eq!(error.kind, Kind::Exhausted, "{error}");
     assert!(error.message.contains("`althing actor cancel` makes room"), "{error}");
-    // A shorter one in the place of another makes room: as much as the program has then.
+    // A replacement with a shorter message frees bytes. The program may hold as many bytes as are then free.
     set_queue(&mut world, |queue| queue.timer_bytes = bytes - 1);
     done(&mut world, at("t", u64::MAX, "1"));
     assert_eq!(queue(&world).timer_bytes, bytes - 3);
@@ -262,7 +262,7 @@ fn an_actor_has_a_bounded_number_of_timers() {
     assert_eq!(error.kind, Kind::Exhausted, "{error}");
     assert!(error.message.contains("the actor has 64 others"), "{error}");
     done(&mut world, at_of("b", "t", u64::MAX, "1"));
-    // One in the place of another.
+    // Replacing a timer works at the limit.
     done(&mut world, at("0", u64::MAX - 1, "2"));
     done(&mut world, actor::cancel("a", "0"));
     done(&mut world, at("more", u64::MAX, "1"));
@@ -294,7 +294,7 @@ fn a_timer_without_room_for_its_message_waits_longer() {
     assert_eq!((due(&world), letters(&world).len()), (Due::At(next + period), 0));
 }
 
-/// A message of a timer that is not there any more wakes no other one of its name.
+/// The message of a replaced timer does not reschedule the new timer of the same name.
 #[test]
 fn a_timer_is_woken_by_its_own_message() {
     let mut world = with_actor();
@@ -313,7 +313,7 @@ fn a_timer_is_woken_by_its_own_message() {
     crate::audit::audit(&world);
 }
 
-/// Sets so many timers with long messages, which are due again at once: 32 of each actor `n/N`.
+/// Sets `count` timers with long messages and the shortest period, all due now. Each actor `n/N` gets 32.
 fn long_timers(world: &mut World, count: usize) {
     let message = format!("\"{}\"", "x".repeat(60_000));
     for chunk in (0..count).collect::<Vec<_>>().chunks(32) {
@@ -358,7 +358,7 @@ fn timers_whose_messages_wait_cause_no_ticks() {
     assert_eq!(due(&world), Due::Never);
     assert!(world.tick().writes.is_empty());
     crate::audit::audit(&world);
-    // One may be cancelled meanwhile.
+    // A timer can be cancelled while its message waits.
     done(&mut world, actor::cancel("n/0", "3"));
     assert_eq!(queue(&world).timers, 31);
     crate::audit::audit(&world);

@@ -1,4 +1,4 @@
-//! What events and changed keys become is bounded, and nothing is lost in silence.
+//! Notifications are bounded, and a dead letter reports that some were missed.
 
 use crate::{
     common::{World, failure, founder, grant, key, output},
@@ -20,18 +20,18 @@ fn a_realm_has_a_bounded_number_of_subscriptions() {
     let another = actor::subscribe(&topic("a", "sys", "kv", "/b"));
     let error = failure(&world.run(&founder(), another));
     assert_eq!(error.kind, Kind::Exhausted, "{error}");
-    // The same again is none more.
+    // Repeating a subscription does not count against the limit.
     subscribe(&mut world, &topic("a", "sys", "kv", "/a"));
 }
 
-/// Runs all of it in one entry.
+/// Runs the instructions in one entry.
 fn entry(world: &mut World, author: &SecretKey, instructions: &[v1::Instruction]) -> Applied {
     let session = world.open(author);
     let envelope = world.envelope(author, session, 1, instructions.to_vec());
     world.apply_all(&envelope)
 }
 
-/// Runs all of it in entries of the largest size.
+/// Runs the instructions in entries of the largest size.
 fn run_all(
     world: &mut World,
     author: &SecretKey,
@@ -41,7 +41,7 @@ fn run_all(
     chunks.flat_map(|chunk| entry(world, author, chunk).result.outcomes).collect()
 }
 
-/// The same, all of which succeeds.
+/// Like `run_all`, and expects each instruction to succeed.
 fn do_all(world: &mut World, author: &SecretKey, instructions: &[v1::Instruction]) {
     run_all(world, author, instructions).iter().for_each(|outcome| drop(output(outcome)));
 }
@@ -52,7 +52,7 @@ fn one_event_reaches_a_bounded_number_of_actors() {
     let actors: Vec<_> = (0..=limits::ACTOR_SUBSCRIBERS_MAX).map(|n| format!("a/{n:03}")).collect();
     let spawn: Vec<_> = actors.iter().map(|id| actor::spawn(id, PROGRAM)).collect();
     do_all(&mut world, &founder(), &spawn);
-    // Half of them at a key, and half of them above it.
+    // Half of the actors subscribe to a key, and half to its parent.
     let of = |(n, id): (usize, &String)| {
         let prefix = if n % 2 == 0 { "/k/1" } else { "/k" };
         actor::subscribe(&topic(id, "sys", "kv", prefix))
@@ -68,7 +68,7 @@ fn one_event_reaches_a_bounded_number_of_actors() {
     let beside = actor::subscribe(&topic(actors.last().unwrap(), "sys", "kv", "/k/2"));
     output(&world.run(&founder(), beside));
 
-    // An entry with more of them than it may tell: what is told is delivered, the rest is noted.
+    // The entry exceeds its limit of notifications. Those within the limit arrive; dead letters report the rest.
     let put = |n: usize| sys::put("/k/1", n.to_string());
     let puts: Vec<_> = (0..limits::BATCH_PAYLOADS_MAX).map(put).collect();
     do_all(&mut world, &founder(), &puts);
@@ -87,7 +87,7 @@ fn puts(keys: impl Iterator<Item = String>) -> v1::Instruction {
     v1::Instruction::new("sys", "txn", txn.encode_to_vec())
 }
 
-/// Changes keys of which each could have as many prefixes as it has bytes.
+/// Uses up an entry's look-ups, with keys that have about as many segments as bytes.
 fn use_all_looks() -> v1::Instruction {
     let deep = |n: usize| format!("{}{n:03}", "/".repeat(3_000));
     puts((0..=limits::ENTRY_TOPIC_LOOKS_MAX / 3_000).map(deep))
@@ -116,7 +116,7 @@ fn an_entry_looks_at_a_bounded_number_of_subscriptions() {
     );
     settle(&mut world);
     assert_eq!((told(&world, "near").len(), told(&world, "far").len()), (1, 0));
-    // What is left was not looked at: each of them is told so, once, also who comes later.
+    // The later keys were not looked up. Each subscription gets one dead letter, even if it was added later.
     let mut noted: Vec<_> = letters(&world).into_iter().map(|(actor, ..)| actor).collect();
     noted.sort();
     assert_eq!(noted, ["a", "far", "late", "near"]);
@@ -125,7 +125,7 @@ fn an_entry_looks_at_a_bounded_number_of_subscriptions() {
         "{:?}",
         letters(&world)
     );
-    // That was it for this entry, and no more.
+    // The next entry has a fresh limit.
     done(&mut world, sys::put("/far/2", "1"));
     assert_eq!(told(&world, "far").len(), 1);
 }
@@ -138,10 +138,10 @@ fn one_letter_says_that_a_subscription_was_not_told_while_it_is_kept() {
     for _ in 0..3 {
         do_all(&mut world, &founder(), &not_told);
         assert_eq!(letters(&world).len(), 1);
-        // The same again is none more.
+        // Subscribing again does not lead to a second letter.
         subscribe(&mut world, &topic("a", "sys", "kv", "/a"));
     }
-    // Somebody took note of it: what it is not told of now is something else.
+    // A retry removes the letter, so the next missed notification gets a new letter.
     done(&mut world, actor::retry("a", 0));
     settle(&mut world);
     assert_eq!((told(&world, "a").len(), letters(&world).len()), (1, 0));
@@ -173,7 +173,7 @@ fn what_is_kept_from_an_author_writes_nothing() {
     assert_eq!(written(ACTORS), written(1));
 }
 
-/// A contract that puts long values, so many or as many as the entry may write, and emits an event.
+/// A contract that writes `puts` long values, or as many as the entry allows, and then emits an event.
 fn filler(puts: u32) -> Vec<u8> {
     let body = format!(
         "(loop $more
@@ -188,7 +188,7 @@ fn filler(puts: u32) -> Vec<u8> {
     guests::component(&guests::module("(data (i32.const 1024) \"t\")", &body))
 }
 
-/// A world with such a contract, and actors of these ids, in turn of these programs.
+/// A world with the `filler` contract and the actors `ids`, which are spread over `programs` in turn.
 fn with_filler(puts: u32, ids: &[String], programs: &[&str]) -> World {
     let mut world = World::new();
     for program in programs {
@@ -220,7 +220,7 @@ fn an_entry_that_writes_all_that_it_may_loses_nothing_in_silence() {
     do_all(&mut world, &founder(), &subscribe);
     let applied = entry(&mut world, &founder(), &[fill()]);
     output(&applied.result.outcomes[0]);
-    // There was no room left for as many notes.
+    // The dead letters needed the extra room beyond the write limit.
     let room = limits::SCOPE_WRITES_BYTES_MAX;
     assert!(applied.writes.bytes() > room, "{}", applied.writes.bytes());
     assert_eq!((letters(&world).len(), queue(&world).waiting), (ACTORS, 0));
@@ -234,7 +234,7 @@ fn all_subscriptions_of_a_realm_end_within_what_entries_may_write() {
     let id = |n| format!("{n:a>width$}", width = limits::ACTOR_ID_BYTES_MAX);
     let ids: Vec<_> = (0..limits::ACTOR_SUBSCRIBERS_MAX).map(id).collect();
     let prefix = |n| format!("/{n:x>width$}", width = limits::ACTOR_PREFIX_BYTES_MAX - 1);
-    // An entry has room for few letters behind what it fills; all of them are kept.
+    // The filler leaves room for few letters. With three programs, no letter is evicted.
     let mut world = with_filler(1_000, &ids, &["p", "q", "r"]);
     world.grant(grant(&author, "actor", "subscribe", ""));
     let read = world.grant(grant(&author, "sys", "get", ""));
@@ -250,10 +250,10 @@ fn all_subscriptions_of_a_realm_end_within_what_entries_may_write() {
     assert!(bytes > room && bytes <= room + limits::ENTRY_NOTES_BYTES_MAX, "{bytes}");
     let left = queue(&world).subscriptions;
     assert!(left > 0 && left < limits::ACTOR_SUBSCRIPTIONS_MAX, "{left}");
-    // All of them have a letter: that they ended, or that they were not told.
+    // Each subscription has a letter, for its end or for a missed notification.
     let of_all = queue(&world).letters;
     assert_eq!(of_all, limits::ACTOR_SUBSCRIPTIONS_MAX);
-    // What did not end in this entry ends with the next thing to tell.
+    // The remaining subscriptions end at their next notification.
     done(&mut world, sys::put(format!("{}/1", prefix(9)), "2"));
     assert_eq!(queue(&world).subscriptions, left - ids.len() as u64);
     assert_eq!(queue(&world).letters, of_all + ids.len() as u64);

@@ -1,4 +1,4 @@
-//! Events and changed keys become messages: whose, and which.
+//! Events and changed keys become messages to subscribers.
 
 use crate::{
     common::{World, failure, founder, grant, key, output},
@@ -23,7 +23,7 @@ pub fn with_actor() -> World {
     world
 }
 
-/// The messages of an actor, without what is the same in all: their entry.
+/// The notifications that an actor got, without their field `index`.
 pub fn told(world: &World, actor: &str) -> Vec<serde_json::Value> {
     let messages: serde_json::Value = serde_json::from_str(&state(world, actor)).unwrap();
     let mut messages = messages.as_array().unwrap().clone();
@@ -154,7 +154,7 @@ fn who_may_not_read_a_key_is_not_told_what_it_is() {
     assert!(actor == "a" && message.contains("truncated"), "{message}");
     assert!(!message.contains("/r/2") && !message.contains("secret"), "{message}");
     assert!(reason.contains("sys/get"), "{reason}");
-    // It has ended with it.
+    // The loss of the grant ended the subscription.
     assert_eq!((queue(&world).subscriptions, count(&world, "actor.topic")), (0, 0));
     done(&mut world, sys::put("/r/3", "secret"));
     assert_eq!(letters(&world).len(), 1);
@@ -170,7 +170,7 @@ fn a_key_that_is_kept_from_its_author_ends_no_subscription() {
     world.grant(v1::Grant { exclusive: true, ..grant(&key(3), "sys", "get", "/r/own") });
     done(&mut world, sys::put("/r/own/1", "secret"));
     done(&mut world, sys::put("/r/1", "open"));
-    // It was not told of it, and nobody said that it would be.
+    // The unreadable key causes neither a notification nor a dead letter.
     assert_eq!((told(&world, "a").len(), letters(&world).len()), (1, 0));
 }
 

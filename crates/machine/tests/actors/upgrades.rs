@@ -60,7 +60,7 @@ fn a_program_without_actors_is_switched_at_once() {
     let mut world = world();
     output(&activate(&mut world, PROGRAM, "2", &another(&MIGRATING, 2)));
     assert_eq!((version(&world), due(&world)), ("2".into(), Due::Never));
-    // And so is one with another manifest only.
+    // The switch is also immediate if only the manifest changes.
     spawn(&mut world, "a");
     output(&activate(&mut world, PROGRAM, "3", &another(&MIGRATING, 2)));
     assert_eq!(
@@ -85,7 +85,7 @@ fn without_a_migration_the_states_stay_and_the_history_says_so() {
     let ended = of.last.unwrap();
     assert_eq!((ended.migrated, ended.failure), (2, None));
     assert_eq!((count(&world, "actor.shadow"), queue(&world).upgrading), (0, 0));
-    // What runs is the next version.
+    // The new version handles the next message.
     done(&mut world, actor::send("a", "2"));
     assert_eq!(steps(&world, "a").pop().unwrap().image, ended.image);
 }
@@ -118,10 +118,10 @@ fn one_state_that_fails_keeps_all_with_the_version_before() {
     let failure = ended.failure.unwrap();
     assert!(failure.message.contains("two are too many"), "{}", failure.message);
     assert_eq!((count(&world, "actor.shadow"), queue(&world).upgrading), (0, 0));
-    // The old version goes on, with what was sent meanwhile.
+    // The old version handles the mail that arrived during the upgrade.
     assert_eq!((state(&world, "a"), state(&world, "c")), ("[1]".into(), "[1,2]".into()));
     assert_eq!(steps(&world, "a").len(), 2, "nothing happened to it");
-    // It is staged still. What it left is not taken for what the next one makes.
+    // The image is still staged. A second attempt gets a new generation, so it cannot adopt stale shadows.
     let info = world.machine.program(&world.view(), PROGRAM).unwrap().unwrap();
     let image = info.staged.unwrap().image;
     assert_eq!(image, ended.image);
@@ -153,12 +153,12 @@ fn a_tick_migrates_a_bounded_number_and_one_tick_flips_them_all() {
     assert_eq!((version(&world), state(&world, "a/000")), ("1".into(), "[]".into()));
     world.tick();
     assert_eq!(version(&world), "2");
-    // None of them has taken its state over, and all of them have it.
+    // No actor has adopted its shadow yet, but queries show the migrated states.
     assert_eq!(count(&world, "actor.shadow"), actors);
     for id in ["a/000", "a/258"] {
         assert_eq!((state(&world, id), info(&world, id).step), (r#"["moved"]"#.into(), 2));
     }
-    // And all that is read of them is as it will be.
+    // Queries give the same answers before and after the sweep.
     let of = |world: &World| {
         let (machine, view) = (&world.machine, world.view());
         let replay =
@@ -175,7 +175,7 @@ fn a_tick_migrates_a_bounded_number_and_one_tick_flips_them_all() {
     };
     let before = of(&world);
     assert_eq!((before.2.steps, &before.2.difference), (2, &None));
-    // Whatever happens to one is done to what it has now.
+    // A request runs on the migrated state.
     done(&mut world, actor::request("a/258", "2"));
     assert_eq!(state(&world, "a/258"), r#"["moved",2]"#);
     assert_eq!(steps(&world, "a/258").len(), 3);
@@ -320,7 +320,7 @@ fn mail_of_a_disabled_program_waits_and_nothing_is_due() {
     settle(&mut world);
     assert_eq!((info(&world, "a").waiting, state(&world, "a")), (1, "[1]".into()));
     assert_eq!(due(&world), Due::Never);
-    // It can be mended meanwhile.
+    // A disabled program can be upgraded.
     begin(&mut world, &MIGRATING);
     settle(&mut world);
     assert_eq!((version(&world), info(&world, "a").waiting), ("2".into(), 1));
@@ -337,7 +337,7 @@ fn a_program_is_removed_when_its_actors_are() {
     assert_eq!(error.kind, Kind::Conflict, "{error}");
     assert!(error.message.contains("1 actors"), "{error}");
     done(&mut world, actor::stop("a"));
-    // What is looked after behind `enable` is looked after no more.
+    // Removing the program cancels the sweep that `enable` starts.
     done(&mut world, sys::enable(PROGRAM));
     done(&mut world, sys::disable(PROGRAM));
     done(&mut world, actor::remove("a"));
@@ -350,7 +350,7 @@ fn the_images_of_an_upgrade_are_in_use() {
     let mut world = with_actors(&["a"]);
     let old = world.upload(&KEEPER.component());
     begin(&mut world, &KEEPER);
-    // Another one is staged in its place.
+    // A third image replaces the staged image during the upgrade.
     let next = world.upload(&another(&KEEPER, 2));
     let stage = v1::Stage {
         program: PROGRAM.into(),
@@ -379,7 +379,7 @@ fn an_image_of_another_kind_takes_over_nothing() {
     };
     let error = failure(&world.run(&founder(), sys::stage(&stage)));
     assert_eq!(error.kind, Kind::Invalid, "{error}");
-    // Two of them staged before either was active: the first that is activated decides.
+    // The first activated image decides the kind of a program.
     let staged = v1::Stage { program: "p".into(), ..stage };
     done(&mut world, sys::stage(&staged));
     done(&mut world, sys::activate(&v1::Activate { program: "p".into(), image: staged.image }));

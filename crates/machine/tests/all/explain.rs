@@ -1,4 +1,4 @@
-//! Explaining an entry: the same run, told step by step.
+//! Explaining an entry gives the result of apply, with a trace.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::disallowed_methods)]
 
 use crate::common::{World, founder, grant, key, output};
@@ -28,7 +28,7 @@ fn world(programs: &[&str]) -> World {
     world
 }
 
-/// Explains what the instructions would do next, and sees that applying does just that.
+/// Explains the instructions as the next entry, and checks that apply gives the same result and logs.
 fn explain(world: &mut World, instructions: Vec<v1::Instruction>) -> Explained {
     let session = world.open(&founder());
     let envelope = world.envelope(&founder(), session, 1, instructions);
@@ -63,7 +63,7 @@ fn calls_of_programs_are_told_where_they_happen() {
     assert_eq!((&*callee.grant.subject, functions(&callee.calls)), ("program:a", vec!["db.put"]));
     assert!(failed.observed.fuel > callee.calls[0].observed.fuel + 100_000);
     assert_eq!(told.calls[3].observed.result, "\"1\"");
-    // What the failed call wrote is not there; what the other one wrote is.
+    // The changes include the write of the successful call, and omit that of the failed call.
     let changed: Vec<_> =
         told.changes.iter().map(|c| (c.key.keyspace(), c.new.as_deref())).collect();
     assert_eq!(changed, [("a", Some(&b"1"[..])), ("b", Some(b"3"))]);
@@ -97,7 +97,7 @@ fn what_is_refused_did_not_run() {
     let told = &explained.instructions[0];
     assert!(!told.ran && told.grants.is_empty() && told.calls.is_empty());
 
-    // A bad signature refuses the envelope, and there is nothing to tell.
+    // A bad signature refuses the envelope, so no instruction is traced.
     let signature = vec![0; 64];
     let envelope = Some(v1::Envelope { signature, ..envelope });
     let kind = Some(v1::entry::Kind::Signed(v1::Signed { envelope, semantics: 0, prepared: None }));

@@ -1,4 +1,4 @@
-//! Who may do what, and where.
+//! Grants, roles and exclusive prefixes.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, failure, founder, grant, key, output};
@@ -27,7 +27,7 @@ fn only_the_desktop_writes_processed_photos() {
         let error = failure(&world.run(other, sys::delete("/processed_photos/a.jpg")));
         assert_eq!(error.kind, Kind::Denied);
     }
-    // Elsewhere, and beside it, the phone writes as before; the desktop has nothing there.
+    // Outside the prefix, the phone still writes, and the desktop has no grant.
     output(&world.run(&phone, put("/photos/a.jpg")));
     output(&world.run(&phone, put("/processed_photos_2/a.jpg")));
     assert_eq!(failure(&world.run(&desktop, put("/photos/a.jpg"))).kind, Kind::Denied);
@@ -35,8 +35,8 @@ fn only_the_desktop_writes_processed_photos() {
     assert_eq!(world.value("/processed_photos/b.jpg"), None);
 }
 
-/// The mark by which machines know that the grants have changed is that of all changes: adding a member
-/// again must not look like taking it away.
+/// The version of the grant table is a hash of all changes. Adding a member again must not give the version that
+/// removing the member would give.
 #[test]
 fn who_holds_a_role_is_added_again_without_a_change() {
     let mut world = World::new();
@@ -127,7 +127,7 @@ fn nobody_locks_everybody_out() {
     let founders_grant = world.machine.grant_list(&world.view()).unwrap()[0].0;
     let error = failure(&world.run(&founder(), sys::revoke(founders_grant)));
     assert_eq!(error.kind, Kind::Conflict);
-    // Another lasting grantor makes it possible; one that expires does not.
+    // The revocation needs another key with a permanent `sys/grant`. An expiring grant is not enough.
     world.grant(v1::Grant { expires_us: u64::MAX, ..grant(&key(2), "sys", "grant", "") });
     assert!(failure(&world.run(&founder(), sys::revoke(founders_grant))).kind == Kind::Conflict);
     world.grant(grant(&key(2), "sys", "grant", ""));

@@ -45,7 +45,7 @@ fn legacy_operations_give_the_same_result() {
         sequence: 1,
         payloads: vec![v1::Payload { payload: Some(v1::payload::Payload::Put(put)) }],
     };
-    // Signed by hand: what we build ourselves are instructions only.
+    // Signed by hand, because `sign` builds no legacy payloads.
     let body = body.encode_to_vec();
     let secret = ed25519_zebra::SigningKey::from(*founder().seed());
     let message = [b"althing signed batch v1\0".as_slice(), &body].concat();

@@ -1,4 +1,4 @@
-//! Who belongs to the realm: inviting, joining, changing, leaving.
+//! Membership: inviting, joining, changing, leaving.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, failure, first_node, founder, grant, key, output};
@@ -74,7 +74,7 @@ fn nodes(world: &World) -> Vec<PublicKey> {
     roles.into_iter().filter(|(role, _)| role == NODE_ROLE).map(|(_, key)| key).collect()
 }
 
-/// Runs `instruction` as `author`: it fails so, and neither members nor their role change.
+/// Expects `instruction` to fail with `kind` and `words`, and to leave the members and their role unchanged.
 fn refused(
     world: &mut World,
     author: &SecretKey,
@@ -191,15 +191,15 @@ fn an_invitation_is_for_one_machine() {
     let first = shown(&take(&mut world, &join(&token, &key(2))));
     let second = sys::member_join(&join(&token, &key(3)));
     refused(&mut world, &first_node(), second, Kind::Conflict, &["member 2 joined with it"]);
-    // The machine that it let in may ask again: it does not know whether it was heard.
+    // The machine that joined may retry, because the answer may have been lost.
     let retry = take(&mut world, &join(&token, &key(2)));
     assert_eq!((shown(&retry), retry.events.len()), (first, 0));
-    // By then it may be reached elsewhere.
+    // The retry may bring a new address.
     let moved = token.join(&key(2).public(), "pi:4200", Vec::new());
     let moved = shown(&take(&mut world, &moved));
     assert_eq!((moved.id, moved.address.as_str()), (2, "pi:4200"));
     assert_eq!(current(&world), [(1, VOTER), (2, VOTER)]);
-    // Nor is its key used for another invitation.
+    // The key of a used invitation cannot serve a new invitation.
     let again = invitation(&world, 100, VOTER);
     refused(&mut world, &founder(), again, Kind::Conflict, &["is there already"]);
 }
@@ -213,7 +213,7 @@ fn a_key_is_a_member_once() {
         let twice = sys::member_join(&join(&other, &node));
         refused(&mut world, &first_node(), twice, Kind::Conflict, &[words]);
     }
-    // The invitation is still good for a machine that is none.
+    // The invitation still admits a machine that is not a member.
     assert_eq!(shown(&take(&mut world, &join(&other, &key(3)))).id, 3);
 }
 
@@ -227,7 +227,7 @@ fn neither_key_nor_id_comes_back() {
     assert_eq!(current(&world), [(1, VOTER)]);
     let other = invite(&mut world, 100, VOTER);
     let words = ["was member 2", "another key"];
-    // Not with the invitation of then, and not with another one.
+    // The removed key is refused with its old invitation and with a new one.
     for token in [token(&world, 102), other] {
         let back = sys::member_join(&join(&token, &key(2)));
         refused(&mut world, &first_node(), back, Kind::Conflict, &words);
@@ -269,7 +269,7 @@ fn a_member_speaks_of_itself_only() {
     let member = &members(&world)[1];
     assert_eq!((member.address.as_str(), &member.labels), ("pi.lan:4100", &labels));
     assert_eq!(members(&world)[0].address, "");
-    // What is no news changes nothing, and nobody is told.
+    // A repeated report changes nothing and emits no event.
     let again = world.run(&key(2), report("pi.lan:4100", labels));
     assert_eq!((shown(&again), again.events.len()), (members(&world)[1].clone(), 0));
     output(&world.run(&key(2), report("", Vec::new())));
@@ -342,7 +342,7 @@ fn what_is_set_stays_until_it_is_set_again() {
         ..before
     };
     assert_eq!(after, expected);
-    // Its own words are kept apart from those of others.
+    // Reported labels are stored apart from given labels, which take precedence.
     output(&world.run(&key(2), report("pi.lan:2", vec![label("arch", "arm64")])));
     assert_eq!(members(&world)[1].labels()["arch"], "other");
     let cleared = v1::MemberSet { given: Some(v1::Labels::default()), ..nothing.clone() };
@@ -371,7 +371,7 @@ fn voters_have_a_limit() {
     let more = sys::member_join(&join(&token, &key(51)));
     refused(&mut world, &first_node(), more.clone(), Kind::Exhausted, &["voters", "demote"]);
     refused(&mut world, &founder(), set(learner, VOTER), Kind::Exhausted, &["voters"]);
-    // One that votes already may be told so again.
+    // Setting a voter to voter again works at the limit.
     output(&world.run(&founder(), set(1, VOTER)));
     output(&world.run(&founder(), sys::member_remove(2)));
     assert_eq!(shown(&world.run(&first_node(), more)).role(), VOTER);
@@ -405,7 +405,7 @@ fn invitations_have_a_limit_and_expired_ones_go() {
     refused(&mut world, &founder(), sys::member_invite(&nothing), Kind::Invalid, &words);
 }
 
-/// No id is free for ever: a realm that has had all its members takes no more.
+/// Ids are never reused, so former members count against the limit.
 #[test]
 fn members_have_a_limit() {
     let mut world = World::new();

@@ -1,4 +1,4 @@
-//! The optional export `migrate`: an image takes over from another one, or it does not.
+//! The optional export `migrate`, which runs when an image replaces another.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::disallowed_methods)]
 
 use crate::common::{World, failure, founder, output};
@@ -6,7 +6,7 @@ use crate::relay::{all, migrating, relay, to};
 use althing_protocol::{Kind, limits, sys, v1};
 use althing_state::Key;
 
-/// An image that does `item` when it is told where it comes from: the version of the one before.
+/// Stages and activates `component` as `version`. The next image's migration runs `version` as a relay item.
 fn upgrade(world: &mut World, version: &[u8], component: &[u8]) -> v1::Outcome {
     let image = world.upload(component).0.to_vec();
     let version = String::from_utf8(version.to_vec()).unwrap();
@@ -31,17 +31,17 @@ fn another(mut component: Vec<u8>, mark: u8) -> Vec<u8> {
 #[test]
 fn runs_when_an_image_takes_over_and_only_then() {
     let mut world = World::new();
-    // The version of the first says what the second does with it.
+    // The second image's migration runs the first image's version as an item.
     assert_eq!(upgrade(&mut world, b"pkfirst", &migrating()).fuel, 0);
     assert_eq!(value(&world, "k"), None, "there was nothing to migrate from");
     let outcome = upgrade(&mut world, b"pksecond", &another(migrating(), 2));
     output(&outcome);
     assert!(outcome.fuel > 0, "it is paid for");
     assert_eq!(value(&world, "k").unwrap(), b"first");
-    // The same image with another manifest takes over from nobody.
+    // A new manifest for the same image causes no migration.
     output(&upgrade(&mut world, b"pkthird", &another(migrating(), 2)));
     assert_eq!(value(&world, "k").unwrap(), b"first");
-    // One without a migration is not told.
+    // An image without the export migrates nothing.
     output(&upgrade(&mut world, b"l", &relay()));
     assert_eq!(value(&world, "k").unwrap(), b"first");
 }

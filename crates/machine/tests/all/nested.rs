@@ -1,4 +1,4 @@
-//! Programs that call programs: what is kept, what is undone, who may, and what it costs.
+//! Programs that call programs: rollbacks, grants and fuel.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::disallowed_methods)]
 
 use crate::common::{World, failure, founder, grant, key, output};
@@ -140,7 +140,7 @@ fn nobody_is_entered_twice() {
     assert!(back.contains("a -> b -> a"), "{back}");
     let asked = text(&mut world, "a", &to('t', "b", to('q', "a", b"w")));
     assert!(asked.contains("a -> b -> a"), "{asked}");
-    // One after the other is no recursion.
+    // Two calls in sequence are no reentry.
     let twice = all(&[&to('c', "b", b"w"), &to('c', "b", b"w")]);
     assert_eq!(text(&mut world, "a", &twice), "pa");
 }
@@ -179,7 +179,7 @@ fn a_callee_has_its_own_limit_within_that_of_its_caller() {
     let trapped = run(&mut world, "a", &to('t', "b", b"x"));
     assert!(String::from_utf8(output(&trapped)).unwrap().starts_with("6b: run trapped"));
     assert!((fuel_max..fuel_max + 200_000).contains(&trapped.fuel), "{}", trapped.fuel);
-    // A failure that it returns costs what it used.
+    // A failure that the callee returns costs only the fuel used.
     let failed = run(&mut world, "a", &to('t', "b", b"fno"));
     assert!(failed.fuel < 200_000, "{}", failed.fuel);
 
@@ -246,7 +246,7 @@ fn queries_query_and_do_not_call() {
     assert_eq!(ask(&world, "a", &to('q', "b", b"gk")).unwrap(), b"v");
     let error = ask(&world, "a", &to('c', "b", b"gk")).unwrap_err();
     assert!(error.message.contains("programs.call: a query cannot change anything"), "{error}");
-    // What is asked inside an instruction sees its writes, and cannot write either.
+    // A query inside an instruction sees the instruction's writes, but cannot write.
     let item = all(&[&to('c', "b", b"pknew"), &to('q', "b", b"gk")]);
     assert_eq!(text(&mut world, "a", &item), "new");
     let error = failure(&run(&mut world, "a", &to('q', "b", b"pkno")));

@@ -1,4 +1,4 @@
-//! The life of a program: who manages it, what it runs, and its end.
+//! The managers, the versions and the removal of a program.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, failure, founder, grant, key, output};
@@ -126,7 +126,7 @@ fn a_program_belongs_to_who_made_it() {
         let words = [owner_hex.as_str(), remedy.as_str()];
         refused(&mut world, &other, instruction, Kind::Denied, &words);
     }
-    // Programs of its own it makes and manages.
+    // The other key can still create and manage its own programs.
     let own = v1::Stage { program: "q".into(), ..staging(image, "1") };
     output(&world.run(&other, sys::stage(&own)));
     output(&world.run(&other, sys::disable("q")));
@@ -175,13 +175,13 @@ fn who_may_grant_manages_every_program() {
     let owner = manager(&mut world, 2);
     deploy(&mut world, &owner, 1);
     output(&world.run(&founder(), sys::disable("p")));
-    // A lost key locks nobody out: somebody who may grant gives the program away.
+    // If the owner's key is lost, a holder of `sys/grant` can transfer the program.
     let heir = manager(&mut world, 4);
     let given = v1::ProgramRules { owner: Some(heir.public().0.to_vec()), ..rules() };
     output(&world.run(&founder(), sys::program_rules(&given)));
     refused(&mut world, &owner, sys::enable("p"), Kind::Denied, &["belongs to"]);
     output(&world.run(&heir, sys::enable("p")));
-    // Who may grant at a path only is not one of those.
+    // A `sys/grant` that is limited to a prefix does not make a manager.
     let some = manager(&mut world, 5);
     world.grant(grant(&some, "sys", "grant", "/somewhere"));
     refused(&mut world, &some, sys::disable("p"), Kind::Denied, &["sys/grant"]);
@@ -214,7 +214,7 @@ fn a_rollback_runs_what_was_active_last() {
     assert_eq!(back.events[0].topic, "program.rolled_back");
     assert_eq!((runs(&world), kept(&world)), (two, vec![three, one]));
     assert_eq!(info(&world).active.unwrap().activated, back.index);
-    // Back to where it came from, and then to the one that is named.
+    // A second rollback undoes the first. A third goes to a named image.
     output(&world.run(&founder(), rollback(None)));
     assert_eq!((runs(&world), kept(&world)), (three, vec![two, one]));
     output(&world.run(&founder(), rollback(Some(one))));
@@ -285,7 +285,7 @@ fn a_disabled_program_refuses_calls_and_queries() {
     refused(&mut world, &founder(), call(), Kind::Conflict, &words);
     let again = failure(&world.run(&owner, sys::disable("p")));
     check(&again, Kind::Conflict, &words);
-    // What it runs may change meanwhile: that is how a broken one is mended.
+    // A disabled program takes a new image, so a broken program can be fixed.
     let two = deploy(&mut world, &owner, 2);
     refused(&mut world, &founder(), call(), Kind::Conflict, &words);
     let enabled = world.run(&owner, sys::enable("p"));
@@ -310,12 +310,12 @@ fn publishers_must_sign_what_is_staged() {
     let image = upload(&world, 2);
     let claim = ImageClaim { program: "p", image: &image, version: "1" };
     refused_at_apply(&mut world, &owner, stage(image), Kind::Denied, "has no signature");
-    // Who may grant is no publisher either.
+    // A holder of `sys/grant` needs a publisher's signature too.
     refused_at_apply(&mut world, &founder(), stage(image), Kind::Denied, "has no signature");
     let other_key = sys::stage(&signed(image, "1", &stranger, claim));
     refused_at_apply(&mut world, &owner, other_key, Kind::Denied, "none of its publishers");
 
-    // What is wrong with the signature itself, the door sees as well.
+    // The door already refuses an invalid signature.
     let other_program = signed(image, "1", &publisher, ImageClaim { program: "q", ..claim });
     let other_image = signed(image, "1", &publisher, ImageClaim { image: &one, ..claim });
     let other_version = signed(image, "1", &publisher, ImageClaim { version: "2", ..claim });
@@ -334,7 +334,7 @@ fn publishers_must_sign_what_is_staged() {
     output(&world.run(&owner, activate(image)));
     let active = info(&world).active.unwrap();
     assert_eq!(active.signature.unwrap().publisher, publisher.public().0);
-    // What ran before may run again, signed or not.
+    // A rollback needs no publisher's signature.
     output(&world.run(&owner, rollback(None)));
     assert_eq!(runs(&world), one);
 }
@@ -392,7 +392,7 @@ fn a_program_is_removed_in_parts() {
     assert_eq!(keys(&world), (2 * part + 1, false));
     assert_eq!(removed(&world.run(&founder(), sys::remove("p"))), (part, true, 0));
 
-    // Half of a program does not run, and does not change.
+    // A partly removed program can neither run nor change.
     for instruction in [sys::enable("p"), stage(image), activate(image), publishers(&[])] {
         let error = failure(&world.run(&founder(), instruction));
         check(&error, Kind::Conflict, &["being removed", "althing remove p"]);

@@ -1,4 +1,4 @@
-//! The questions of the door, before an entry exists.
+//! The checks of the door, before an entry exists.
 
 use crate::common::{World, first_node, founder, output};
 use althing_machine::Prerequisite;

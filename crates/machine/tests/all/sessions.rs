@@ -85,7 +85,7 @@ fn a_session_that_is_not_open_takes_nothing() {
     let session = world.open(&founder());
     let one = put(&world, session, 1, "one");
     world.apply(&one);
-    // Closing is the last thing a session does; what follows in the batch is refused.
+    // After a session closes itself, the rest of the batch is refused.
     let instructions =
         vec![sys::put("/k", "two"), sys::session_close(session), sys::put("/k", "3")];
     let closing = world.envelope(&founder(), session, 2, instructions);
@@ -150,8 +150,8 @@ fn wrong_realm_and_wrong_signature() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
-    /// Whatever is sent, in whatever order and however often: each number takes effect at most
-    /// once, and all its outcomes are equal. The door agrees with apply.
+    /// For any order and any repetition of envelopes, each number takes effect at most once, and all its outcomes are
+    /// equal. The door agrees with apply.
     #[test]
     fn each_number_takes_effect_once(sent in proptest::collection::vec((1_u64..40, 1_usize..4), 1..60)) {
         let mut world = World::new();

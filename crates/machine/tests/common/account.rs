@@ -1,17 +1,17 @@
-//! An actor in text form: an account, whose state is how much it holds. It begins with 100.
+//! An actor in WebAssembly text: an account whose state is its balance, initially 100.
 //!
-//! A message is a string: a letter, and what it is about.
+//! A message is a string: a command character and its arguments.
 //!
 //! ```text
-//!   +N       takes N
-//!   -N TO    gives N of what it has to the actor TO, which gets `+N`; refused when it has less
-//!   *N TO    sends `+1` to TO, N times, and keeps what it has
-//!   >XY      takes 1, and sends `>YX` to the actor X, which has a name of one letter
+//!   +N       adds N
+//!   -N TO    transfers N to the actor TO, which gets `+N`; refused if the balance is lower
+//!   *N TO    sends `+1` to TO, N times, and keeps its balance
+//!   >XY      adds 1, and sends `>YX` to the actor X, which has a name of one letter
 //!   !TO      sends `.` to TO, and traps
 //!   oTEXT    logs TEXT
 //!   ?        refused
 //!   #        makes a debt, which the state contract refuses
-//!   {        makes something that is no JSON
+//!   {        returns invalid JSON
 //!   zN       becomes a text of N times `z`
 //!   l        loops for ever
 //!   .        nothing
@@ -136,17 +136,17 @@ pub fn account() -> Vec<u8> {
     made("(call $text '100')", "", None)
 }
 
-/// One that takes over every state as it is.
+/// An account whose migration keeps the state unchanged.
 pub fn migrating() -> Vec<u8> {
     made("(call $text '100')", "", Some("(call $text (local.get $state) (local.get $state_len))"))
 }
 
-/// One whose `init` makes a debt.
+/// An account whose `init` makes a debt.
 pub fn indebted() -> Vec<u8> {
     made("(call $text '-5')", "", None)
 }
 
-/// One that refuses to hold exactly `n`.
+/// An account that refuses to hold exactly `n`.
 pub fn refusing(n: u32) -> Vec<u8> {
     let refusal = format!(
         "(if (i32.eq (call $number (local.get $state)) (i32.const {n}))

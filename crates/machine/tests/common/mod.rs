@@ -116,13 +116,13 @@ impl World {
         sign(key, Batch { realm, author, session, sequence, instructions })
     }
 
-    /// What the door says.
+    /// The door's decision on `envelope`.
     pub fn admit(&self, envelope: &v1::Envelope) -> Result<Admission> {
         let batch = Batch::decode(envelope).unwrap();
         self.machine.admit(&self.view(), &batch, self.now_us).unwrap()
     }
 
-    /// Applies an entry as the realm does, whatever the door would say.
+    /// Applies an entry as the realm does, without the checks of the door.
     pub fn apply(&mut self, envelope: &v1::Envelope) -> Vec<v1::Outcome> {
         self.apply_all(envelope).result.outcomes
     }
@@ -149,7 +149,7 @@ impl World {
         self.envelope(key, session, 1, instructions)
     }
 
-    /// Applies a tick of now.
+    /// Applies a tick at `now_us`.
     pub fn tick(&mut self) -> Applied {
         self.entry(v1::entry::Kind::Tick(v1::Tick {}))
     }
@@ -189,7 +189,7 @@ impl World {
         self.apply(&envelope).remove(0)
     }
 
-    /// As the founder: grants `subject` something.
+    /// Adds `grant` as the founder, and returns its id.
     pub fn grant(&mut self, grant: v1::Grant) -> u64 {
         let outcome = self.run(&founder(), sys::grant(&grant));
         v1::GrantId::decode(output(&outcome).as_slice()).unwrap().id

@@ -1,7 +1,6 @@
-//! A contract in text form that does what its arguments say, so that one guest serves every test of
-//! programs that call each other.
+//! A contract in WebAssembly text that interprets its arguments, so one guest serves all tests of nested calls.
 //!
-//! An item is a letter and what it is about:
+//! An item is a command letter and its arguments:
 //!
 //! ```text
 //!   p K V      puts V (all that follows) under the one byte K
@@ -13,7 +12,7 @@
 //!   e T        emits an event under the topic T
 //!   o T        logs T
 //!   f T        fails with T
-//!   w          who calls: `p` and a program, or `k` and a key
+//!   w          the caller: `p` and a program, or `k` and a key
 //!   a          the author
 //!   r          the seed
 //!   d N I      calls itself N times (two bytes) and does the item I then
@@ -31,7 +30,7 @@ pub fn relay() -> Vec<u8> {
     guests::component(&module())
 }
 
-/// The same with a `migrate` that does the item it is given as the version.
+/// The relay with a `migrate` that runs the previous version's name as an item.
 pub fn migrating() -> Vec<u8> {
     let migrate = r#"(func (export "althing:contract/migration@0.1.0#migrate")
         (param $from i32) (param $len i32) (result i32)

@@ -34,7 +34,7 @@ const IMPORTS: [(&str, &str, &str); 12] = [
     ("capsules", "finish", "i32"),
 ];
 
-/// Its `migrate` takes the version before as words.
+/// The guest's `migrate` runs the previous version's name as words.
 static GUEST: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let import = |(interface, name, params): (&str, &str, &str)| {
         format!(

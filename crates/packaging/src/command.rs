@@ -1,4 +1,4 @@
-//! Running what others wrote.
+//! Runs external programs.
 
 use crate::Patience;
 use althing_protocol::{Error, Result};
@@ -9,16 +9,16 @@ use std::{
     process::{Command, Stdio},
 };
 
-/// Runs `command` to its end; what it says goes to stderr. `remedy` says what to do when it fails.
+/// Runs `command` to its end, with its output on stderr. `remedy` is the advice in the error if the command fails.
 ///
 /// # Errors
 /// `unavailable` when it cannot be started, `invalid` when it fails.
 pub(crate) fn run(command: &mut Command, remedy: &str) -> Result<()> {
     let name = name(command);
-    // On a terminal, cargo shows how far it is.
+    // On a terminal, cargo shows its own progress.
     let shows_progress = name == "cargo" && stderr().is_terminal();
     let _patience = (!shows_progress).then(|| Patience::with(name_and_place(command)));
-    // stdout belongs to the answer of who called.
+    // stdout is reserved for the caller's own output.
     let status = command
         .stdin(Stdio::null())
         .stdout(stderr())
@@ -30,7 +30,7 @@ pub(crate) fn run(command: &mut Command, remedy: &str) -> Result<()> {
     Err(Error::invalid(format!("{name}: {status}; {remedy}")))
 }
 
-/// Whether `command` can be run, and succeeds. Nothing of what it says is shown.
+/// Whether `command` starts and succeeds. Its output is discarded.
 pub(crate) fn works(command: &mut Command) -> bool {
     let command = command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     command.status().is_ok_and(|status| status.success())

@@ -1,8 +1,8 @@
 //! The description of a contract: its calls and queries with their arguments, as JSON in a custom section
 //! of its component.
 //!
-//! The SDKs for Python and JavaScript write the JSON themselves, when they build a contract. That for Rust
-//! leaves the text of the contract's enums in the core module, because a macro sees no more than that.
+//! The SDKs for Python and JavaScript write the JSON themselves, when they build a contract. The SDK for Rust leaves
+//! the text of the contract's enums in the core module, because a macro sees no more than that.
 
 mod attributes;
 mod methods;
@@ -32,8 +32,8 @@ pub(crate) fn read(made: &Path) -> Result<Option<Vec<u8>>> {
     }
 }
 
-/// Takes the text of a contract's enums out of its core module, and makes the JSON of it. A contract that
-/// cannot be described is told why, and works like any other.
+/// Removes the text of a contract's enums from its core module, and converts the text to JSON. If the contract cannot
+/// be described, the user gets the reason, and the build goes on.
 pub(crate) fn take(name: &str, tools: &Tools, module: &mut Vec<u8>) -> Option<Vec<u8>> {
     let (section, source) = source(module)?;
     module.drain(section);
@@ -46,7 +46,7 @@ pub(crate) fn take(name: &str, tools: &Tools, module: &mut Vec<u8>) -> Option<Ve
     }
 }
 
-/// Where the section with the text is, with its header, and the text.
+/// The byte range of the source section, including its header, and the text in the section.
 fn source(module: &[u8]) -> Option<(Range<usize>, String)> {
     let mut begin = HEADER_BYTES;
     for payload in Parser::new(0).parse_all(module) {
@@ -64,7 +64,7 @@ fn source(module: &[u8]) -> Option<(Range<usize>, String)> {
     None
 }
 
-/// Gives `component` the description `json`, if there is one. One that is too long is left out.
+/// Appends the description `json`, if any, to `component`. A description that is too long is left out.
 pub(crate) fn attach(name: &str, tools: &Tools, component: &mut Vec<u8>, json: Option<Vec<u8>>) {
     let Some(json) = json else { return };
     if json.len() > DESCRIPTION_BYTES_MAX {

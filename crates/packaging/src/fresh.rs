@@ -1,14 +1,14 @@
-//! Whether a component is made of what is there now.
+//! Skips a build whose inputs have not changed.
 //!
-//! Builds of Python and JavaScript take long, and give another component each time. So what a
-//! component was made of is kept beside it, as a hash in `NAME.inputs`.
+//! Builds of Python and JavaScript are slow and not reproducible. So a hash of a component's inputs is stored beside
+//! the component, in `NAME.inputs`.
 
 use crate::{Project, manifest::file_error, project::write_if_changed};
 use althing_protocol::{Error, Hash, Result};
 use std::{fs, path::Path};
 use walkdir::{DirEntry, WalkDir};
 
-/// What is made, not written: never an input.
+/// Directories that are never inputs of a build.
 const MADE: [&str; 6] = ["build", "target", "node_modules", "__pycache__", "tests", ".git"];
 
 /// The parts of the SDKs for Python and JavaScript that only the worlds of one folder use.
@@ -35,7 +35,7 @@ pub(crate) fn unless_fresh(
     if component.is_file() && is_fresh(project, tools, &kept)? {
         return Ok(());
     }
-    // A build that is cut short must not leave the old mark beside a component half new.
+    // An interrupted build must not leave the old hash beside a new component.
     fs::remove_file(&kept).or_else(|e| match e.kind() {
         std::io::ErrorKind::NotFound => Ok(()),
         _ => Err(file_error(&kept, &e)),
@@ -46,8 +46,8 @@ pub(crate) fn unless_fresh(
     write_if_changed(&kept, mark.as_bytes())
 }
 
-/// Whether the mark `kept` names the inputs that are there now. A world that the component does not have
-/// any more is in the sources, so another mark follows.
+/// Whether the hash in the file `kept` matches the current inputs. The world in the file can be trusted, because a
+/// change of world is a change of the sources too.
 fn is_fresh(project: &Project, tools: &str, kept: &Path) -> Result<bool> {
     let mark = fs::read_to_string(kept).unwrap_or_default();
     let Some((world, hash)) = mark.split_once(' ') else { return Ok(false) };
@@ -58,7 +58,7 @@ fn is_fresh(project: &Project, tools: &str, kept: &Path) -> Result<bool> {
 fn inputs(project: &Project, tools: &str, world: &str) -> Result<Hash> {
     let mut list = format!("{tools}\n");
     let (sdk, wit) = (project.sdk(), project.wit());
-    // A project of its own has the SDKs and all worlds inside. Of these, only its own ones count.
+    // A standalone project vendors the SDKs and all worlds. Only the SDK and the world that it uses are inputs.
     let is_support = |entry: &DirEntry| entry.path() == wit || Some(entry.path()) == sdk.parent();
     let of_others = PARTS.iter().filter(|(folder, _)| *folder != world).map(|(_, part)| *part);
     let unused: Vec<_> = of_others.chain([TYPES]).map(|part| sdk.join(part)).collect();

@@ -17,7 +17,7 @@ use std::{
 /// Names a directory for tools that is used instead of the user's.
 const VARIABLE: &str = "ALTHING_TOOLS";
 
-/// What builds need besides the sources, and whom to tell what is being done.
+/// Finds and installs build tools, and reports progress to the user.
 pub struct Tools {
     dir: PathBuf,
     locked: bool,
@@ -26,13 +26,13 @@ pub struct Tools {
 }
 
 impl Tools {
-    /// Those in the directory `dir`, which is made when the first is installed. `tell` gets a line
-    /// before each step that takes long.
+    /// The tools in the directory `dir`, which is made when the first is installed. `tell` gets a line before each step
+    /// that takes long.
     pub fn at(dir: PathBuf, tell: impl Fn(&str) + Send + Sync + 'static) -> Self {
         Self { dir, locked: false, tell: Box::new(tell), toolchain: OnceLock::new() }
     }
 
-    /// Those of the user: in `$ALTHING_TOOLS`, else in the user's cache directory.
+    /// The user's tools: in `$ALTHING_TOOLS`, else in the user's cache directory.
     ///
     /// # Errors
     /// `invalid` when the user has no home.
@@ -51,8 +51,7 @@ impl Tools {
         Ok(Self::at(dir, tell))
     }
 
-    /// The same, but the versions of libraries are those of the lock files: anything else is an
-    /// error.
+    /// Makes a Rust build fail if it would change a lock file.
     #[must_use]
     pub fn locked(mut self) -> Self {
         self.locked = true;
@@ -69,12 +68,12 @@ impl Tools {
         self.locked
     }
 
-    /// Says what is being done.
+    /// Reports progress or a warning to the user.
     pub(crate) fn tell(&self, text: &str) {
         (self.tell)(text);
     }
 
-    /// Who compiles Rust for wasm32; looked for once.
+    /// The Rust toolchain for wasm32, cached after the first search.
     pub(crate) fn toolchain(&self) -> Result<&Toolchain> {
         if let Some(toolchain) = self.toolchain.get() {
             return Ok(toolchain);
@@ -83,9 +82,8 @@ impl Tools {
         Ok(self.toolchain.get_or_init(|| found))
     }
 
-    /// The directory `name` of these tools, made by `install` when it is not there. What is there is
-    /// complete: it is made under another name first. Two that install at once do it one after the
-    /// other.
+    /// The tool directory `name`. Runs `install` unless the directory is marked as complete. A file lock serialises
+    /// concurrent installations.
     pub(crate) fn provide(
         &self,
         name: &str,
@@ -103,8 +101,8 @@ impl Tools {
         if done.is_file() {
             return Ok(dir);
         }
-        // A rest of an installation that was cut short. Not renamed into place at the end, because
-        // environments of Python hold their own path.
+        // Removes the remains of an interrupted installation. Tools are installed in place, without a rename, because a
+        // Python virtual environment stores its own path.
         if dir.exists() {
             fs::remove_dir_all(&dir).map_err(|e| file_error(&dir, &e))?;
         }
@@ -124,7 +122,7 @@ pub(crate) fn debian_has(packages: &[&str]) -> bool {
     })
 }
 
-/// Installs packages of Debian, where that is possible. `advice` says what a user can do otherwise.
+/// Installs Debian packages, which needs `apt-get` and root. `advice` tells the user how to install them by hand.
 ///
 /// # Errors
 /// `unavailable`, with the advice.
@@ -173,8 +171,8 @@ pub(crate) fn venv(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathB
     Ok(dir.join("bin"))
 }
 
-/// A directory of the tools with these packages of npm (`NAME@VERSION`) and what they need. Gives
-/// its `node_modules`.
+/// A directory of the tools with these packages of npm (`NAME@VERSION`) and their dependencies. Gives its
+/// `node_modules`.
 pub(crate) fn npm(tools: &Tools, name: &str, packages: &[&str]) -> Result<PathBuf> {
     let dir = tools.provide(name, |dir| {
         const ADVICE: &str = "install Node.js 20 or newer with npm (on Debian: `apt-get install \

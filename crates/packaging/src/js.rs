@@ -17,9 +17,8 @@ use std::{
     process::Command,
 };
 
-/// Everything that is installed, with versions: what a component depends on besides the sources.
-/// The first brings QuickJS (other tools bring an engine of ten times the size), the second makes one
-/// file of all the sources.
+/// The build tools and their versions, which count as inputs of a component. `componentize-qjs` brings QuickJS (other
+/// tools bring an engine of ten times the size). `esbuild` bundles the sources into one file.
 pub(crate) const TOOLS: &str = "componentize-qjs@0.4.5 esbuild@0.28.2";
 
 /// Where the tests of a project are.
@@ -41,7 +40,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     Ok(folder(&world::read(made.path())?))
 }
 
-/// What runs the unit tests of `project`, natively.
+/// The command that runs the unit tests of `project`, natively.
 pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
     const ADVICE: &str =
         "install Node.js 20 or newer with npm (on Debian: `apt-get install nodejs npm`)";
@@ -59,7 +58,7 @@ pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
     Ok(node)
 }
 
-/// The files with tests: what Node takes for one by itself differs between its versions.
+/// Lists the test files, because Node's own test discovery differs between its versions.
 fn test_files(dir: &Path) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(dir).map_err(|e| file_error(dir, &e))? {

@@ -1,15 +1,13 @@
-//! Programs, plugins and extensions as their authors have them: a project, how it is built and tested, the package
-//! it becomes.
+//! Builds, tests and packages the source projects of programs, plugins and extensions.
 //!
 //! ```text
 //!   Project       a directory with `althing.toml` and sources in Rust, Python or JavaScript
-//!   Tools         what builds need besides: installed where the system has it, else in a directory
+//!   Tools         build tools, from the system's packages or in a directory of their own
 //!   ManifestFile  `althing.toml`
-//!   Plugin        what a component or module is that runs on one machine
+//!   Plugin        the kind of a component or module that runs on one machine
 //! ```
 //!
-//! A build shows what the compiler says as it says it, on stderr. The error that comes back has one
-//! line more: what to do.
+//! A build streams the compiler's output to stderr. The error of a failed build adds one line of advice.
 
 mod command;
 mod description;

@@ -1,4 +1,4 @@
-//! `althing.toml`: what a package is called, and what it asks for.
+//! `althing.toml`: the name, version and limits of a package.
 
 use althing_protocol::{Error, ProgramId, Result, text_of, v1};
 use serde::{Deserialize, de::DeserializeOwned};
@@ -8,7 +8,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Its name in a project.
+/// The file name of a project's manifest.
 pub(crate) const FILE: &str = "althing.toml";
 
 /// Keys that only the manifest of an extension has: at the top, and in `limits`.
@@ -25,7 +25,7 @@ const EXTENSION_LIMITS: [&str; 6] = [
 /// The contents of an `althing.toml`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ManifestFile {
-    /// The program's id, unless whoever deploys it says otherwise.
+    /// The program's id, unless the deployment names another.
     pub name: ProgramId,
     /// The manifest that the realm stores with the image.
     pub package: v1::Manifest,
@@ -115,7 +115,7 @@ impl ManifestFile {
     /// `althing.toml` beside it.
     ///
     /// # Errors
-    /// `not-found` when there is neither.
+    /// `not-found` when neither file exists.
     pub fn beside(file: &Path) -> Result<PathBuf> {
         let own = file.with_extension("toml");
         let shared = file.with_file_name(FILE);
@@ -155,7 +155,7 @@ fn extension_key(manifest: &toml::Table) -> Option<&'static str> {
     })
 }
 
-/// The error of a file of this machine.
+/// Converts an I/O error on `path` to an `Error` of the matching kind.
 pub(crate) fn file_error(path: &Path, error: &std::io::Error) -> Error {
     let message = format!("{}: {error}", path.display());
     match error.kind() {

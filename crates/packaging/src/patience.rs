@@ -1,4 +1,4 @@
-//! A word every few seconds, while something takes long.
+//! Prints a progress message every few seconds during a long step.
 
 use std::{
     sync::mpsc::{self, RecvTimeoutError},
@@ -6,10 +6,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// After so long without a word, people think that a program hangs.
+/// After so long without output, people think that a program hangs.
 const EVERY: Duration = Duration::from_secs(5);
 
-/// Says that something goes on, until it is dropped.
+/// Prints progress messages until it is dropped.
 #[derive(Debug)]
 pub struct Patience {
     ends: Option<mpsc::Sender<()>>,
@@ -31,7 +31,7 @@ impl Patience {
                 tell(begun.elapsed());
             }
         };
-        // Without a thread, it goes on all the same, in silence.
+        // If the thread cannot start, the step runs without progress messages.
         let thread = thread::Builder::new().name("patience".into()).spawn(speak).ok();
         Self { ends: Some(ends), thread }
     }
@@ -41,7 +41,7 @@ impl Drop for Patience {
     fn drop(&mut self) {
         self.ends = None;
         if let Some(thread) = self.thread.take() {
-            // It has nothing to give.
+            // The thread returns no value.
             let _ = thread.join();
         }
     }

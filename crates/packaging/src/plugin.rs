@@ -6,27 +6,27 @@ use wasmparser::{
     Validator,
 };
 
-/// Interfaces of plugins and their hosts begin so, those of `wit/driver`.
+/// The prefix of the interfaces in `wit/driver`.
 const OURS: &str = "althing:driver/";
-/// What the interfaces of the runtimes of languages begin with.
+/// The prefix of the WASI interfaces, which language runtimes import.
 const WASI: &str = "wasi:";
-/// What a plugin can be. It may export other interfaces too.
+/// The exported interfaces that decide a plugin's kind. A plugin may export others too.
 const KINDS: [&str; 3] = ["driver", "display", "page"];
 /// The export of the component that runs plugins in Python.
 const INTERPRETER: &str = "interpreter";
-/// A transform of ABI v1 exports an interface whose name begins so.
+/// A transform of ABI v1 exports an interface with this prefix.
 const TRANSFORMER: &str = "althing:transform/transformer@1.";
 /// The kind of a transform, of either ABI.
 const TRANSFORM: &str = "transform";
-/// An extension exports an interface whose name begins so.
+/// An extension exports an interface with this prefix.
 const EXTENSION_START: &str = "althing:extension/start@1.";
-/// Beside WASI, an extension may import only the interface whose name begins so.
+/// Beside WASI, an extension may import only the interface with this prefix.
 const EXTENSION_HOST: &str = "althing:extension/host@1.";
 /// The kind of an extension.
 const EXTENSION: &str = "extension";
-/// A task exports an interface whose name begins so.
+/// A task exports an interface with this prefix.
 const TASK_WORK: &str = "althing:task/work@1.";
-/// Beside WASI, a task may import only the interface whose name begins so.
+/// Beside WASI, a task may import only the interface with this prefix.
 const TASK_HOST: &str = "althing:task/host@1.";
 /// The kind of a task.
 const TASK: &str = "task";
@@ -51,17 +51,17 @@ pub(crate) fn is_driver(image: &[u8]) -> bool {
     names.walk(image).is_ok() && exports(&names, "driver") && !exports(&names, INTERPRETER)
 }
 
-/// What there is to know about a plugin.
+/// The kind of a plugin, and the reasons to refuse the plugin.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plugin {
-    /// What it is, for people: `driver`.
+    /// The kind, for display, such as `driver`.
     pub kind: String,
-    /// Why no machine runs it; none when one does.
+    /// The reasons why the plugin cannot run. Empty if it is accepted.
     pub refusals: Vec<String>,
 }
 
 impl Plugin {
-    /// Reads the component or module `image`. None when it exports nothing of plugins.
+    /// Reads the component or module `image`. `None` if it lacks the exports of a plugin.
     pub fn read(image: &[u8]) -> Option<Self> {
         if transform::is_transform(image) {
             return Some(Self::transform(image, "module", transform::refusal(image)));
@@ -135,12 +135,12 @@ impl Plugin {
         Self { refusals, ..guest }
     }
 
-    /// Whether it is an extension.
+    /// Whether the plugin is an extension.
     pub fn is_extension(&self) -> bool {
         self.kind == EXTENSION
     }
 
-    /// Whether it is a task.
+    /// Whether the plugin is a task.
     pub fn is_task(&self) -> bool {
         self.kind == TASK
     }
@@ -154,7 +154,7 @@ impl Plugin {
         }
     }
 
-    /// Whether it is a transform, of either ABI.
+    /// Whether the plugin is a transform, of either ABI.
     pub fn is_transform(&self) -> bool {
         self.kind == TRANSFORM
     }
@@ -169,12 +169,12 @@ fn not_valid(what: &str, error: &BinaryReaderError) -> String {
     format!("{what}: not valid: {} (at offset {})", error.message(), error.offset())
 }
 
-/// The interface of plugins that is called `name`, without its version.
+/// `name` without its package and version, if it is an interface of `wit/driver`.
 fn interface(name: &str) -> Option<&str> {
     name.strip_prefix(OURS)?.split('@').next()
 }
 
-/// What the outermost component imports and exports.
+/// The imports and exports of the outermost component.
 #[derive(Default)]
 struct Names {
     imports: Vec<String>,
@@ -199,7 +199,7 @@ impl Names {
                 Payload::ComponentImportSection(imports) if depth == 1 => {
                     for import in imports {
                         let import = import?;
-                        // Another name for a type wants nothing.
+                        // A type alias needs nothing from the host.
                         if !matches!(import.ty, ComponentTypeRef::Type(TypeBounds::Eq(_))) {
                             self.imports.push(import.name.name.to_owned());
                         }

@@ -1,8 +1,8 @@
-//! Guests that are prepared before they start.
+//! Pre-initialises guests at build time.
 //!
-//! A core module may export `althing-prepare`. It is called once, here, and the memory that it leaves
-//! behind becomes the memory that each instance starts with: what is the same for every call is done
-//! when the guest is built. Componentize-py does the same for guests in Python.
+//! A core module may export `althing-prepare`. It is called once, here, and the memory that it leaves behind becomes
+//! the memory that each instance starts with. So work that is the same for every call is done at build time.
+//! Componentize-py does the same for guests in Python.
 
 use althing_protocol::Error as Refusal;
 use std::{
@@ -16,18 +16,16 @@ use wasmtime::{
 };
 use wasmtime_wizer::{InstanceState, SnapshotVal, Wizer};
 
-/// The export that prepares.
 const PREPARE: &str = "althing-prepare";
-/// The import that says why it fails.
+/// The import through which the guest logs the reason for a failure.
 const LOG: (&str, &str) = ("althing:actor/host@0.1.0", "log");
-/// Instructions that it may take: some seconds.
+/// The fuel of a preparation: enough for some seconds.
 const FUEL_MAX: u64 = 5_000_000_000;
 
-/// The module `module`, prepared if it wants to be. `name` is for errors.
+/// Prepares `module` if it exports `althing-prepare`, and otherwise returns it unchanged. `name` is for errors.
 ///
 /// # Errors
-/// `invalid`, with what the function logged last when it trapped, or why the module cannot be
-/// prepared.
+/// `invalid`, with the last line that the guest logged before a trap, or why the module cannot be prepared.
 pub(crate) fn prepared(name: &str, module: Vec<u8>) -> Result<Vec<u8>, Refusal> {
     if !wants_it(&module) {
         return Ok(module);
@@ -35,7 +33,7 @@ pub(crate) fn prepared(name: &str, module: Vec<u8>) -> Result<Vec<u8>, Refusal> 
     run(&module).map_err(|why| Refusal::invalid(format!("{name}: cannot be prepared: {why}")))
 }
 
-/// Whether there is something to call. What is no module is for others to refuse.
+/// Whether `module` exports `althing-prepare`. A later step refuses malformed modules.
 fn wants_it(module: &[u8]) -> bool {
     Parser::new(0).parse_all(module).any(|part| match part {
         Ok(Payload::ExportSection(exports)) => {
@@ -45,7 +43,7 @@ fn wants_it(module: &[u8]) -> bool {
     })
 }
 
-/// The module as it is after the function has run, and without it.
+/// Runs `althing-prepare`, and returns a snapshot of the module without that export.
 fn run(module: &[u8]) -> Result<Vec<u8>, String> {
     let in_full = |error: Error| format!("{error:#}");
     let mut wizer = Wizer::new();
@@ -53,7 +51,7 @@ fn run(module: &[u8]) -> Result<Vec<u8>, String> {
     let (context, instrumented) = wizer.instrument(module).map_err(in_full)?;
     let mut guest = Guest::start(&instrumented).map_err(in_full)?;
     guest.prepare().map_err(|error| guest.reason(&error))?;
-    // It would wait for a guest that runs elsewhere; this one has run.
+    // `snapshot` is async, but `Guest` never waits, so one poll completes the future.
     let mut snapshot = pin!(wizer.snapshot(&context, &mut guest));
     match snapshot.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(snapshot) => snapshot.map_err(in_full),
@@ -70,7 +68,7 @@ struct Guest {
 impl Guest {
     fn start(module: &[u8]) -> Result<Self> {
         let mut config = Config::new();
-        // Compiled to run once.
+        // The code runs only once, so it is not optimised.
         config.consume_fuel(true).cranelift_opt_level(OptLevel::None);
         let engine = Engine::new(&config)?;
         let module = Module::new(&engine, module)?;
@@ -88,7 +86,7 @@ impl Guest {
         prepare.call(&mut self.store, ())
     }
 
-    /// Why it was not prepared, in words.
+    /// The message for a failed preparation.
     fn reason(&mut self, error: &Error) -> String {
         if let Some(unknown) = error.downcast_ref::<UnknownImportError>() {
             return format!(
@@ -104,7 +102,7 @@ impl Guest {
     }
 }
 
-/// Keeps a line, of which the guest gives the address and the length.
+/// Stores the log line of `len` bytes at the guest address `at`.
 fn log(mut guest: Caller<'_, Vec<String>>, at: u32, len: u32) -> Result<()> {
     let Some(memory) = guest.get_export("memory").and_then(Extern::into_memory) else {
         bail!("it exports no memory");
@@ -116,7 +114,7 @@ fn log(mut guest: Caller<'_, Vec<String>>, at: u32, len: u32) -> Result<()> {
     Ok(())
 }
 
-/// Only what `instrument` has added to the exports is asked for.
+/// Wizer asks only for exports that `instrument` added.
 impl InstanceState for Guest {
     async fn global_get(&mut self, name: &str, _: ValType) -> SnapshotVal {
         let global = self.instance.get_global(&mut self.store, name);

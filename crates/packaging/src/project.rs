@@ -17,25 +17,25 @@ use std::{
     str::FromStr,
 };
 
-/// The folder of a project that holds what it needs of ours: `sdk/LANGUAGE` and `wit`.
+/// The folder of a project that holds its copies of `sdk/LANGUAGE` and `wit`.
 const SUPPORT: &str = "vendor";
 
-/// What a project is written in.
+/// The source language of a project.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Language {
-    /// It has a `Cargo.toml`.
+    /// The project has a `Cargo.toml`.
     Rust,
-    /// It has an `app.py`. A plugin has a `plugin.py` instead.
+    /// The project has an `app.py`. A plugin has a `plugin.py` instead.
     Python,
-    /// It has an `app.js`.
+    /// The project has an `app.js`.
     Js,
 }
 
 impl Language {
-    /// All of them.
+    /// All languages.
     pub const ALL: [Self; 3] = [Self::Rust, Self::Python, Self::Js];
 
-    /// Its name, which is that of its folder in `sdk/`.
+    /// The short name, which is also the language's folder in `sdk/`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Rust => "rust",
@@ -44,7 +44,7 @@ impl Language {
         }
     }
 
-    /// Its name for people.
+    /// The name for display.
     pub fn title(self) -> &'static str {
         match self {
             Self::Rust => "Rust",
@@ -53,7 +53,7 @@ impl Language {
         }
     }
 
-    /// The file that a project in it has.
+    /// The file that marks a project in this language.
     fn mark(self) -> &'static str {
         match self {
             Self::Rust => "Cargo.toml",
@@ -87,16 +87,16 @@ pub struct Project {
     support: PathBuf,
 }
 
-/// What a build gave.
+/// The result of a build.
 #[derive(Clone, Debug)]
 pub struct Built {
     /// The component, or the module of a transform: `NAME.wasm`.
     pub component: PathBuf,
-    /// The manifest beside it, `NAME.toml`.
+    /// The manifest beside the component, `NAME.toml`.
     pub manifest: PathBuf,
-    /// Its hash: what a realm knows it by.
+    /// The hash of the component, which identifies it in a realm.
     pub hash: Hash,
-    /// Its size.
+    /// The size of the component.
     pub bytes: u64,
     /// Whether the component is an extension.
     pub is_extension: bool,
@@ -107,11 +107,11 @@ pub struct Built {
 }
 
 impl Project {
-    /// Looks at `dir`.
+    /// Opens the project in `dir`.
     ///
     /// # Errors
-    /// `not-found` when it holds no project, `invalid` when its manifest is not understood or its
-    /// language is not clear.
+    /// `not-found` when `dir` holds no project, `invalid` when its manifest is not understood or its language is not
+    /// clear.
     pub fn open(dir: &Path) -> Result<Self> {
         let dir = dir.canonicalize().map_err(|e| file_error(dir, &e))?;
         let manifest = dir.join(FILE);
@@ -128,27 +128,27 @@ impl Project {
         Ok(Self { dir, language, manifest, support })
     }
 
-    /// Where it is.
+    /// The project's directory.
     pub fn dir(&self) -> &Path {
         &self.dir
     }
 
-    /// What it is written in.
+    /// The project's source language.
     pub fn language(&self) -> Language {
         self.language
     }
 
-    /// What it is called, and asks for.
+    /// The project's manifest.
     pub fn manifest(&self) -> &ManifestFile {
         &self.manifest
     }
 
-    /// Its name.
+    /// The name in the manifest.
     pub fn name(&self) -> &str {
         self.manifest.name.as_str()
     }
 
-    /// Whether it is a plugin in Python, which becomes no component: see [`Project::build_script`].
+    /// Whether the project is a plugin in Python, which becomes no component: see [`Project::build_script`].
     pub fn is_script(&self) -> bool {
         self.language == Language::Python && !self.dir.join(self.language.mark()).is_file()
     }
@@ -163,15 +163,15 @@ impl Project {
         if self.dir.starts_with(&self.support) { &self.support } else { &self.dir }
     }
 
-    /// The folder of worlds: one for contracts, one for actors.
+    /// The folder that holds the WIT worlds.
     pub(crate) fn wit(&self) -> PathBuf {
         self.support.join("wit")
     }
 
     /// Builds the package into the directory `out`: `NAME.wasm` and `NAME.toml`.
     ///
-    /// A component that would be the same is left alone: one in Rust, which is the same each time;
-    /// one in Python or JavaScript, which is another each time, when nothing it is made of changed.
+    /// A Rust build is reproducible, and writes the component only if its bytes change. A Python or JavaScript build is
+    /// not reproducible, and is skipped if its inputs have not changed.
     ///
     /// # Errors
     /// `invalid` when the sources do not build: the compiler said why on stderr. `unavailable` when
@@ -242,8 +242,8 @@ impl Project {
         script::build(self, tools, out)
     }
 
-    /// Runs the unit tests of the project, natively. What they say goes to stderr. `out` is the
-    /// directory of [`Project::build`].
+    /// Runs the unit tests of the project, natively. Their output goes to stderr. `out` is the directory of
+    /// [`Project::build`].
     ///
     /// # Errors
     /// `invalid` when one fails, `unavailable` when a tool is missing.
@@ -251,7 +251,7 @@ impl Project {
         run(&mut self.unit_tests(tools, out)?, "mend what the tests show above")
     }
 
-    /// What runs the unit tests, for who reads along.
+    /// The command that runs the unit tests, for callers that capture its output.
     ///
     /// # Errors
     /// `unavailable` when a tool is missing.
@@ -305,16 +305,16 @@ fn support(dir: &Path, language: Language) -> Result<PathBuf> {
     })
 }
 
-/// Writes `path` whole or not at all, and only when its bytes are others.
+/// Writes `path` atomically, unless the file already holds `bytes`.
 ///
 /// # Errors
-/// Those of the file system.
+/// When the file cannot be written.
 pub fn write_if_changed(path: &Path, bytes: &[u8]) -> Result<()> {
     if fs::read(path).is_ok_and(|old| old == bytes) {
         return Ok(());
     }
     let write = || {
-        // As readable as any file that this user makes.
+        // The umask decides the permissions, as for any other file of this user.
         let readable = fs::Permissions::from_mode(0o666);
         let mut file = tempfile::Builder::new()
             .permissions(readable)

@@ -1,10 +1,9 @@
-//! Contracts, actors and extensions in Python, and what runs plugins in Python: a component of the sources,
-//! the SDK and an interpreter, made by componentize-py.
+//! Contracts, actors and extensions in Python, and the runner of Python plugins: a component of the sources, the SDK
+//! and an interpreter, made by componentize-py.
 //!
-//! `althing.build`, a part of the SDK, looks at the program first, in plain Python: what is wrong with
-//! it is said where authors expect it, and not by an interpreter inside of a component. It also says
-//! for which world it is: the class in `app.py` is what decides, and no setting that could say
-//! something else.
+//! The SDK's `althing.build` first checks the program in native Python, so that authors get ordinary errors, and not
+//! errors from an interpreter inside a component. `althing.build` also derives the world from the class in `app.py`, so
+//! no setting can contradict the source.
 
 use crate::{
     Project, Tools,
@@ -24,12 +23,12 @@ use std::{
     process::Command,
 };
 
-/// Everything that is installed, with its version: what a component depends on besides the sources.
-/// componentize-py brings the interpreter, tzdata the time zones.
+/// The build tools and their versions, which count as inputs of a component. componentize-py brings the interpreter,
+/// tzdata the time zones.
 pub(crate) const TOOLS: &str = "componentize-py==0.25.1 tzdata==2026.6";
 
-/// What the program of componentize-py does: that one names the directory that it was installed in, which
-/// may have moved. Of a failure, the author needs what it says, and not where in componentize-py it was.
+/// Replaces the launcher of componentize-py, which hard-codes an installation directory that may have moved. A failure
+/// prints only the message, without the traceback of componentize-py.
 const COMPONENTIZE: &str = "\
 import componentize_py, sys
 try: componentize_py.script()
@@ -73,7 +72,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     for path in paths.iter().map(PathBuf::as_path).chain([project.dir()]) {
         componentize.arg("--python-path").arg(path);
     }
-    // It looks for an environment and its packages: it gets an empty one, whatever the user is in.
+    // componentize-py takes packages from the active virtual environment. An empty one keeps the user's out.
     let none = made.path().join("lib/python3/site-packages");
     fs::create_dir_all(&none).map_err(|e| file_error(&none, &e))?;
     componentize.current_dir(made.path()).env("VIRTUAL_ENV", made.path());
@@ -84,7 +83,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     Ok(folder(&world))
 }
 
-/// What runs the unit tests of `project`, natively.
+/// The command that runs the unit tests of `project`, natively.
 pub(crate) fn tests(project: &Project, tools: &Tools) -> Result<Command> {
     let mut unittest = native(project, tools)?;
     unittest
@@ -115,13 +114,13 @@ fn install(tools: &Tools, python: &Path, requirements: &Path, to: &Path) -> Resu
     run(&mut pip, "a component takes packages in pure Python only; is the package index reachable?")
 }
 
-/// A program that sees nothing of the environment that the user may be in.
+/// A command for `program` that ignores the user's Python environment.
 fn isolated(program: &Path) -> Command {
     let mut command = Command::new(program);
     for variable in ["VIRTUAL_ENV", "PYTHONPATH", "PYTHONHOME"] {
         command.env_remove(variable);
     }
-    // An error of componentize-py would bury what it says under a backtrace of its own.
+    // A backtrace would bury the error message of componentize-py.
     command.env("PYTHONDONTWRITEBYTECODE", "1").env("RUST_BACKTRACE", "0");
     command
 }

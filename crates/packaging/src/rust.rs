@@ -1,5 +1,5 @@
-//! Contracts, actors, drivers, extensions and transforms in Rust. Which of them it is, and for which world, is what
-//! their macro exports.
+//! Contracts, actors, drivers, extensions and transforms in Rust. The exports of the guest's macro decide its kind and
+//! its world.
 //!
 //! They need the standard library for wasm32-unknown-unknown. The first of these that works is taken:
 //!
@@ -35,7 +35,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     let mut cargo = tools.toolchain()?.cargo();
     cargo
         .args(["build", "--release", "--lib", "--target", TARGET])
-        // Who watches sees how far it is; who does not, sees what went wrong.
+        // A terminal shows progress. Other outputs get only diagnostics.
         .args((!stderr().is_terminal()).then_some("--quiet"))
         .args(tools.is_locked().then_some("--locked"))
         .arg("--target-dir")
@@ -61,7 +61,7 @@ pub(crate) fn build(project: &Project, tools: &Tools, component: &Path) -> Resul
     write_if_changed(component, &bytes)
 }
 
-/// What runs the tests of `project`, natively.
+/// The command that runs the tests of `project`, natively.
 pub(crate) fn tests(project: &Project, tools: &Tools, out: &Path) -> Result<Command> {
     let mut cargo = native_cargo(tools)?;
     cargo
@@ -78,8 +78,8 @@ fn target_dir(out: &Path) -> PathBuf {
     out.join("cargo")
 }
 
-/// Stack of a guest in linear memory. A call gets fresh memory, and little of it is made faster than the
-/// 1 MiB that is the linker's own choice. JSON of 64 levels has to be read and checked on it.
+/// Stack of a guest in linear memory. Each call gets fresh memory, and a small stack is faster to set up than the
+/// linker's default of 1 MiB. The stack must be large enough to parse and check JSON of 64 levels.
 const STACK_BYTES: u32 = 256 << 10;
 
 /// Keeps paths of this machine out of panic messages, so that a guest has the same hash wherever
@@ -136,12 +136,12 @@ fn component_of(name: &str, module: &[u8]) -> Result<Vec<u8>> {
         })
 }
 
-/// Who compiles for wasm32.
+/// The Rust toolchain that compiles for wasm32.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Toolchain {
-    /// The one in use, which has the target.
+    /// The user's toolchain, which has the target.
     Own,
-    /// Debian's, with the standard library as source.
+    /// Debian's toolchain, with the standard library as source.
     Debian,
 }
 
@@ -152,7 +152,7 @@ impl Toolchain {
         }
         if works(Command::new("rustup").arg("--version")) {
             tools.tell(&format!("adding the target {TARGET} to the toolchain, with rustup"));
-            // Its failure is not the end: there may be no network to it, but to Debian's archive.
+            // A failure is not fatal: Debian's archive may be reachable when rustup's server is not.
             if works(Command::new("rustup").args(["target", "add", TARGET])) && has_target() {
                 return Ok(Self::Own);
             }
@@ -184,19 +184,19 @@ impl Toolchain {
     }
 }
 
-/// The one that runs this, else the first in the path.
+/// The cargo that started this process, else the first in `PATH`.
 fn own_cargo() -> std::ffi::OsString {
     env::var_os("CARGO").unwrap_or_else(|| "cargo".into())
 }
 
 fn debian_cargo() -> Command {
-    // By their full names: a rustup in the path would answer to the short ones.
+    // Absolute paths, because the short names may resolve to rustup's proxies.
     let mut cargo = Command::new("/usr/bin/cargo");
     cargo.env_remove("RUSTUP_TOOLCHAIN").env("RUSTC", "/usr/bin/rustc");
     cargo
 }
 
-/// What compiles for this machine: any toolchain does.
+/// A cargo for native builds. Any toolchain will do.
 fn native_cargo(tools: &Tools) -> Result<Command> {
     if works(Command::new(own_cargo()).arg("--version")) {
         return Ok(Command::new(own_cargo()));
@@ -204,7 +204,7 @@ fn native_cargo(tools: &Tools) -> Result<Command> {
     tools.toolchain().map(|_| debian_cargo())
 }
 
-/// Has the toolchain in use a standard library for the target?
+/// Whether the active toolchain has a standard library for `TARGET`.
 fn has_target() -> bool {
     let rustc = env::var_os("RUSTC").unwrap_or_else(|| "rustc".into());
     let output =

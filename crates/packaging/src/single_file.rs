@@ -9,7 +9,7 @@ use crate::{
 use althing_protocol::Result;
 use std::{fs, path::Path, process::Command};
 
-/// Options of clang for a module without a C library, which begins at no function.
+/// Options of clang for a module without a C library or an entry point.
 const C_OPTIONS: [&str; 8] = [
     "--target=wasm32",
     "-std=c11",

@@ -4,11 +4,11 @@ use althing_protocol::{Error, Result};
 use wasm_encoder::{ExportKind, ExportSection, Module, RawSection};
 use wasmparser::{BinaryReaderError, ExportSectionReader, ExternalKind, Parser, Payload};
 
-/// What every transform exports.
+/// The required exports of a transform.
 const EXPORTS: [&str; 4] = ["memory", "alloc", "dealloc", "process"];
-/// What a transform may export as well, for the host to call.
+/// The optional exports that the host calls.
 const OPTIONAL_EXPORTS: [&str; 3] = ["configure", "finish", "refusal"];
-/// What the custom sections begin with in which the SDK describes the worlds of components.
+/// The prefix of the custom sections in which the SDK describes the worlds of components.
 const WORLDS: &str = "component-type";
 
 /// Whether `image` is the module of a transform.
@@ -25,7 +25,7 @@ pub(crate) fn is_transform(image: &[u8]) -> bool {
     EXPORTS.iter().all(|wanted| names.contains(wanted))
 }
 
-/// Why the module of a transform would be refused for what it imports: nothing may be imported.
+/// The reason to refuse `module` if it has imports. A transform may import nothing.
 pub(crate) fn refusal(module: &[u8]) -> Option<String> {
     let mut names = Vec::new();
     for payload in Parser::new(0).parse_all(module) {
@@ -42,7 +42,7 @@ pub(crate) fn refusal(module: &[u8]) -> Option<String> {
     })
 }
 
-/// The package of the transform `name`: the compiled module without what the SDK has in it for components.
+/// The package of the transform `name`: the compiled module without the SDK's component exports and sections.
 ///
 /// # Errors
 /// `invalid` when the module imports something.
@@ -72,7 +72,7 @@ fn without_components(module: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
     Ok(package.finish())
 }
 
-/// Those of `exports` that are a transform's.
+/// Keeps only the `exports` that belong to the ABI of transforms.
 fn own(exports: ExportSectionReader<'_>) -> Result<ExportSection, BinaryReaderError> {
     let mut own = ExportSection::new();
     for export in exports {

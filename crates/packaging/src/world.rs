@@ -1,10 +1,10 @@
-//! The world that a component is for. The sources decide it, so the tool that reads them names it.
+//! The world of a component. The SDK's build tool derives the world from the sources.
 
 use crate::manifest::file_error;
 use althing_protocol::Result;
 use std::{fs, path::Path};
 
-/// The file in which the tools of the SDKs leave its name, in the directory `made`.
+/// The file in which the tools of the SDKs leave the world's name, in the directory `made`.
 const FILE: &str = "world";
 
 /// The name of the world that a tool left in `made`.
@@ -13,7 +13,7 @@ pub(crate) fn read(made: &Path) -> Result<String> {
     fs::read_to_string(&file).map_err(|e| file_error(&file, &e))
 }
 
-/// The folder that has a world, in that of all worlds.
+/// The folder in `wit` that defines `world`.
 pub(crate) fn folder(world: &str) -> &'static str {
     if world.ends_with("actor") {
         "actor"

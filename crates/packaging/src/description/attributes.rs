@@ -2,14 +2,14 @@
 
 use syn::{Attribute, Expr, Lit, LitStr, Meta, Token, meta::ParseNestedMeta, token::Paren};
 
-/// What the attributes of an item say.
+/// The attributes of an item that matter to its description.
 #[derive(Default)]
 pub(super) struct Attributes {
     /// The documentation: a paragraph is a line.
     pub(super) about: Option<String>,
     /// Whether the compiler may leave the item out, or give it other attributes.
     pub(super) is_conditional: bool,
-    /// Those of serde: their names, and their values where they are text.
+    /// The `serde` attributes: their names, and their string values.
     pub(super) serde: Vec<(String, Option<String>)>,
 }
 
@@ -37,7 +37,7 @@ impl Attributes {
     }
 }
 
-/// `= "text"`, or of `(serialize = "a", deserialize = "b")` the second one.
+/// Parses the value of `= "text"`, or the second value of `(serialize = "a", deserialize = "b")`.
 fn value(meta: &ParseNestedMeta<'_>) -> syn::Result<Option<String>> {
     if meta.input.peek(Token![=]) {
         return Ok(Some(meta.value()?.parse::<LitStr>()?.value()));

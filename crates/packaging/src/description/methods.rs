@@ -1,6 +1,6 @@
 //! The enums of `methods!` as calls and queries.
 //!
-//! What is said here of a contract is true, or it is not said: the command line refuses calls by it.
+//! The command line refuses calls that do not match the description, so uncertain facts are left out.
 
 use super::{attributes::Attributes, types};
 use serde::{Serialize, Serializer};
@@ -34,7 +34,7 @@ enum Args {
     Other(Value),
 }
 
-/// That of an object, whose fields keep their order.
+/// The schema of an object. Its fields keep their order.
 #[derive(Clone, Serialize)]
 #[serde(rename_all = "camelCase")]
 struct Named {
@@ -54,7 +54,7 @@ impl Described {
     /// Reads both enums, with a zero byte between them. None if `methods!` did not make both.
     ///
     /// # Errors
-    /// What in them cannot be described.
+    /// The reason why the enums cannot be described.
     pub(super) fn read(source: &str) -> Result<Option<Self>, String> {
         match source.split_once('\0') {
             Some((calls, queries)) if !calls.is_empty() && !queries.is_empty() => {
@@ -85,7 +85,7 @@ fn methods(source: &str) -> Result<Vec<Method>, String> {
     Ok(methods)
 }
 
-/// The method that a variant is, once for each of its names. None for one that is skipped.
+/// One method for each name of `variant`. Empty if serde skips the variant.
 fn method(variant: &Variant) -> Result<Vec<Method>, String> {
     let attributes = Attributes::read(&variant.attrs)?;
     let refused = |what: &str| Err(format!("the variant `{}` has #[{what}]", variant.ident));
@@ -149,7 +149,7 @@ fn named(fields: &[&Field]) -> Result<Args, String> {
         for (name, value) in attributes.serde {
             match (name.as_str(), value) {
                 ("default", None) => (is_optional, default) = (true, types::default(&schema)),
-                // What a function returns is not in the text.
+                // The default comes from a function, so the text does not show its value.
                 ("default", Some(_)) => (is_optional, default) = (true, None),
                 ("rename", Some(name)) => names[0] = name,
                 ("alias", Some(name)) => names.push(name),
@@ -169,7 +169,7 @@ fn named(fields: &[&Field]) -> Result<Args, String> {
         if let Some(about) = attributes.about {
             schema["description"] = about.into();
         }
-        // Any of its names will do, so none of them is required.
+        // A field with aliases is accepted under any of its names, so no single name is required.
         if !is_optional && names.len() == 1 {
             required.extend(names.first().cloned());
         }

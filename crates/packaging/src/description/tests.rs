@@ -1,4 +1,4 @@
-//! What is made of the text of a contract's enums, and what is not.
+//! Tests of the conversion from a contract's enums to its description.
 #![allow(clippy::unwrap_used)]
 
 use super::*;

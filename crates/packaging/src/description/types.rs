@@ -1,12 +1,12 @@
-//! Types of Rust as JSON schemas, as far as their names tell what they are.
+//! Converts Rust types to JSON schemas, by their names alone.
 
 use serde_json::{Value, json};
 use syn::{Expr, GenericArgument, Lit, Path, PathArguments, PathSegment, Type};
 
-/// Where the types come from that are known here.
+/// The crates whose types this module recognises.
 const STANDARD: [&str; 3] = ["std", "core", "alloc"];
 
-/// What JSON a value of this type is read from. Of a type that is not known, the schema says the name only.
+/// The schema of the JSON that deserializes to `ty`. The schema of an unknown type has at most its name.
 pub(super) fn schema(ty: &Type) -> Value {
     match ty {
         Type::Group(group) => schema(&group.elem),
@@ -47,7 +47,7 @@ pub(super) fn default(schema: &Value) -> Option<Value> {
     }
 }
 
-/// Whether it is the schema of an `Option`, which a missing field leaves empty.
+/// Whether `schema` describes an `Option`, whose field may be missing.
 pub(super) fn is_option(schema: &Value) -> bool {
     schema.get("anyOf").is_some() || schema.get("type").is_some_and(Value::is_array)
 }
@@ -92,7 +92,7 @@ fn integer(name: &str) -> Option<Value> {
         "8" | "16" | "32" | "64" => bits.parse().ok()?,
         // Guests have 32 bits.
         "size" => 32,
-        // No number in JSON reaches the ends of these.
+        // The bounds of 128-bit integers do not fit a `serde_json` number.
         "128" if sign == "i" => return Some(json!({ "type": "integer" })),
         "128" if sign == "u" => return Some(json!({ "type": "integer", "minimum": 0 })),
         _ => return None,

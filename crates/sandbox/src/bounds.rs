@@ -1,7 +1,7 @@
-//! What a core module may have: so much that real programs fit with room, so little that compiling
-//! takes bounded time and memory, and that frames are bounded.
+//! Size limits of core modules. They bound compile time, compile memory and frame sizes, and leave ample room for real
+//! programs.
 //!
-//! What shows only in the operators of a function is checked when they are read, by the meter.
+//! The meter checks the limits that depend on a function's operators.
 
 use crate::{limits, meter};
 use althing_protocol::Error;
@@ -21,7 +21,7 @@ pub(crate) struct Bounds {
 }
 
 impl Bounds {
-    /// Checks `payload`. The outer error is the parser's, the inner one ours.
+    /// Checks `payload`. The outer error is the parser's, the inner one a refusal.
     pub(crate) fn visit(
         &mut self,
         payload: &Payload<'_>,

@@ -1,5 +1,5 @@
-//! What was compiled, on this node's disk. Native code is never sent anywhere: a node that lacks an
-//! image compiles it from its component.
+//! The cache of compiled code on this node's disk. Native code is never sent anywhere: a node that lacks an image
+//! compiles it from its component.
 //!
 //! An image is one file, named after the component's hash and everything that the code depends on
 //! (semantics, metering, version of the engine, configuration, processor features), and holds
@@ -11,8 +11,8 @@
 //!   magic and version                                  16 bytes
 //! ```
 //!
-//! It is written once the image was accepted and has started, so whatever is found here and is
-//! sound needs neither to be inspected nor to be tried again.
+//! The file is written only after the image was accepted and has started. So an intact cached image needs no second
+//! inspection or trial start.
 
 use crate::{Halt, functions, meter};
 use althing_protocol::{Hash, SEMANTICS};
@@ -30,19 +30,19 @@ use wasmtime::{Module, component::Component};
 const MAGIC: &[u8; 16] = b"althing image 2\n";
 const SEAL_BYTES: usize = 32 + MAGIC.len();
 const FACTS_BYTES: usize = 16;
-/// The hash of an image is that of its parts, so that all processors can work on it.
+/// An image is hashed in parts of this size, so that several threads can share the work.
 const PART_BYTES: usize = 256 << 10;
-/// Files together may have this many bytes; those unused for longest go first.
+/// The total size of the cache. The least recently used files are evicted first.
 const CACHE_BYTES_MAX: u64 = 1 << 30;
 
-/// A directory of what was compiled.
+/// A directory of compiled code.
 pub(crate) struct Cache {
     dir: PathBuf,
-    /// Stands for semantics, engine version, configuration and processor.
+    /// A hash of semantics, engine version, configuration and processor.
     compatibility: [u8; 32],
 }
 
-/// What is kept about an image beside its code.
+/// The metadata stored with a compiled image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Facts {
     pub(crate) component_bytes: u64,
@@ -66,12 +66,12 @@ impl Facts {
     }
 }
 
-/// What the engine makes of a guest.
+/// A compiled component or module.
 pub(crate) trait Compiled: Sized {
     fn serialize(&self) -> wasmtime::Result<Vec<u8>>;
 
     /// # Safety
-    /// As [`Component::deserialize_file`]: the file holds what `serialize` gave, and stays as it is.
+    /// As [`Component::deserialize_file`]: the file holds the output of `serialize`, and does not change.
     #[allow(unsafe_code)]
     unsafe fn open(engine: &wasmtime::Engine, path: &Path) -> wasmtime::Result<Self>;
 }
@@ -85,7 +85,7 @@ macro_rules! compiled {
 
             #[allow(unsafe_code)]
             unsafe fn open(engine: &wasmtime::Engine, path: &Path) -> wasmtime::Result<Self> {
-                // SAFETY: the caller says so.
+                // SAFETY: the caller upholds the contract of `open`, which is that of `deserialize_file`.
                 unsafe { Self::deserialize_file(engine, path) }
             }
         }
@@ -96,7 +96,7 @@ compiled!(Component);
 compiled!(Module);
 
 impl Cache {
-    /// Opens `dir`, made if it is not there.
+    /// Opens `dir`, and creates it if needed.
     pub(crate) fn open(dir: &Path, engine: &wasmtime::Engine) -> Result<Self, Halt> {
         private_dir(dir).map_err(|error| {
             Halt::new(format!("cache of compiled images {}: {error}", dir.display()))
@@ -115,7 +115,7 @@ impl Cache {
         self.dir.join(format!("{}.{ending}", name.to_hex()))
     }
 
-    /// The image of the guest `hash`, if a sound one is here. One that is not is removed.
+    /// The cached image of the guest `hash`, if it is intact. A corrupt file is removed.
     pub(crate) fn get<T: Compiled>(
         &self,
         engine: &wasmtime::Engine,
@@ -151,7 +151,7 @@ impl Cache {
         }
     }
 
-    /// The records of compiled functions, if they are sound.
+    /// The records of compiled functions, if they are intact.
     pub(crate) fn functions(&self) -> Option<Vec<u8>> {
         let name = self.name(functions::MAGIC);
         let path = self.path(&name, "functions");
@@ -170,7 +170,7 @@ impl Cache {
         Some(records)
     }
 
-    /// Keeps the records of compiled functions, in the place of those before.
+    /// Replaces the stored records of compiled functions.
     pub(crate) fn keep_functions(&self, records: &[u8]) {
         let name = self.name(functions::MAGIC);
         let path = self.path(&name, "functions");
@@ -180,8 +180,8 @@ impl Cache {
         }
     }
 
-    /// A file appears whole or not at all. It need not be on disk: a torn one has another hash.
-    /// Nothing is ever written to a file that is there: one that is mapped stays as it is.
+    /// Replaces `path` atomically. No fsync is needed, because a torn file fails its checksum. Existing files are never
+    /// modified, so a mapped file does not change.
     fn write(&self, path: &Path, parts: &[&[u8]]) -> io::Result<()> {
         let mut file = tempfile::Builder::new().prefix(".new-").tempfile_in(&self.dir)?;
         for part in parts {
@@ -217,14 +217,14 @@ impl Cache {
     }
 }
 
-/// Its time is when it was last used. Failing to set it only makes it go earlier.
+/// Records a use in the file's modification time. After a failure, the file is only evicted earlier.
 fn touch(path: &Path) {
     if let Ok(file) = File::options().append(true).open(path) {
         file.set_modified(SystemTime::now()).ok();
     }
 }
 
-/// Ties what lies in a file to its name: in the wrong place it is as bad as damaged.
+/// The checksum covers the file's name, so a file under the wrong name counts as corrupt.
 fn checksum(name: &blake3::Hash, bytes: &[u8]) -> blake3::Hash {
     blake3::Hasher::new().update(name.as_bytes()).update(bytes).finalize()
 }
@@ -249,7 +249,7 @@ fn is_sealed(trailer: &[u8], magic: &[u8], hash: &blake3::Hash) -> bool {
         .is_some_and(|(found, end)| found == hash.as_bytes() && end == magic)
 }
 
-/// What is kept about the image in `file`, when it is as it was written.
+/// The metadata of the image in `file`, if the checksum matches.
 fn checked(name: &blake3::Hash, file: &File) -> io::Result<Option<Facts>> {
     const TRAILER_BYTES: usize = FACTS_BYTES + SEAL_BYTES;
     let Some(image_bytes) = file.metadata()?.len().checked_sub(TRAILER_BYTES as u64) else {
@@ -266,8 +266,8 @@ fn checked(name: &blake3::Hash, file: &File) -> io::Result<Option<Facts>> {
     Ok(is_sealed(end, MAGIC, &found).then_some(facts))
 }
 
-/// The hash of each part of the first `bytes` of `file`, by all processors: with one, a large image
-/// would take longer to check than to load.
+/// The hash of each part of the first `bytes` of `file`, computed in parallel. With one thread, a large image would
+/// take longer to check than to load.
 fn parts(file: &File, bytes: u64) -> io::Result<Vec<blake3::Hash>> {
     const THREADS_MAX: u64 = 4;
     let parts = bytes.div_ceil(PART_BYTES as u64);
@@ -296,27 +296,25 @@ fn parts(file: &File, bytes: u64) -> io::Result<Vec<blake3::Hash>> {
 fn deserialize<T: Compiled>(engine: &wasmtime::Engine, file: &File) -> Option<T> {
     use std::os::fd::AsRawFd;
     const OPEN_FILES: &str = if cfg!(target_os = "linux") { "/proc/self/fd" } else { "/dev/fd" };
-    // The file that was checked, not one that has its name by now.
+    // Opens the checked file by its descriptor, because its path may name another file by now.
     let path = format!("{OPEN_FILES}/{}", file.as_raw_fd());
-    // SAFETY: the bytes must come from `serialize`, since the engine runs them, and must
-    // stay as they are while they are mapped. They do come from there: only `Cache::write` makes
-    // files here, in a directory that nobody but this node's user can write to (`private_dir` sees
-    // to it), and `checked` compared this very file with its hash, so neither a damaged disk nor a
-    // torn write gets here. They do stay: files are replaced and removed, which leaves a mapping
-    // alone, and never written to again. Who can write as this user can replace the node itself,
-    // whose own code is mapped from a file just so. Version and configuration are checked by the
-    // engine, which reads over what follows the image.
+    // SAFETY: the engine runs the bytes, so they must come from `serialize` and must not change while mapped. Only
+    // `Cache::write` creates files here, and `private_dir` lets only the node's user write to the directory. `checked`
+    // verified this same open file, which rules out disk damage and torn writes. Files are replaced or removed but
+    // never modified, so a mapping does not change. An attacker who can write as this user can already replace the
+    // node's binary, which is mapped in the same way. The engine checks version and configuration, and ignores the
+    // trailer after the image.
     unsafe { T::open(engine, Path::new(&path)) }.ok()
 }
 
-/// Makes `dir` and closes it to everyone else.
+/// Creates `dir` with access for its owner only.
 fn private_dir(dir: &Path) -> io::Result<()> {
     fs::create_dir_all(dir)?;
     // Fails when the directory belongs to somebody else.
     fs::set_permissions(dir, fs::Permissions::from_mode(0o700))
 }
 
-/// BLAKE3 behind the standard trait, to hash what the engine calls its compatibility.
+/// Adapts BLAKE3 to `Hasher`, for the engine's `precompile_compatibility_hash`.
 struct Blake3Hasher(blake3::Hasher);
 
 impl Hasher for Blake3Hasher {

@@ -1,4 +1,4 @@
-//! Calling a contract: a fresh instance, its limits, and what became of it.
+//! Calling a contract: a fresh instance, its limits, and the result.
 
 use crate::{
     Deadline, Halt, Host, Image,
@@ -24,7 +24,7 @@ pub enum Export {
     Migrate,
 }
 
-/// What to call, and its limits.
+/// The function to call, its arguments and its limits.
 #[derive(Clone, Copy, Debug)]
 pub struct Call<'a> {
     /// Which function.
@@ -33,18 +33,18 @@ pub struct Call<'a> {
     pub method: &'a str,
     /// Its second argument, if it has one.
     pub args: &'a [u8],
-    /// Fuel it may use: a call that uses all of it has failed.
+    /// The fuel limit. A call that uses all its fuel fails.
     pub fuel: u64,
-    /// Linear memory it may have.
+    /// The limit of linear memory.
     pub memory_bytes_max: u64,
-    /// Bytes it may return.
+    /// The limit of the output.
     pub output_bytes_max: usize,
-    /// When it must have ended: none for what is replicated, which fuel alone may stop.
+    /// The deadline of a query. `None` for a replicated call, which only fuel may stop.
     pub deadline: Option<Deadline>,
 }
 
 impl Call<'_> {
-    /// What errors name.
+    /// The name of the call in error messages.
     fn shown(&self) -> &str {
         match self.export {
             Export::Apply | Export::Query => self.method,
@@ -56,9 +56,9 @@ impl Call<'_> {
 /// How a call ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finished {
-    /// What it returned, or why it failed. The same on every node.
+    /// The call's output or error. The same on every node.
     pub output: Result<Vec<u8>, Error>,
-    /// Fuel it cost: all it was given, when it did not return by itself. The same on every node.
+    /// Fuel that the call used: the whole limit, if the guest trapped or ran out of fuel. The same on every node.
     pub fuel_used: u64,
     /// Lines of the log that did not fit.
     pub logs_dropped: u32,
@@ -71,11 +71,11 @@ impl Image {
     /// of stack for the guest, and as much as the host uses.
     ///
     /// # Errors
-    /// A [`Halt`] when the node cannot run it; what the guest does wrong is in [`Finished`].
+    /// A [`Halt`] when the node cannot run the call. A fault of the guest is in [`Finished`].
     pub fn call<H: Host>(&self, host: H, call: Call<'_>) -> (H, Result<Finished, Halt>) {
         assert!(call.output_bytes_max <= limits::TRANSFER_BYTES_MAX);
         let linked = self.linked();
-        // Held for longer than the store, whose instance is in the slot.
+        // The slot must outlive the store, because the store's instance occupies it.
         let _slot = match call.deadline.map(|_| linked.queries.enter()).transpose() {
             Ok(slot) => slot,
             Err(full) => {
@@ -99,7 +99,7 @@ impl Image {
     }
 }
 
-/// What the guest returned, or how it stopped.
+/// Starts an instance and calls the export. The inner result is the guest's return value.
 fn run(
     linked: &Linked,
     store: &mut Store<State>,
@@ -125,7 +125,7 @@ fn run(
     image::call(store, &instance, function, (call.method, call.args))
 }
 
-/// The end of a call that ran as far as `ran`.
+/// Converts the result of `run` to the call's output and fuel cost.
 fn finish(
     ran: Result<Result<Vec<u8>, String>, Stop>,
     state: &State,

@@ -1,9 +1,8 @@
-//! Counts what an instance of a component is made of, through the components that it nests.
+//! Counts the instances, memories and tables that a component creates, including those of nested components.
 //!
-//! Compilers nest: an exported interface is a small component of its own, and so is a stub that
-//! completes a runtime. What is counted is what comes to life, so an inner component counts as often
-//! as it is instantiated. For that to be plain to see, modules and components are neither imported,
-//! exported, passed nor taken from outside.
+//! Toolchains nest components: an exported interface is a small component, and so is a stub that completes a runtime.
+//! An inner component counts once for each instantiation. To keep the count simple, modules and components may not be
+//! imported, exported, passed as arguments or aliased.
 
 use crate::limits;
 use althing_protocol::{Error, limits::GUEST_MEMORY_BYTES_MAX};
@@ -13,7 +12,7 @@ use wasmparser::{
     ComponentOuterAliasKind, ComponentTypeRef, Encoding, Instance, Payload, TypeRef,
 };
 
-/// What comes to life with an instance.
+/// The resources that one instantiation creates.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Made {
     /// Instances of components.
@@ -76,17 +75,17 @@ pub(crate) struct Census {
     modules: u32,
     /// Component functions that core modules may call.
     lowered: u32,
-    /// What the outermost component makes, once it is read.
+    /// The resources of the outermost component, once it is fully read.
     pub(crate) total: Option<Made>,
 }
 
 impl Census {
-    /// Is the outermost component being read, and no module in it?
+    /// Whether the walk is directly in the outermost component.
     pub(crate) fn is_outermost(&self) -> bool {
         self.frames.len() == 1 && self.module.is_none()
     }
 
-    /// Counts `payload`. The outer error is the parser's, the inner one ours.
+    /// Counts `payload`. The outer error is the parser's, the inner one a refusal.
     pub(crate) fn visit(
         &mut self,
         payload: &Payload<'_>,
@@ -189,8 +188,8 @@ impl Census {
         }
     }
 
-    /// The proposal is on for the engine's own modules, which copy between the memories of two
-    /// components. Those of guests have one memory.
+    /// Multi-memory is enabled for the engine's own modules, which copy between the memories of two components. A
+    /// guest's module may have only one memory.
     fn check_module_memories(&self) -> Result<(), Error> {
         match self.module_memories {
             0 | 1 => Ok(()),
@@ -198,7 +197,7 @@ impl Census {
         }
     }
 
-    /// A module ends, or the innermost component.
+    /// Ends the current module, or else the innermost component.
     fn end(&mut self) {
         if let Some(module) = self.module.take() {
             self.frame().modules.push(module);
@@ -232,7 +231,7 @@ impl Frame {
     }
 }
 
-/// Does it give a module or a component another name or place?
+/// Whether `payload` imports, exports or aliases a module or a component.
 fn passes_on(payload: &Payload<'_>) -> Result<bool, BinaryReaderError> {
     Ok(match payload {
         Payload::ComponentAliasSection(aliases) => {

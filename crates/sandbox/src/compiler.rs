@@ -1,8 +1,8 @@
-//! The same engine for guests that are not replicated.
+//! Compiles guests that are not replicated.
 //!
-//! Configuration and format of the cache are those of replicated guests. The engine is another one,
-//! since such a guest is kept: it must not take a slot from the apply thread. Its component is neither
-//! inspected nor metered, because no other node has to come to the same outcome.
+//! Configuration and format of the cache are those of replicated guests. The engine is separate, because such a guest
+//! is long-lived and must not take a slot from the apply thread. Its component is neither inspected nor metered,
+//! because no other node has to come to the same outcome.
 
 use crate::{
     EngineOptions, Halt, LoadError, Reservation,
@@ -41,7 +41,7 @@ impl Compiler {
     }
 
     fn reserving(reservation: Reservation, cache_dir: &Path) -> Result<Self, Halt> {
-        // Memory is asked for as guests come: nobody knows how many a machine will have.
+        // Memory is allocated on demand, because the number of guests is unknown.
         let options = EngineOptions { pooling: false, reservation, ..EngineOptions::default() };
         let functions = Arc::default();
         let (engine, _) = reserve(&options, &functions)
@@ -50,7 +50,7 @@ impl Compiler {
         Ok(Self { engine, functions, cache })
     }
 
-    /// The engine, to run what was compiled.
+    /// The engine that runs the compiled code.
     pub fn wasmtime(&self) -> &wasmtime::Engine {
         &self.engine
     }
@@ -58,15 +58,15 @@ impl Compiler {
     /// The component of `bytes`, from the cache if it was compiled before.
     ///
     /// # Errors
-    /// `invalid` when the engine refuses it.
+    /// `invalid` when the engine refuses the component.
     pub fn load(&self, bytes: &[u8], progress: &Arc<Progress>) -> Result<Component, LoadError> {
         self.compiled(bytes, progress, Component::new)
     }
 
-    /// The same for a module that is in no component.
+    /// As [`load`](Self::load), for a core module.
     ///
     /// # Errors
-    /// `invalid` when the engine refuses it.
+    /// `invalid` when the engine refuses the module.
     pub fn load_module(&self, bytes: &[u8]) -> Result<Module, LoadError> {
         self.compiled(bytes, &Arc::default(), Module::new)
     }

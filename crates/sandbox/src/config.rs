@@ -1,5 +1,5 @@
-//! The engine's configuration: every option that can change what a guest computes or costs is set
-//! here, on or off, with its reason. Nothing is left to a default.
+//! The engine's configuration: every option that can change a guest's result or cost is set here, on or off, with its
+//! reason. Nothing is left to a default.
 
 use crate::{Backend, EngineOptions, Reservation, fuel, functions::Functions, limits};
 use althing_protocol::limits::GUEST_MEMORY_BYTES_MAX;
@@ -10,7 +10,7 @@ use wasmtime::{
     ProfilingStrategy, RegallocAlgorithm, Strategy,
 };
 
-/// The interpreter's instructions, for 64-bit hosts.
+/// The target of the Pulley interpreter, for 64-bit hosts.
 const PORTABLE_TARGET: &str = "pulley64";
 /// More than any component within the limits needs.
 const INSTANCE_BYTES_MAX: usize = 64 << 20;
@@ -23,7 +23,7 @@ const CORE_SLOTS: u32 = 2 * limits::CORE_INSTANCES_MAX + 1 + limits::COMPONENT_I
 /// Tables of a call: the meter adds one to each component.
 const TABLE_SLOTS: u32 = limits::TABLES_MAX + limits::COMPONENT_INSTANCES_MAX;
 
-/// Each proposal of WebAssembly that the parser knows: is it on, and why.
+/// Each proposal of WebAssembly that the parser knows: whether it is enabled, and why.
 ///
 /// A test fails when the parser learns a new one.
 pub(crate) const FEATURES: &[(F, bool, &str)] = &[
@@ -80,10 +80,10 @@ pub(crate) fn features() -> F {
     FEATURES.iter().filter(|(_, on, _)| *on).fold(F::empty(), |all, (feature, ..)| all | *feature)
 }
 
-/// What every node sets alike: what a guest computes, and what it costs.
+/// The settings that all nodes share. They decide a guest's results and costs.
 pub(crate) fn semantics() -> Config {
     let mut config = Config::new();
-    // Off first, whatever the parser knows now or later; then what is on by the table.
+    // Disables all proposals, including future ones, then enables those chosen in `FEATURES`.
     config.wasm_features(F::all(), false);
     config.wasm_features(features(), true);
 
@@ -91,20 +91,20 @@ pub(crate) fn semantics() -> Config {
     config.strategy(Strategy::Cranelift);
     // The bits of a NaN differ by processor otherwise, and a guest can see them.
     config.cranelift_nan_canonicalization(true);
-    // Off above; should it ever be on, then with the same results everywhere.
+    // Relaxed SIMD is disabled above. If it is ever enabled, it must be deterministic.
     config.relaxed_simd_deterministic(true);
     // Fuel is a function of the path through the guest, and bounds its time.
     config.consume_fuel(true);
     config.operator_cost(fuel::operator_cost());
-    // Checks for a deadline are in the code of every node. Only queries have one: a call of the
-    // apply thread has it beyond reach (`deadline.rs`), and fuel stops it alone.
+    // Every node compiles in the deadline checks, but only queries have a deadline. The epoch deadline of the apply
+    // thread is unreachable (`deadline.rs`), so only fuel stops its calls.
     config.epoch_interruption(true);
-    // How deep a guest may recurse is metered, since native frames differ by processor: this is a
-    // limit that is never reached first, and stops the node if it is.
+    // Native frames differ by processor, so the meter limits recursion. A guest should never reach this native limit
+    // first. If one does, the node stops.
     config.max_wasm_stack(limits::STACK_BYTES_MAX);
-    // Not used, and may not be less.
+    // Unused, but must be at least `max_wasm_stack`.
     config.async_stack_size(limits::STACK_BYTES_MAX);
-    // Calls are synchronous; the state for concurrent ones costs time in each.
+    // Calls are synchronous, and support for concurrency would slow down each one.
     config.concurrency_support(false);
     config.shared_memory(false);
 
@@ -115,7 +115,7 @@ pub(crate) fn semantics() -> Config {
     config.debug_symbols(false);
     config.profiler(ProfilingStrategy::None);
 
-    // Speed of the code, not of compiling it: an image is compiled once per node.
+    // Fast code matters more than fast compilation: an image is compiled once per node.
     config.cranelift_opt_level(OptLevel::Speed);
     config.cranelift_regalloc_algorithm(RegallocAlgorithm::Backtracking);
     config.cranelift_debug_verifier(false);
@@ -132,10 +132,10 @@ pub(crate) fn semantics() -> Config {
     config
 }
 
-/// What of [`EngineOptions`] an engine got, after [`Reservation::Auto`] is settled.
+/// The memory layout chosen from [`EngineOptions`], with [`Reservation::Auto`] resolved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Layout {
-    /// Slots, or none: then memory is asked for at each call.
+    /// The number of pool slots. `None` allocates memory for each call.
     pub(crate) slots: Option<u32>,
     /// Whether a memory has all 4 GiB of address space.
     pub(crate) full: bool,
@@ -190,9 +190,9 @@ pub(crate) fn config(
     }
     config.memory_reservation_for_growth(0);
     config.memory_init_cow(options.copy_on_write);
-    // Up to this, an image is made of a memory whose data lies scattered, too.
+    // Up to this size, a memory gets a copy-on-write image even if its data is sparse.
     config.memory_guaranteed_dense_image_size(16 << 20);
-    // Nobody unwinds the frames of a guest, and to announce them takes long for a large image.
+    // Guest frames are never unwound, and registering unwind information is slow for a large image.
     config.native_unwind_info(cfg!(windows));
     config.allocation_strategy(match layout.slots {
         Some(slots) => InstanceAllocationStrategy::Pooling(pool(slots)),
@@ -201,8 +201,8 @@ pub(crate) fn config(
     Ok(config)
 }
 
-/// Slots for `calls` at once, each as large as the limits allow, so that no guest meets the end of
-/// the pool before it meets a limit.
+/// A pool for `calls` concurrent calls. Each slot is as large as the limits allow, so a guest reaches a limit before it
+/// exhausts its slot.
 fn pool(calls: u32) -> PoolingAllocationConfig {
     let mut pool = PoolingAllocationConfig::new();
     pool.total_component_instances(calls)
@@ -214,16 +214,16 @@ fn pool(calls: u32) -> PoolingAllocationConfig {
         .max_tables_per_component(TABLE_SLOTS)
         .max_memories_per_module(1)
         .max_tables_per_module(limits::TABLES_MAX)
-        // One more than a guest may have: how the meter marks its own.
+        // One more than a guest may have: this maximum identifies the meter's table.
         .table_elements(limits::TABLE_ELEMENTS_MAX + 1)
         .max_memory_size(memory_bytes_max())
-        // What the engine keeps about an instance lies on the heap, and is bounded by the limits of
-        // the component: this must never be what refuses one, for without a pool nothing does.
+        // The engine's metadata for an instance is on the heap, and the component's limits bound it. These sizes must
+        // never refuse a component, because a node without a pool would accept it.
         .max_core_instance_size(INSTANCE_BYTES_MAX)
         .max_component_instance_size(INSTANCE_BYTES_MAX)
-        // A slot keeps the memory image of what ran in it last, for as many images as there are.
+        // Any number of idle slots may keep the memory image of their last guest.
         .max_unused_warm_slots(calls)
-        // Slots are wiped at once: one that waits is one that the next call cannot have.
+        // Slots are wiped at once, because a slot that waits for a batch is unavailable to the next call.
         .decommit_batch_size(1)
         .pagemap_scan(Enabled::Auto)
         .linear_memory_keep_resident(memory_keep_bytes())
@@ -252,7 +252,7 @@ mod tests {
         assert_eq!(F::all() - decided, F::empty(), "proposals without a decision");
     }
 
-    /// What the engine would do by itself may change with its version; what we told it may not.
+    /// The engine's defaults may change with its version. The resulting configuration must not.
     #[test]
     fn the_semantics_are_those_on_record() {
         // The engine keeps its compiler's settings in a map without an order.

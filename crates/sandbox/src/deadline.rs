@@ -16,13 +16,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// How exactly a deadline is kept.
+/// The resolution of deadlines.
 const TICK: Duration = Duration::from_millis(10);
-/// Ticks that never pass: a thousand million years of them. Half of the range, since the engine
-/// adds its current epoch.
+/// An unreachable number of ticks: over a thousand million years. Half of the range, since the engine adds its current
+/// epoch.
 pub(crate) const BEYOND_REACH: u64 = u64::MAX / 2;
 
-/// When a query must have ended, with all that it calls.
+/// The time by which a query must end, including its nested calls.
 #[derive(Clone, Copy, Debug)]
 pub struct Deadline {
     at: Instant,
@@ -30,15 +30,15 @@ pub struct Deadline {
 }
 
 impl Deadline {
-    /// So many milliseconds from now.
+    /// A deadline `after_ms` milliseconds from now.
     pub fn after_ms(after_ms: u64) -> Self {
-        // A time so far off that the clock has no number for it is never reached either.
+        // The cap keeps `Instant` from overflowing, and is never reached.
         const FOREVER: Duration = Duration::from_secs(100 * 365 * 24 * 3_600);
         let after = Duration::from_millis(after_ms).min(FOREVER);
         Self { at: Instant::now() + after, after_ms }
     }
 
-    /// Why a call stopped that ran into it.
+    /// The error text for a call that exceeded the deadline.
     pub(crate) fn passed(&self) -> String {
         format!(
             "ran for longer than {} ms; ask for less at once, or raise sandbox.query_deadline_ms \
@@ -47,7 +47,7 @@ impl Deadline {
         )
     }
 
-    /// Until then, counted in ticks from one that may come at any moment.
+    /// Ticks until the deadline, plus one because the next tick may come at any moment.
     pub(crate) fn ticks(&self) -> u64 {
         let left = self.at.saturating_duration_since(Instant::now());
         let ticks = left.as_nanos().div_ceil(TICK.as_nanos());
@@ -55,7 +55,7 @@ impl Deadline {
     }
 }
 
-/// The queries that run in an engine: counted, and timed while there are any.
+/// Counts an engine's running queries, and advances its epoch while any run.
 pub(crate) struct Queries {
     slots_max: u32,
     shared: Arc<Shared>,
@@ -84,10 +84,10 @@ impl Queries {
     /// Takes a slot, until the guard is dropped.
     ///
     /// # Errors
-    /// `exhausted` when none is left.
+    /// `exhausted` when no slot is free.
     pub(crate) fn enter(&self) -> Result<Running<'_>, Error> {
         let taken = self.shared.running.fetch_add(1, Ordering::SeqCst);
-        // From here on the count goes down again, whatever happens.
+        // The guard decrements the count on every path.
         let running = Running { queries: self };
         if taken >= self.slots_max {
             return Err(Error::exhausted(format!(
@@ -101,7 +101,7 @@ impl Queries {
         Ok(running)
     }
 
-    /// The ticker ticks while queries run, and is made by the first.
+    /// Wakes the ticker thread. The first query spawns it.
     fn wake(&self) -> Result<(), Error> {
         let mut ticker = self.ticker.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(ticker) = &*ticker {
@@ -123,7 +123,7 @@ impl Shared {
     fn tick(&self, engine: &wasmtime::Engine) {
         while !self.is_closed.load(Ordering::SeqCst) {
             if self.running.load(Ordering::SeqCst) == 0 {
-                // Whoever counts itself in unparks afterwards, so none is missed.
+                // `enter` unparks this thread after it increments the count, so no wake-up is lost.
                 thread::park();
                 continue;
             }
@@ -133,7 +133,7 @@ impl Shared {
     }
 }
 
-/// A query that runs.
+/// Holds the slot of a running query.
 pub(crate) struct Running<'a> {
     queries: &'a Queries,
 }
@@ -162,7 +162,7 @@ mod tests {
 
     const TICKS: u64 = 3;
 
-    /// Runs a loop until the epoch is `TICKS` further, or `time` is over: which was it?
+    /// Whether the epoch advances by `TICKS` within `time`.
     fn ticks_within(engine: &Engine, time: Duration) -> bool {
         let wasm = wat::parse_str(r#"(module (func (export "run") (loop (br 0))))"#).unwrap();
         let mut store = Store::new(engine, ());

@@ -7,7 +7,7 @@ use wasmparser::{BinaryReader, Parser};
 const HEADER_BYTES: usize = 8;
 /// The identifier of custom sections.
 const CUSTOM: u8 = 0;
-/// Sections that are looked at. Python's runtime has some hundreds.
+/// The most sections to search. Python's runtime has some hundreds.
 const SECTIONS_MAX: usize = 65_536;
 
 /// The description in the component `bytes`: JSON, as the author's SDK wrote it. None if there is none, or

@@ -19,10 +19,10 @@ use wasmtime::component::{Component, InstancePre, Linker};
 /// Why an image was not loaded.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum LoadError {
-    /// It cannot run here or anywhere.
+    /// No node can run the image.
     #[error(transparent)]
     Refused(#[from] Error),
-    /// This node cannot run it now.
+    /// This node cannot run the image now.
     #[error(transparent)]
     Halt(#[from] Halt),
 }
@@ -42,7 +42,7 @@ impl Engine {
     /// An engine. One per process is enough, whatever the number of realms.
     ///
     /// # Errors
-    /// When the host has not the address space, or the cache directory cannot be used.
+    /// When the host lacks the address space, or the cache directory cannot be used.
     pub fn new(options: &EngineOptions) -> Result<Self, Halt> {
         let halt = |error: wasmtime::Error| Halt::new(format!("engine: {error:#}"));
         let functions = Arc::default();
@@ -58,12 +58,12 @@ impl Engine {
         Ok(Self { engine, backend: options.backend, layout, queries, linker, functions, cache })
     }
 
-    /// What runs the code of guests.
+    /// The backend that runs guest code.
     pub fn backend(&self) -> Backend {
         self.backend
     }
 
-    /// How it got its memory.
+    /// How the engine allocates guest memory.
     pub fn allocation(&self) -> Allocation {
         match self.layout {
             Layout { slots: None, .. } => Allocation::OnDemand,
@@ -78,8 +78,7 @@ impl Engine {
         self.queries.slots_max()
     }
 
-    /// The engine below, with its configuration: what a bare call of it costs is measured beside
-    /// ours.
+    /// The underlying wasmtime engine, for benchmarks that compare a bare call with a call through the sandbox.
     pub fn wasmtime(&self) -> &wasmtime::Engine {
         &self.engine
     }
@@ -102,11 +101,11 @@ impl Engine {
         self.image(hash, &component, facts).ok()
     }
 
-    /// Compiles the component `bytes`, whose hash is `hash`, starts it once to see that it starts,
-    /// and keeps it in the cache. One at a time: the next one waits.
+    /// Compiles the component `bytes`, whose hash is `hash`, starts it once to see that it starts, and keeps it in the
+    /// cache. Only one compilation runs at a time.
     ///
-    /// A function is at most [`FUNCTION_BYTES_MAX`](crate::limits::FUNCTION_BYTES_MAX) long, and their
-    /// number is bounded, so it ends; but it takes a while, so it is not for the apply thread.
+    /// A function is at most [`FUNCTION_BYTES_MAX`](crate::limits::FUNCTION_BYTES_MAX) long, and their number is
+    /// bounded, so compilation ends. It is still too slow for the apply thread.
     ///
     /// # Errors
     /// [`LoadError`].
@@ -160,7 +159,7 @@ impl Engine {
         }))
     }
 
-    /// WASI is defined for each image apart, from what it imports.
+    /// Links `component`. WASI is defined separately for each image, from the image's imports.
     fn link(&self, component: &Component) -> wasmtime::Result<InstancePre<State>> {
         let ty = component.component_type();
         if !ty.imports(&self.engine).any(|(name, _)| wasi::offers(name)) {

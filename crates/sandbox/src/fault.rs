@@ -5,7 +5,7 @@ use althing_protocol::Kind;
 use std::borrow::Cow;
 use wasmtime::{Error, OutOfMemory, PoolConcurrencyLimitError, Trap, WasmtimeBug};
 
-/// A rule of ours that a guest broke, raised in a host function.
+/// A rule of the sandbox that a guest broke, raised in a host function.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Broken {
     #[error("trapped: stack overflow (recursion too deep)")]
@@ -18,24 +18,24 @@ pub(crate) enum Broken {
     Wasi(Cow<'static, str>),
     #[error("passed a text to {0} that is not valid Unicode")]
     Text(&'static str),
-    /// What an actor sent, in words that follow "it".
+    /// An actor's `send` failed. The text is a phrase without a subject: "sent ...".
     #[error("{1}")]
     Send(Kind, String),
 }
 
-/// How a call stopped that did not return.
+/// Why a call stopped without returning.
 #[derive(Debug)]
 pub(crate) enum Stop {
     /// An outcome. The text holds nothing that differs between machines.
     Guest(Kind, String),
     /// The deadline passed: not an outcome, and only a query has one.
     Late,
-    /// Not an outcome.
+    /// A failure of the node, which is not an outcome.
     Node(Halt),
 }
 
 impl Stop {
-    /// How a call stopped that failed with `error`. `ran` says whether code of the guest has run.
+    /// Classifies the `error` of a call. `ran` says whether code of the guest has run.
     pub(crate) fn new(error: &Error, ran: bool) -> Self {
         if let Some(halt) = error.downcast_ref::<Halt>() {
             return Self::Node(halt.clone());
@@ -53,8 +53,8 @@ impl Stop {
         if is_node(error) || !ran {
             return Self::Node(Halt::new(format!("running a guest: {error:#}")));
         }
-        // What is left are values that the guest passed or returned. The engine's words for it are
-        // its own business and may change with its version, so they stay out of the outcome.
+        // The remaining errors are about values that the guest passed or returned. The engine's messages may change
+        // with its version, so they stay out of the outcome.
         let text = format!(
             "broke the canonical ABI: it passed or returned a value that is malformed, out of \
              bounds or larger than {} bytes",
@@ -64,13 +64,13 @@ impl Stop {
     }
 }
 
-/// Did the host run out of something, or is it wrong itself?
+/// Whether `error` is the node's fault: exhausted resources, failed I/O or a bug in the engine.
 pub(crate) fn is_node(error: &Error) -> bool {
     error.is::<OutOfMemory>()
         || error.is::<PoolConcurrencyLimitError>()
         || error.is::<WasmtimeBug>()
         || error.is::<std::io::Error>()
-        // What the engine's own system calls fail with.
+        // The error type of the engine's own system calls.
         || error.is::<rustix::io::Errno>()
 }
 
@@ -85,7 +85,7 @@ impl From<Trap> for Stop {
                 );
             }
             Trap::Interrupt => return Self::Late,
-            // Where it comes differs by processor. The meter comes first, or is wrong.
+            // The depth of a native overflow differs by processor. A correct meter stops the guest first.
             Trap::StackOverflow => {
                 return Self::Node(Halt::new(
                     "a guest overflowed the native stack, which its meter should not let it: this \

@@ -1,5 +1,5 @@
-//! Prices. One unit of fuel is about a nanosecond of the slowest board we support, for the cheapest
-//! operator. They belong to the semantics: a changed price is another outcome.
+//! Prices. One unit of fuel is about a nanosecond of the slowest board we support, for the cheapest operator. Prices
+//! belong to the semantics: changing one changes outcomes.
 
 use wasmtime::{OperatorCost, VariableOperatorCost};
 
@@ -11,17 +11,17 @@ pub(crate) fn instantiation(bytes: u64) -> u64 {
     10_000_000 + 2 * bytes
 }
 
-/// What it costs a program to have another one started whose component has `bytes`, beside
-/// [`PROGRAM`]. A component of 18 MB takes milliseconds, one of 60 KB hardly any time.
+/// The price of starting a called program whose component has `bytes`, on top of [`PROGRAM`]. A component of 18 MB
+/// takes milliseconds to start, one of 60 KB hardly any time.
 pub(crate) fn nested_start(bytes: u64) -> u64 {
     bytes / 4
 }
 
-/// Reading who calls, and when.
+/// Reading a field of the call's context.
 pub(crate) const CONTEXT: u64 = 500;
 /// One read of the state: it may go to the disk.
 pub(crate) const DB_READ: u64 = 5_000;
-/// One write to the state, with what it costs later: hashing and flushing it.
+/// One write to the state, including the later hashing and flushing.
 pub(crate) const DB_WRITE: u64 = 5_000;
 /// Each pair of a page, on top of its bytes.
 pub(crate) const DB_SCAN_PAIR: u64 = 1_000;
@@ -32,21 +32,21 @@ pub(crate) const PROGRAM: u64 = 100_000;
 pub(crate) const HASH: u64 = 1_000;
 /// A byte hashed with BLAKE3: 250 MB/s on a core of the slowest board.
 pub(crate) const BLAKE3_PER_BYTE: u64 = 4;
-/// A byte hashed with SHA-256, for which that board has no instructions.
+/// A byte hashed with SHA-256, for which the slowest board has no instructions.
 pub(crate) const SHA256_PER_BYTE: u64 = 16;
 /// Verifying a signature: 62 us on a desktop's core, and six times that on the slowest board.
 pub(crate) const VERIFY: u64 = 400_000;
-/// A byte of what was signed, which is hashed with SHA-512.
+/// A byte of the signed message, which is hashed with SHA-512.
 pub(crate) const VERIFY_PER_BYTE: u64 = 12;
 /// One event.
 pub(crate) const EMIT: u64 = 2_000;
-/// A message that an actor sends: what it costs to keep it until it is delivered.
+/// A message that an actor sends, including its storage until delivery.
 pub(crate) const SEND: u64 = 10_000;
 /// An instance of an actor, beside its image: each has a store of its own, and a message takes two.
 /// A core of a desktop takes 10 us.
 pub(crate) const INSTANCE: u64 = 50_000;
-/// A byte of JSON that is read, and written again in its canonical form: 5 to 25 ns on a desktop's
-/// core, for many small members the most.
+/// A byte of JSON that is read, and written again in its canonical form: 5 to 25 ns on a desktop's core. Many small
+/// members are the slowest case.
 pub(crate) const JSON_PER_BYTE: u64 = 50;
 /// One line of the log.
 pub(crate) const LOG: u64 = 1_000;
@@ -74,7 +74,7 @@ pub(crate) const CHUNK_STORE_PER_BYTE: u64 = 48;
 /// Finishing a capsule: its last chunk is flushed to an SD card, and its record is sealed and held.
 pub(crate) const CAPSULE_FINISH: u64 = 10_000_000;
 
-/// What each operator costs.
+/// The price of each operator.
 ///
 /// Most cost 1, and those that generate no code nothing. The exceptions are below. The whole table is
 /// on record in `tests/semantics-1.txt`: a test fails when the engine changes a price of its own or
@@ -103,7 +103,7 @@ pub(crate) fn operator_cost() -> OperatorCost {
         memory_copy_per_byte: 1,
         memory_fill_per_byte: 1,
         memory_init_per_byte: 1,
-        // The most that fits here. What growing can cost in all is bounded by the memory limit.
+        // The highest price that this field holds. The memory limit bounds the total cost of growth.
         memory_grow_per_page: 255,
         table_copy_per_element: 4,
         table_fill_per_element: 4,

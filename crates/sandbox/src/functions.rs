@@ -1,8 +1,8 @@
-//! Compiling function by function: how far it is, and which functions were compiled before.
+//! Incremental compilation: a cache of compiled functions, and a progress count.
 //!
-//! The compiler asks for every function by a hash of all that its code depends on. So the asking is
-//! counted, and what is found is not compiled again: two programs in Python differ in their data,
-//! hardly in their code. What it found or made is kept in one file beside the compiled images:
+//! The compiler looks up each function by a hash of all inputs of its code. The number of look-ups measures progress. A
+//! cached function is not compiled again, which helps because two programs in Python share nearly all their code. The
+//! functions are stored in one file beside the compiled images:
 //!
 //! ```text
 //!   records: 32 bytes of key, length of the code (4 bytes, little endian), the code
@@ -24,12 +24,12 @@ use wasmtime::CacheStore;
 
 pub(crate) const MAGIC: &[u8; 16] = b"althing funcs 1\n";
 const KEY_BYTES: usize = 32;
-/// Compiled functions on disk, in bytes: those of two large runtimes, such as Python's.
+/// Compiled functions on disk, in bytes: enough for two large runtimes, such as Python's.
 const KEPT_BYTES_MAX: usize = 96 << 20;
 /// An image with fewer functions compiles in about the time that reading the file takes.
 const KEPT_FUNCTIONS_MIN: u32 = 1_000;
 
-/// How far the compilation of an image is.
+/// The progress of an image's compilation.
 #[derive(Debug, Default)]
 pub struct Progress {
     done: AtomicU32,
@@ -37,26 +37,26 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Functions that are compiled, and how many there are; both are 0 before it begins.
+    /// The number of compiled functions, and the total. Both are 0 before compilation begins.
     pub fn functions(&self) -> (u32, u32) {
         let total = self.total.load(Ordering::Relaxed);
-        // The compiler adds some of its own, between the guest's and the host's.
+        // The compiler adds trampolines between guest and host, so `done` can exceed `total`.
         (self.done.load(Ordering::Relaxed).min(total), total)
     }
 }
 
-/// What the compiler asks. One compilation at a time: it has all processors.
+/// The compiler's function cache. Only one compilation runs at a time, because it uses all processors.
 #[derive(Debug, Default)]
 pub(crate) struct Functions {
     one: Mutex<()>,
     run: Mutex<Run>,
 }
 
-/// What belongs to the compilation that runs.
+/// The state of the current compilation.
 #[derive(Debug, Default)]
 struct Run {
     progress: Arc<Progress>,
-    /// Whether there is a place to keep them.
+    /// Whether the compiled functions will be written to the cache.
     is_kept: bool,
     known: HashMap<[u8; KEY_BYTES], Code>,
 }
@@ -133,7 +133,7 @@ impl Run {
     }
 }
 
-/// What is in `records`, whose hash is right.
+/// Parses `records`, whose checksum is already verified.
 fn parse(mut records: &[u8]) -> HashMap<[u8; KEY_BYTES], Code> {
     let mut known = HashMap::new();
     while let Some((key, rest)) = records.split_first_chunk()
@@ -161,7 +161,6 @@ mod tests {
     #![allow(clippy::unwrap_used)]
     use super::*;
 
-    /// A module with so many functions.
     fn module(functions: u32) -> Vec<u8> {
         wat::parse_str(format!("(module {})", "(func)".repeat(functions as usize))).unwrap()
     }

@@ -1,13 +1,13 @@
-//! What the machine offers a guest during a call.
+//! The interface that the machine offers a guest during a call.
 
 use althing_protocol::Error;
 use std::{any::Any, fmt, sync::Arc};
 use wasmtime::component::{ComponentType, Lift, Lower};
 
-/// The machine's side of a call. The sandbox checks lengths, the phase and the fuel before it comes
-/// here; totals of a call (bytes written, events) are the host's to limit.
+/// The machine's side of a call. The sandbox checks lengths, the phase and the fuel before it calls the host. The host
+/// must limit the totals of a call (bytes written, events).
 ///
-/// What a guest of its kind cannot import, a host need not have.
+/// A host need not implement functions that its kind of guest cannot import.
 pub trait Host: Any + Send {
     /// The value of `key` in the program's keyspace.
     ///
@@ -56,11 +56,11 @@ pub trait Host: Any + Send {
         not_offered()
     }
 
-    /// Calls another program, which may use `fuel` at most. Gives what it returned, or why it failed,
-    /// and the fuel that it cost.
+    /// Calls another program, which may use `fuel` at most. Returns the callee's output or error, and the fuel that it
+    /// used.
     ///
     /// # Errors
-    /// [`HostError`], when it was not called at all.
+    /// [`HostError`], when the program was not called at all.
     fn call_program(
         &mut self,
         _callee: Callee<'_>,
@@ -168,7 +168,7 @@ pub trait Host: Any + Send {
         not_offered()
     }
 
-    /// Who calls, and when.
+    /// The caller, the time and the other context of this call.
     fn context(&self) -> &CallContext;
 
     /// Emits an event.
@@ -179,29 +179,29 @@ pub trait Host: Any + Send {
         not_offered()
     }
 
-    /// Keeps a line for people. Bounded by the sandbox; cannot fail, and has no effect on the call.
+    /// Records a log line. The sandbox bounds the log. Logging cannot fail, and has no effect on the call.
     fn log(&mut self, level: Level, text: &str);
 
-    /// Whether each host function is to be [observed](Self::observe). Asked once a call; it has no
-    /// effect on what the call does or costs.
+    /// Whether each host function is to be [observed](Self::observe). The sandbox asks once per call. The answer
+    /// affects neither the call's result nor its cost.
     fn observes(&self) -> bool {
         false
     }
 
-    /// A host function has ended.
+    /// Receives the trace of a host function that has ended.
     fn observe(&mut self, _: Observed) {}
 }
 
-/// What a guest asked of the host: for people who look into a call.
+/// The trace of one host function call, for people who debug a guest.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Observed {
     /// The function: `db.get`.
     pub function: &'static str,
-    /// Its arguments, long ones cut.
+    /// The arguments, truncated if long.
     pub args: Vec<(&'static str, String)>,
-    /// What it gave, long results cut. Empty when it has none.
+    /// The result, truncated if long. Empty if there is none.
     pub result: String,
-    /// What it cost, and what the program cost that it called.
+    /// The fuel charged, including the fuel of a called program.
     pub fuel: u64,
 }
 
@@ -220,7 +220,7 @@ pub struct Callee<'a> {
     pub method: &'a str,
     /// The arguments.
     pub args: &'a [u8],
-    /// Whether its `query` is asked, rather than its `apply` run.
+    /// Whether to call `query` instead of `apply`.
     pub is_query: bool,
 }
 
@@ -258,11 +258,11 @@ pub struct Effort {
 /// Keys of a scan: those that start with `prefix`, between two others.
 #[derive(Clone, Copy, Debug)]
 pub struct Range<'a> {
-    /// What they start with.
+    /// The prefix of all keys.
     pub prefix: &'a [u8],
-    /// The key that they come after.
+    /// The exclusive lower bound.
     pub after: Option<&'a [u8]>,
-    /// The key that they come before.
+    /// The exclusive upper bound.
     pub before: Option<&'a [u8]>,
 }
 
@@ -288,32 +288,32 @@ impl fmt::Display for Order {
     }
 }
 
-/// What was deleted under a prefix.
+/// The result of deleting keys under a prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Deleted {
-    /// Keys.
+    /// The number of deleted keys.
     pub keys: usize,
     /// Bytes of these keys and their values.
     pub bytes: usize,
-    /// There are more.
+    /// Whether more keys with the prefix remain.
     pub more: bool,
 }
 
-/// Who calls a program.
+/// The direct caller of a program.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Caller {
-    /// Who signed the instruction, or asks.
+    /// The key that signed the instruction or made the query.
     Key([u8; 32]),
     /// Another program.
     Program(String),
 }
 
-/// Who calls, and when: the same on every node.
+/// The context of a call, which is the same on every node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CallContext {
-    /// Who calls the program.
+    /// The direct caller of the program.
     pub caller: Caller,
-    /// Who signed the instruction, or asks.
+    /// The key that signed the instruction or made the query.
     pub author: [u8; 32],
     /// Index of the entry; in a query, of the last one applied.
     pub index: u64,
@@ -341,19 +341,19 @@ pub struct Pair {
 pub struct Page {
     /// Pairs in the order of the scan.
     pub pairs: Vec<Pair>,
-    /// There are more after the last one.
+    /// Whether more pairs follow this page.
     pub more: bool,
 }
 
-/// How much a line of the log matters.
+/// The severity of a log line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, ComponentType, Lift)]
 #[component(enum)]
 #[repr(u8)]
 pub enum Level {
-    /// For who looks for a defect.
+    /// Details for debugging.
     #[component(name = "debug")]
     Debug,
-    /// What happened.
+    /// A normal event.
     #[component(name = "info")]
     Info,
     /// Something is odd.
@@ -364,7 +364,7 @@ pub enum Level {
     Error,
 }
 
-/// Why the host did not do what a guest asked.
+/// Why a host function failed.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum HostError {
     /// The guest sees this and may handle it.
@@ -394,12 +394,12 @@ impl fmt::Display for Halt {
 
 impl std::error::Error for Halt {}
 
-/// What a guest of this kind cannot import was asked of its host.
+/// The default for host functions that this kind of guest cannot import.
 fn not_offered<T>() -> Result<T, HostError> {
     Err(Halt::new("a guest reached a host function that its kind is not offered: a defect").into())
 }
 
-/// Nobody calls, at no time.
+/// The all-zero context, for guests without a caller.
 pub(crate) const NOBODY: &CallContext = &CallContext {
     caller: Caller::Key([0; 32]),
     author: [0; 32],
@@ -409,7 +409,7 @@ pub(crate) const NOBODY: &CallContext = &CallContext {
     program: String::new(),
 };
 
-/// The host of an instance that is only started. Imports trap then, so nothing of it is reached.
+/// The host of a trial start, during which imports trap, and of placement programs, which import nothing.
 pub(crate) struct NoHost;
 
 impl Host for NoHost {

@@ -22,7 +22,7 @@ use wasmtime::{
 #[derive(Clone)]
 pub struct Image(Arc<Linked>);
 
-/// What an [`Image`] shares between its clones.
+/// The data that the clones of an [`Image`] share.
 pub(crate) struct Linked {
     pub(crate) hash: Hash,
     pub(crate) pre: InstancePre<State>,
@@ -46,7 +46,6 @@ pub(crate) enum Exports {
     },
 }
 
-/// Those of an actor.
 pub(crate) struct ActorExports {
     pub(crate) init: ComponentExportIndex,
     pub(crate) handle: ComponentExportIndex,
@@ -57,7 +56,7 @@ pub(crate) struct ActorExports {
 }
 
 impl Exports {
-    /// Those of a component that was [inspected](crate::inspect()); none when it was not.
+    /// Finds the exports of an [inspected](crate::inspect()) component. `None` if they match no kind.
     pub(crate) fn of(component: &Component) -> Option<Self> {
         let export = |name: &str| component.get_export_index(None, name);
         let optional = |interface, function: &str| {
@@ -95,7 +94,7 @@ impl Image {
         self.0.hash
     }
 
-    /// What it is: which functions there are to call.
+    /// The kind of the image, which decides the functions that can be called.
     pub fn kind(&self) -> Kind {
         match self.0.exports {
             Exports::Contract { .. } => Kind::Contract,
@@ -120,7 +119,7 @@ impl Image {
         self.0.memory_bytes_min
     }
 
-    /// Whether it has the export `migrate`.
+    /// Whether the image has the export `migrate`.
     pub fn has_migration(&self) -> bool {
         match &self.0.exports {
             Exports::Contract { migrate, .. } => migrate.is_some(),
@@ -129,21 +128,21 @@ impl Image {
         }
     }
 
-    /// What starting an instance costs a program that calls this one, on top of the call itself.
+    /// The fuel that a calling program pays to start an instance of this image, on top of the call itself.
     pub fn nested_start_fuel(&self) -> u64 {
         self.0.nested_start_fuel
     }
 }
 
 impl Linked {
-    /// A store for one instance; with a deadline, that of a query.
+    /// A store for one instance. Only queries have a `deadline`.
     pub(crate) fn store(&self, state: State, deadline: Option<&Deadline>) -> Store<State> {
         let mut store = Store::new(self.pre.engine(), state);
         store.set_epoch_deadline(deadline.map_or(BEYOND_REACH, Deadline::ticks));
         store
     }
 
-    /// Starts the instance of `store`, whose functions may use `fuel` then.
+    /// Starts an instance in `store`, then sets the store's fuel to `fuel`.
     pub(crate) fn instantiate(
         &self,
         store: &mut Store<State>,
@@ -171,7 +170,7 @@ impl Linked {
         Ok(instance)
     }
 
-    /// Starts an instance and drops it: one that cannot start is refused before anyone calls it.
+    /// Starts an instance and drops it, so that an image that cannot start is refused before anyone calls it.
     pub(crate) fn try_start(&self) -> Result<(), LoadError> {
         let state = State::new(Box::new(NoHost), GUEST_MEMORY_BYTES_MAX);
         match self.instantiate(&mut self.store(state, None), 0) {

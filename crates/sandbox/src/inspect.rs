@@ -1,6 +1,6 @@
-//! What a component is, read before it is compiled: its kind, its imports and exports, its size.
+//! Inspects a component before it is compiled: its kind, its imports and exports, its size.
 //!
-//! A function of the bytes alone, so every node refuses the same images with the same words.
+//! The result depends only on the bytes, so every node refuses the same images with the same messages.
 
 use crate::{
     bounds::Bounds,
@@ -14,7 +14,7 @@ use wasmparser::{
     TypeBounds, Validator, types::TypesRef,
 };
 
-/// What a package is, read from what it exports.
+/// The kind of a package, derived from its exports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// Exports `apply` and `query`: a program with a keyspace of its own.
@@ -36,16 +36,16 @@ impl fmt::Display for Kind {
     }
 }
 
-/// What [`inspect`] found.
+/// The result of [`inspect`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Inspection {
-    /// What it is.
+    /// The component's kind.
     pub kind: Kind,
     /// The interfaces it imports.
     pub imports: Vec<String>,
-    /// What it exports.
+    /// The names of its exports.
     pub exports: Vec<String>,
-    /// Those of its exports that one of its kind need not have.
+    /// The exports that are optional for its kind.
     pub optional_exports: Vec<String>,
     /// Linear memory that it starts with.
     pub memory_bytes_min: u64,
@@ -53,15 +53,15 @@ pub struct Inspection {
 
 /// Reads the component `bytes`, under the newest number of the semantics.
 ///
-/// Bodies of functions are not looked at: that happens when it is compiled.
+/// Function bodies are validated later, when the component is compiled.
 ///
 /// # Errors
-/// `invalid`, naming what the component has or lacks, and what to do about it.
+/// `invalid`, with the component's defect and a remedy.
 pub fn inspect(bytes: &[u8]) -> Result<Inspection, Error> {
     inspect_under(SEMANTICS, bytes)
 }
 
-/// As [`inspect`], with the worlds and the words of the number `semantics`.
+/// As [`inspect`], with the worlds and the error messages of the number `semantics`.
 ///
 /// # Errors
 /// As [`inspect`].
@@ -84,7 +84,7 @@ pub fn inspect_under(semantics: u32, bytes: &[u8]) -> Result<Inspection, Error> 
     inspection.ok_or_else(|| Error::invalid("component: it has no end"))
 }
 
-/// What is said of bytes that are no valid component.
+/// The error for bytes that are not a valid component.
 pub(crate) fn malformed(error: &BinaryReaderError) -> Error {
     Error::invalid(format!(
         "component: not valid, or uses a proposal that is not offered: {} (at offset {})",
@@ -93,7 +93,7 @@ pub(crate) fn malformed(error: &BinaryReaderError) -> Error {
     ))
 }
 
-/// Refuses what is not a component, by its first bytes.
+/// Refuses `bytes` if they are too long or lack the header of a component.
 pub(crate) fn check_header(bytes: &[u8]) -> Result<(), Error> {
     if bytes.len() > IMAGE_BYTES_MAX {
         return Err(Error::invalid(format!(
@@ -113,14 +113,14 @@ pub(crate) fn check_header(bytes: &[u8]) -> Result<(), Error> {
     Err(Error::invalid("component: this is not WebAssembly; wants a component (.wasm)"))
 }
 
-/// The name of an import that wants something: another name for a type, as a world has that uses the
-/// types of an interface, wants nothing.
+/// The name of `import`, unless it is a type alias. A world imports such aliases when it uses an interface's types, and
+/// they need nothing from the host.
 pub(crate) fn named(import: &ComponentImport<'_>) -> Option<String> {
     let is_alias = matches!(import.ty, ComponentTypeRef::Type(TypeBounds::Eq(_)));
     (!is_alias).then(|| import.name.name.to_owned())
 }
 
-/// What a walk over the sections gathers.
+/// The names and counts collected from a component's sections.
 #[derive(Default)]
 struct Survey {
     imports: Vec<String>,
@@ -130,7 +130,7 @@ struct Survey {
 }
 
 impl Survey {
-    /// Notes what matters in `payload`. The outer error is the parser's, the inner one ours.
+    /// Records and checks `payload`. The outer error is the parser's, the inner one a refusal.
     fn visit(&mut self, payload: &Payload<'_>) -> Result<Result<(), Error>, BinaryReaderError> {
         match payload {
             Payload::ComponentImportSection(imports) if self.census.is_outermost() => {
@@ -154,7 +154,7 @@ impl Survey {
         self.census.visit(payload)
     }
 
-    /// The whole component is read: `types` are those of its imports and exports.
+    /// Checks the fully read component against its world. `types` has the types of its imports and exports.
     fn conclude(
         &self,
         semantics: u32,

@@ -1,5 +1,4 @@
-//! The worlds: what a component of each kind may import, must export and may export, by names and
-//! types.
+//! The worlds: the allowed imports and the required and optional exports of each kind, by name and type.
 
 use crate::{
     Kind,
@@ -12,24 +11,24 @@ use wasmparser::{
     types::TypesRef,
 };
 
-/// The optional export of a contract that is told when it takes over from another version.
+/// The optional export of a contract that runs when the contract takes over from another version.
 pub(crate) const MIGRATION: &str = "althing:contract/migration@0.1.0";
 /// The optional export of an actor that takes over the states of another version.
 pub(crate) const ACTOR_MIGRATION: &str = "althing:actor/migration@0.1.0";
-/// The optional export of an actor that says what its messages and its state look like.
+/// The optional export of an actor that describes its messages and its state.
 pub(crate) const ACTOR_DESCRIPTION: &str = "althing:actor/description@0.1.0";
 
-/// What there is to know about components of a kind.
+/// The imports and exports of one kind of component.
 pub(crate) struct World {
     pub(crate) kind: Kind,
-    /// One of them, in a sentence.
+    /// The kind with its article, for messages: "a contract".
     one: &'static str,
-    /// The interfaces that it may import, in a list for each number of the semantics that brought some.
+    /// The allowed imports, grouped by the number of the semantics that introduced them.
     imports: &'static [&'static [Interface]],
-    /// Functions that it must export: the name, the type as [`signature`] writes it, and for people
-    /// with the names of what is passed.
+    /// The required exports: the name, the type as [`signature`] writes it, and the type with parameter names for
+    /// messages.
     exports: &'static [(&'static str, &'static str, &'static str)],
-    /// Interfaces that it may export, each with its only function, and the type of that.
+    /// The optional exports: the interface, its only function, and that function's type.
     optional: &'static [(&'static str, &'static str, &'static str)],
 }
 
@@ -76,11 +75,11 @@ static ACTOR: World = World {
     ],
 };
 
-/// Interfaces of ours that are exported are known here: one of a later version would never be called.
+/// An unknown export with this prefix is refused: an interface of a later version would never be called.
 const OURS: &str = "althing:";
 
-/// The world of a component that has these `exports`: the one that is whole, if one is. Otherwise, if no
-/// export is a contract's, `decide` makes it a placement program, and an actor's function makes it an actor.
+/// The world of a component that has these `exports`: contract or actor, if all required exports are there. Otherwise,
+/// if no export is a contract's, `decide` makes it a placement program, and an actor's function makes it an actor.
 pub(crate) fn world(semantics: u32, exports: &[String]) -> &'static World {
     let contract = if semantics >= 2 { &CONTRACT } else { &CONTRACT_1 };
     if contract.is_whole(exports) {
@@ -99,12 +98,12 @@ pub(crate) fn world(semantics: u32, exports: &[String]) -> &'static World {
 }
 
 impl World {
-    /// The first of `exports` that it must have.
+    /// The first of `exports` that this world requires.
     fn first_of<'a>(&self, exports: &'a [String]) -> Option<&'a String> {
         exports.iter().find(|name| self.exports.iter().any(|(known, ..)| known == name))
     }
 
-    /// Whether all are there that it must have.
+    /// Whether `exports` has all required exports of this world.
     fn is_whole(&self, exports: &[String]) -> bool {
         self.exports.iter().all(|(name, ..)| exports.iter().any(|export| export == name))
     }
@@ -131,7 +130,7 @@ impl World {
         };
         let offered = match interfaces().find(|(offered, _)| *offered == name) {
             Some((_, functions)) => Some(*functions),
-            // Whatever else these interfaces have is one that is not there.
+            // Any WASI function is accepted: the unimplemented ones get stubs.
             None if wasi::offers(name) => None,
             None => return Err(refused(format!("`{name}`"))),
         };
@@ -167,8 +166,8 @@ impl World {
         types: TypesRef<'_>,
         exports: &[String],
     ) -> Result<(), Error> {
-        // A single function of the other kind says nothing: what is made of JavaScript exports an `init`
-        // of its toolchain's own, and an actor may have a `query` for its own ends.
+        // A single function of the other kind is no conflict: the JavaScript toolchain exports its own `init`, and an
+        // actor may export a `query` for its own purposes.
         if CONTRACT.is_whole(exports) && ACTOR.is_whole(exports) {
             return Err(Error::invalid(format!(
                 "component: exports all functions of {} and all of {}; it is one or the other: leave \

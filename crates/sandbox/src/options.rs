@@ -1,27 +1,27 @@
-//! How a node runs its guests. None of it changes what a guest computes or costs: two nodes of a
-//! realm may choose differently.
+//! How a node runs its guests. No option changes a guest's results or costs: two nodes of a realm may choose
+//! differently.
 
 use std::{fmt, path::PathBuf};
 
-/// What a node chooses for itself.
+/// The engine settings of one node.
 #[derive(Clone, Debug)]
 pub struct EngineOptions {
-    /// What runs the code of guests. Default: [`Backend::Native`].
+    /// The backend that runs guest code. Default: [`Backend::Native`].
     pub backend: Backend,
-    /// Instances live in slots that are reserved once and reused: half the time of a call. Without
-    /// it each call asks the system for its memory. Default: true.
+    /// Instances live in slots that are reserved once and reused, which halves the time of a call. Without pooling,
+    /// each call asks the system for its memory. Default: true.
     pub pooling: bool,
     /// Address space of each memory. Default: [`Reservation::Auto`].
     pub reservation: Reservation,
-    /// A memory starts as a copy-on-write image of its first pages, rather than by copying data
-    /// into it: what a call does not write is never copied. Default: true.
+    /// A memory starts as a copy-on-write image of its first pages, rather than by copying data into it: pages that a
+    /// call does not write are never copied. Default: true.
     pub copy_on_write: bool,
-    /// Slots of the pool: the calls that may run at once, the apply thread's and queries together,
-    /// each counted once for every program that calls another inside it. One more gets a
-    /// [`Halt`](crate::Halt), so bound the queries below this. Default: 32.
+    /// Slots of the pool: the instances that may run at once, for the apply thread and queries together. Each nested
+    /// call takes a slot too. An exhausted pool causes a [`Halt`](crate::Halt), so the engine limits queries to fewer
+    /// slots. Default: 32.
     pub instances_max: u32,
-    /// Where compiled images are kept between starts; without it, each start compiles them again.
-    /// The directory is made, and kept to its owner (0700): what lies in it is run.
+    /// Where compiled images are kept between starts; without it, each start compiles them again. The directory is
+    /// created with mode 0700, because its files are executed.
     pub cache_dir: Option<PathBuf>,
 }
 
@@ -38,13 +38,13 @@ impl Default for EngineOptions {
     }
 }
 
-/// What runs the code of guests.
+/// The way in which guest code is executed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Backend {
-    /// This processor's own code.
+    /// Machine code for this processor.
     Native,
-    /// Code of a portable interpreter (Pulley): for processors that the compiler does not know, and
-    /// as a second opinion on the first. More than ten times slower.
+    /// Code of a portable interpreter (Pulley): for processors that the compiler does not know, and to cross-check the
+    /// native backend. More than ten times slower.
     Portable,
 }
 
@@ -56,19 +56,18 @@ pub enum Reservation {
     Auto,
     /// All 4 GiB that a guest can address: the processor checks the bounds, at no cost.
     Full,
-    /// No more than a guest may have: every access is checked by code of its own. For boards with
-    /// few address bits.
+    /// Only the guest's memory limit: generated code checks every access. For boards with few address bits.
     Small,
 }
 
-/// How an [`Engine`](crate::Engine) got its memory in the end.
+/// The allocation strategy that an [`Engine`](crate::Engine) chose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Allocation {
     /// A pool, 4 GiB of address space a slot.
     Full,
     /// A pool, as much address space a slot as a guest may have.
     Small,
-    /// No pool: memory is asked for at each call.
+    /// No pool: memory is allocated for each call.
     OnDemand,
 }
 

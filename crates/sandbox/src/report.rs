@@ -1,4 +1,4 @@
-//! All that there is to say about an image, for its author: also of one that is refused.
+//! A report on an image for its author, even if the image is refused.
 
 use crate::{
     config,
@@ -12,28 +12,28 @@ use wasmparser::{
     Parser, Payload, Validator,
 };
 
-/// What an image is made of, and everything that is wrong with it.
+/// The contents of an image, and the reasons to refuse it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// What it is; none when it is refused.
+    /// The image's kind. `None` if the image is refused.
     pub kind: Option<Kind>,
     /// Its size.
     pub bytes: u64,
     /// The interfaces it imports, with their versions.
     pub imports: Vec<Import>,
-    /// What it exports.
+    /// The names of its exports.
     pub exports: Vec<String>,
-    /// Those exports that one of its kind need not have, and that change how it is run.
+    /// The exports that are optional for its kind, and that change how the image is run.
     pub optional_exports: Vec<String>,
     /// Core modules in it, also those of components in it.
     pub modules: u32,
-    /// Functions that these define.
+    /// Functions that the core modules define.
     pub functions: u32,
-    /// The largest of them.
+    /// The largest function.
     pub largest_function: Option<Function>,
     /// Linear memory that an instance starts with.
     pub memory_bytes_min: u64,
-    /// Why it is refused, each reason once; none when it is accepted.
+    /// The reasons to refuse the image, without duplicates. Empty if the image is accepted.
     pub refusals: Vec<String>,
 }
 
@@ -42,7 +42,7 @@ pub struct Report {
 pub struct Import {
     /// Its name, with its version.
     pub name: String,
-    /// Whether one of its kind may import it, and it is as it should be.
+    /// Whether the image's kind may import the interface, and the types match.
     pub offered: bool,
 }
 
@@ -59,7 +59,7 @@ pub struct Function {
     pub bytes: u64,
 }
 
-/// Reads `bytes`, whatever they are.
+/// Reports on `bytes`, which need not be a valid component.
 ///
 /// Unlike [`inspect`](crate::inspect()) it looks at every function, and does not stop at the first
 /// reason to refuse.
@@ -87,7 +87,7 @@ pub fn report(bytes: &[u8]) -> Report {
         }
         Err(error) => report.refuse(inspect::malformed(&error).message),
     }
-    // What the walk above has no eye for: counts and sizes, and what only the meter sees.
+    // The checks above do not cover counts, sizes or the meter's limits.
     let inspected = inspect::inspect(bytes).and_then(|inspection| {
         report.memory_bytes_min = inspection.memory_bytes_min;
         meter::meter(bytes).map(|_| inspection.kind)
@@ -175,7 +175,7 @@ impl Walk {
         report.functions += 1;
     }
 
-    /// Names come after the bodies. What is wrong with them does not matter to anybody.
+    /// Finds the name of the largest function. The name section follows the bodies. Malformed names are ignored.
     fn names(&self, names: NameSectionReader<'_>, report: &mut Report) {
         let module = report.modules.saturating_sub(1);
         let Some(largest) = report.largest_function.as_mut() else { return };

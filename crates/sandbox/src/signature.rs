@@ -1,4 +1,4 @@
-//! Types of functions as text: what two of them are compared by, and what people are told.
+//! Function types as text, for comparisons and for error messages.
 //!
 //! The text is our own, so that a refusal has the same words whatever the version of the engine. Named
 //! types are written out, and names of parameters left out: neither makes a difference to a call.
@@ -10,9 +10,9 @@ use wasmparser::{
     types::TypesRef,
 };
 
-/// Types within types that are written out; one that goes deeper is no type of ours.
+/// The deepest nesting that is written out. No type of the sandbox's worlds is deeper.
 const DEPTH_MAX: u32 = 16;
-/// The text of a type, in bytes; a longer one is no type of ours.
+/// The longest text of a type, in bytes. No type of the sandbox's worlds is longer.
 const TEXT_BYTES_MAX: usize = 4 << 10;
 
 /// The type of a function, like `func(list<u8>) -> result<bool, error>`.

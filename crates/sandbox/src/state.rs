@@ -1,4 +1,4 @@
-//! What the store of an instance knows about who runs in it, and lets its memory grow.
+//! The data in an instance's store, and the limits on the growth of memories and tables.
 
 use crate::{
     Halt, Host,
@@ -8,14 +8,14 @@ use crate::{
 };
 use wasmtime::{ResourceLimiter, Trap};
 
-/// Is the guest being set up, or does it run?
+/// Whether the guest is being instantiated or is running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
     Starting,
     Running,
 }
 
-/// What a store knows.
+/// The host's data for one instance.
 pub(crate) struct State {
     pub(crate) host: Box<dyn Host>,
     /// Whether the function that runs may change anything: write, emit, send.
@@ -26,14 +26,14 @@ pub(crate) struct State {
     pub(crate) logs_dropped: u32,
     pub(crate) wasi: Wasi,
     pub(crate) memory_bytes_max: u64,
-    /// What all its memories have.
+    /// The total size of the instance's memories.
     memory_bytes: u64,
-    /// Whether they were to have more than they may.
+    /// Whether growth was refused because of `memory_bytes_max`.
     pub(crate) memory_refused: bool,
 }
 
 impl State {
-    /// Of an instance that is to start.
+    /// The state before instantiation.
     pub(crate) fn new(host: Box<dyn Host>, memory_bytes_max: u64) -> Self {
         Self {
             is_observed: host.observes(),
@@ -49,8 +49,8 @@ impl State {
         }
     }
 
-    /// How a function stopped that `error` ended. Most guests abort when they get no
-    /// memory, and say no word; whether this one did is not known.
+    /// Classifies the `error` of a function. Most guests abort silently when they get no memory, so the message of an
+    /// abort mentions any refused growth as a possible cause.
     pub(crate) fn stop(&self, error: &wasmtime::Error) -> Stop {
         match (Stop::new(error, true), error.downcast_ref()) {
             (Stop::Guest(kind, text), Some(Trap::UnreachableCodeReached))
@@ -69,8 +69,8 @@ impl State {
 }
 
 impl ResourceLimiter for State {
-    /// `maximum` is the memory's own: the pool's is at least `memory_bytes_max`. To deny growth here
-    /// is what a guest can handle, and the same on every node.
+    /// `maximum` is the memory's own: the pool's is at least `memory_bytes_max`. A guest can handle a denial here, and
+    /// the denial is the same on every node.
     fn memory_growing(
         &mut self,
         current: usize,

@@ -1,4 +1,4 @@
-//! The host of an actor: it keeps what is logged and sent.
+//! The host of an actor, which collects log lines and sent messages.
 
 use super::Sent;
 use crate::{
@@ -11,7 +11,7 @@ use althing_protocol::{
 };
 use std::any::Any;
 
-/// What the functions of one run logged and sent.
+/// The log lines and sent messages of one run.
 #[derive(Debug, Default)]
 pub(crate) struct ActorHost {
     pub(super) logs: Vec<String>,
@@ -20,7 +20,7 @@ pub(crate) struct ActorHost {
 }
 
 impl ActorHost {
-    /// Keeps a message until the run has ended; one too many is refused in words that follow "it".
+    /// Queues a message until the run ends. Beyond a limit, the error is a phrase without a subject: "sent ...".
     pub(crate) fn send(&mut self, to: ActorId, message: Vec<u8>) -> Result<(), String> {
         const RATHER: &str = "send fewer, or let those who get them send on";
         if self.sends.len() == ACTOR_SENDS_MAX {
@@ -35,7 +35,7 @@ impl ActorHost {
     }
 }
 
-/// An actor knows neither who calls nor when: to its WASI, clocks stand at zero, and so does the seed.
+/// An actor has no caller and no time: its WASI clocks start at zero, and its seed is zero.
 impl Host for ActorHost {
     fn context(&self) -> &CallContext {
         NOBODY
@@ -47,7 +47,7 @@ impl Host for ActorHost {
 }
 
 impl State {
-    /// The host, which is an actor's: a contract can import nothing that asks for it.
+    /// The host as an `ActorHost`. No import of a contract calls this.
     pub(crate) fn actor(&mut self) -> &mut ActorHost {
         let host: &mut dyn Any = &mut *self.host;
         match host.downcast_mut() {

@@ -1,13 +1,13 @@
-//! Actors: JSON in, JSON out, and two contracts that watch over it.
+//! Actors: functions from JSON to JSON, checked by a message contract and a state contract.
 //!
 //! ```text
-//!   mod    what happens to a message, in its order
+//!   mod    the steps of a turn, in order
 //!   run    a run of functions: instances, one after the other, and the fuel of all of them
-//!   host   what an actor does besides returning a state: it logs and sends
+//!   host   an actor's side effects: log lines and sent messages
 //! ```
 //!
-//! What comes out is a function of the image, the message, the state and the limits: there is no
-//! keyspace and no context, so whoever has these four can prove what a node says.
+//! The result depends only on the image, the message, the state and the limits. There is no keyspace and no context, so
+//! these four inputs are enough to verify a node's result.
 
 mod host;
 mod run;
@@ -21,53 +21,53 @@ use crate::{
 use althing_protocol::Error;
 use run::{End, Run};
 
-/// What a run of an actor's functions may use.
+/// The limits of one run of an actor's functions.
 #[derive(Clone, Copy, Debug)]
 pub struct ActorLimits {
     /// Fuel, of all functions together: a run that uses all of it has failed.
     pub fuel: u64,
     /// Linear memory of an instance.
     pub memory_bytes_max: u64,
-    /// When it must have ended: none for what is replicated, which fuel alone may stop.
+    /// The deadline of a query. `None` for a replicated run, which only fuel may stop.
     pub deadline: Option<Deadline>,
 }
 
 /// How a run ended. The same on every node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Turn {
-    /// What there is now, or why nothing has changed. The error names the actor.
+    /// The next state and the sent messages, or why nothing has changed. The error names the actor.
     pub result: Result<Next, Error>,
-    /// Fuel it cost: all it was given, when a function did not return by itself.
+    /// Fuel that the run used: the whole limit, if a function trapped or ran out of fuel.
     pub fuel_used: u64,
-    /// What it logged.
+    /// The lines that the run logged.
     pub logs: Vec<String>,
     /// Lines of the log that did not fit.
     pub logs_dropped: u32,
 }
 
-/// What a message made of an actor.
+/// The result of a successful run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Next {
-    /// Its state, canonical JSON.
+    /// The actor's new state, canonical JSON.
     pub state: Vec<u8>,
-    /// What it sent, in order.
+    /// The messages that the actor sent, in order.
     pub sends: Vec<Sent>,
 }
 
 /// A message that was sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sent {
-    /// The actor that is to get it; a valid id, of which there may be no actor.
+    /// The recipient. The id is valid, but the actor may not exist.
     pub to: String,
     /// The message, canonical JSON.
     pub message: Vec<u8>,
 }
 
-/// An image of an actor. All of these run on the calling thread, which needs the stack of a guest:
-/// [`STACK_BYTES_MAX`](crate::limits::STACK_BYTES_MAX) and some for the host. They fail with a [`Halt`]
-/// when the node cannot run them, or is asked to for an image of another kind.
+/// Calls of an actor's image. They all run on the calling thread, which needs the stack of a guest:
+/// [`STACK_BYTES_MAX`](crate::limits::STACK_BYTES_MAX) and some for the host. They fail with a [`Halt`] when the node
+/// cannot run them, or when the image is of another kind.
 impl Image {
-    /// The state of an actor that begins.
+    /// Computes the initial state of an actor.
     ///
     /// # Errors
     /// A [`Halt`].
@@ -79,7 +79,7 @@ impl Image {
         })
     }
 
-    /// What becomes of an actor in `state`, canonical JSON, when it gets `message`, canonical JSON.
+    /// Delivers `message` to an actor in `state`. Both are canonical JSON.
     ///
     /// # Errors
     /// A [`Halt`].
@@ -96,13 +96,13 @@ impl Image {
                 instance.takes_state(state, " before the message")?;
                 instance.handle(message, state)
             })?;
-            // Nothing that `handle` left behind in memory can make this one lie.
+            // A fresh instance, so that memory left by `handle` cannot influence the check.
             run.fresh(|instance| instance.takes_state(&next, " that `handle` returned"))?;
             Ok(next)
         })
     }
 
-    /// The `state` of an actor whose version was `from_version`, as this image wants it.
+    /// Migrates an actor's `state` from the version `from_version` to this image.
     ///
     /// # Errors
     /// A [`Halt`].
@@ -127,7 +127,7 @@ impl Image {
         })
     }
 
-    /// Asks the state contract alone; the state stays.
+    /// Runs only the state contract. The state does not change.
     ///
     /// # Errors
     /// A [`Halt`].
@@ -143,8 +143,8 @@ impl Image {
         })
     }
 
-    /// What an actor says about its messages and its state, canonical JSON; none when it has no
-    /// export `describe`. An error is the guest's.
+    /// The actor's description of its messages and state, as canonical JSON. `None` without the export `describe`. The
+    /// inner error is the guest's fault.
     ///
     /// # Errors
     /// A [`Halt`].
@@ -168,7 +168,7 @@ impl Image {
         }
     }
 
-    /// Does `work`, which gives the state after it.
+    /// Runs `work`, which returns the next state.
     fn turn<'a>(
         &'a self,
         actor: &'a str,
@@ -176,7 +176,7 @@ impl Image {
         work: impl FnOnce(&mut Run<'a>) -> Result<Vec<u8>, End>,
     ) -> Result<Turn, Halt> {
         let exports = self.actor_exports()?;
-        // Held for longer than any store, whose instance is in the slot.
+        // The slot must outlive each store, because the store's instance occupies it.
         let _slot = match limits.deadline.map(|_| self.linked().queries.enter()).transpose() {
             Ok(slot) => slot,
             Err(full) => {

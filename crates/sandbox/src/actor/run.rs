@@ -16,7 +16,7 @@ use wasmtime::{
     component::{ComponentExportIndex, ComponentNamedList, Instance, Lift, Lower},
 };
 
-/// Instances one after the other. Fuel, log and sends are those of the whole run.
+/// A sequence of instances that share their fuel, log and sent messages.
 pub(super) struct Run<'a> {
     image: &'a Linked,
     exports: &'a ActorExports,
@@ -30,11 +30,11 @@ pub(super) struct Run<'a> {
 
 /// Why a run has no next state.
 pub(super) enum End {
-    /// An outcome, which costs what was used so far.
+    /// An outcome, which costs the fuel used so far.
     Refused(Error),
     /// An outcome which costs all fuel: a function did not return.
     Stopped(Error),
-    /// No outcome.
+    /// A failure of the node, which is not an outcome.
     Halted(Halt),
 }
 
@@ -102,7 +102,7 @@ impl<'a> Run<'a> {
         stopped(self.actor, "its program", "", self.limits, stop)
     }
 
-    /// What to tell of it.
+    /// Converts the end of the run to a `Turn`.
     pub(super) fn finish(self, ended: Result<Vec<u8>, End>) -> Result<Turn, Halt> {
         let used = self.limits.fuel.saturating_sub(self.fuel_left);
         let (result, fuel_used) = match ended {
@@ -115,7 +115,7 @@ impl<'a> Run<'a> {
     }
 }
 
-/// How a run ends that `stop` ended in the function `name`, which `said` something last.
+/// Converts a `stop` in the function `name` to an `End`. `said` quotes the function's last log line, if any.
 fn stopped(actor: &str, name: &str, said: &str, limits: &ActorLimits, stop: Stop) -> End {
     match (stop, &limits.deadline) {
         (Stop::Guest(kind, text), _) => {
@@ -138,14 +138,14 @@ struct Logged {
     dropped: u32,
 }
 
-/// A started instance, with what fuel is left.
+/// A started instance, with the run's remaining fuel.
 pub(super) struct Started<'a> {
     store: Store<State>,
     instance: Instance,
     exports: &'a ActorExports,
     limits: &'a ActorLimits,
     actor: &'a str,
-    /// The log before the function that runs, or ran last.
+    /// The size of the log before the current or latest function call.
     before: Logged,
 }
 
@@ -163,7 +163,7 @@ impl Started<'_> {
         self.unless_refused(takes, "message contract refused the message")
     }
 
-    /// Asks the state contract about a state, and says `which` it is.
+    /// Runs the state contract. `which` describes `state` in the error message.
     pub(super) fn takes_state(&mut self, state: &[u8], which: &str) -> Result<(), End> {
         let state = self.text("state", state)?;
         let function = &self.exports.state_contract;
@@ -197,7 +197,7 @@ impl Started<'_> {
         self.json("describe", "description", &description)
     }
 
-    /// Calls `function`, which gets so many `bytes`.
+    /// Calls `function`, and charges for copying `bytes` of arguments.
     fn call<P, R>(
         &mut self,
         name: &'static str,
@@ -214,7 +214,7 @@ impl Started<'_> {
         let called = self
             .charge(fuel::COPY_PER_BYTE, bytes)
             .and_then(|()| image::call(&mut self.store, &self.instance, function, params));
-        // A line without an end is a line of this function.
+        // An unterminated line of output belongs to this function's log.
         wasi::flush(self.store.data_mut());
         called.map_err(|stop| self.stopped(name, stop))
     }
@@ -227,7 +227,7 @@ impl Started<'_> {
         if left == 0 { Err(Trap::OutOfFuel.into()) } else { Ok(()) }
     }
 
-    /// The canonical form of what the function `name` returned.
+    /// Canonicalises the JSON `text` that the function `name` returned.
     fn json(&mut self, name: &str, what: &str, text: &str) -> Result<Vec<u8>, End> {
         let failed = |text| End::Refused(Error::guest_failed(text));
         let what = format!("{}: the {what} that `{name}` returned", self.actor);

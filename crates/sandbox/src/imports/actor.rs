@@ -1,4 +1,4 @@
-//! What an actor may do besides returning a state.
+//! The imports of an actor: `log` and `send`.
 
 use super::{Entered, Function, log};
 use crate::{fault::Broken, fuel, host::Level, state::State};
@@ -50,7 +50,7 @@ fn send(mut on: Entered<'_>, to: &WasmStr, message: &WasmStr) -> Result<()> {
     sent.map_err(|text| ends(Kind::Exhausted, text))
 }
 
-/// The end of a call, in words that follow "it".
+/// An error that ends the call. `text` is a phrase without a subject: "sent ...".
 fn ends(kind: Kind, text: impl Into<String>) -> wasmtime::Error {
     wasmtime::Error::new(Broken::Send(kind, text.into()))
 }

@@ -1,4 +1,4 @@
-//! Who is calling, when and where.
+//! The context of a call: caller, author, index, time, seed and program.
 
 use super::{Entered, Function};
 use crate::{

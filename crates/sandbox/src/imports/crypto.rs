@@ -1,4 +1,4 @@
-//! Hashes and signatures at the speed of the processor.
+//! Hashes and signature checks in native code.
 
 use super::{Bytes, Entered, Function, entered::Shown};
 use crate::{fuel, state::State};
@@ -59,9 +59,9 @@ fn hash(on: &mut Entered<'_>, algorithm: Algorithm, data: &Bytes) -> Result<Vec<
     })
 }
 
-/// By the rules of ZIP-215, under which a verdict does not depend on who verifies, or how.
+/// Verifies by the rules of ZIP-215, under which all implementations reach the same verdict.
 fn verify(on: &mut Entered<'_>, key: &Bytes, message: &Bytes, signature: &Bytes) -> Result<bool> {
-    // Of another length they are nothing, and not worth a copy.
+    // A key or signature of another length is invalid, and is not copied.
     if (key.len(), signature.len()) != (32, 64) {
         return Ok(false);
     }

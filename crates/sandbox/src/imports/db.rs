@@ -128,7 +128,7 @@ fn end(on: &mut Entered<'_>, what: &'static str, end: Option<&Bytes>) -> Tried<O
     Ok(Some(bytes.to_vec()))
 }
 
-/// In steps, so that what is read and written is never much more than what was paid for.
+/// Deletes in batches and charges after each, so that at most one batch goes unpaid.
 fn delete_prefix(on: &mut Entered<'_>, prefix: &Bytes, limit: u32) -> Tried<WitDeleted> {
     on.writes()?;
     let prefix = end(on, "prefix", Some(prefix))?.unwrap_or_default();
@@ -142,7 +142,7 @@ fn delete_prefix(on: &mut Entered<'_>, prefix: &Bytes, limit: u32) -> Tried<WitD
         on.charge(fuel::DB_WRITE * deleted.keys as u64)?;
         on.charge_bytes(deleted.bytes, fuel::COPY_PER_BYTE)?;
         keys += deleted.keys;
-        // A step that deletes nothing would be followed by another one.
+        // Stops after an empty batch too, or the loop might never end.
         if !deleted.more || keys == limit || deleted.keys == 0 {
             let keys = u32::try_from(keys).map_err(|_| Failed::from(wasmtime::Trap::OutOfFuel))?;
             return Ok(WitDeleted { keys, more: deleted.more });

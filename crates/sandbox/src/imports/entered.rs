@@ -1,4 +1,4 @@
-//! What every host function begins with.
+//! The common steps of host functions: checking the phase and arguments, charging fuel, and tracing.
 
 use super::{
     Bytes,
@@ -14,14 +14,14 @@ use althing_protocol::{Error, limits};
 use std::fmt::{self, Write};
 use wasmtime::{Result, StoreContextMut, Trap, component::WasmStr};
 
-/// Bytes of an argument or a result that who observes a call gets to see.
+/// Bytes of an argument or a result that a trace shows.
 const SHOWN_BYTES_MAX: usize = 64;
 
 /// A running host function.
 pub(crate) struct Entered<'a> {
     name: &'static str,
     pub(crate) store: StoreContextMut<'a, State>,
-    /// Only when somebody observes the call.
+    /// The trace, if the host observes the call.
     observed: Option<Box<Observed>>,
 }
 
@@ -41,7 +41,7 @@ impl<'a> Entered<'a> {
         Ok(entered)
     }
 
-    /// Takes `units`, or all that is left.
+    /// Charges `units` of fuel. If less is left, takes the rest and traps.
     pub(crate) fn charge(&mut self, units: u64) -> Result<()> {
         let left = self.store.get_fuel()?;
         self.store.set_fuel(left.saturating_sub(units))?;
@@ -55,7 +55,7 @@ impl<'a> Entered<'a> {
         self.charge(price.saturating_mul(bytes as u64))
     }
 
-    /// Refuses what changes something, in a query.
+    /// Refuses a write during a query.
     pub(super) fn writes(&self) -> Tried<()> {
         if self.store.data().may_change {
             return Ok(());
@@ -78,8 +78,8 @@ impl<'a> Entered<'a> {
         self.take(what, list, price).map_err(Failed::from)
     }
 
-    /// As [`bytes`](Self::bytes), for what may be as long as the ABI lets it: it is not copied, and its
-    /// price bounds it.
+    /// As [`bytes`](Self::bytes), with no length limit but the ABI's. The list is not copied, and its price bounds the
+    /// work.
     pub(crate) fn take(&mut self, what: &'static str, list: &Bytes, price: u64) -> Result<&[u8]> {
         self.charge_bytes(list.len(), price)?;
         let bytes = list.as_le_slice(&self.store);
@@ -108,8 +108,8 @@ impl<'a> Entered<'a> {
         Ok(key)
     }
 
-    /// The text, if it is at most `max` bytes, or its length. That is known only once it is decoded,
-    /// so it is charged then, whether it is taken or not.
+    /// Returns the text if it has at most `max` bytes, else its length. The length is known only after decoding, so the
+    /// guest pays afterwards in both cases.
     pub(super) fn text(
         &mut self,
         what: &'static str,
@@ -127,7 +127,7 @@ impl<'a> Entered<'a> {
         Ok(taken)
     }
 
-    /// As [`text`](Self::text); refuses one that is longer.
+    /// As [`text`](Self::text), but refuses a text longer than `max`.
     pub(super) fn text_at_most(
         &mut self,
         what: &'static str,
@@ -140,21 +140,21 @@ impl<'a> Entered<'a> {
         }
     }
 
-    /// Notes an argument for who observes the call.
+    /// Adds an argument to the trace.
     pub(crate) fn tell(&mut self, what: &'static str, value: impl fmt::Display) {
         if let Some(observed) = &mut self.observed {
             observed.args.push((what, value.to_string()));
         }
     }
 
-    /// Notes the result.
+    /// Adds the result to the trace.
     pub(super) fn tell_result(&mut self, result: impl FnOnce() -> String) {
         if let Some(observed) = &mut self.observed {
             observed.result = result();
         }
     }
 
-    /// Ends a function that may fail; `shown` is its result, for who observes the call.
+    /// Ends a function that may fail. `shown` formats its result for the trace.
     pub(super) fn answer<T>(
         mut self,
         tried: Tried<T>,

@@ -13,7 +13,7 @@ const WRITTEN_OUT: &str = "record { kind: enum { invalid, not-found, denied, con
                            contract-violation, guest-failed, unavailable, internal }, message: \
                            string }";
 
-/// A signature with `error` in place of what it stands for.
+/// Replaces the expanded error record in `signature` with the name `error`.
 pub(crate) fn shorten(signature: &str) -> String {
     signature.replace(WRITTEN_OUT, "error")
 }
@@ -68,7 +68,7 @@ impl From<Error> for WitError {
     }
 }
 
-/// Why a host function gave nothing.
+/// Why a host function failed.
 pub(super) enum Failed {
     /// The guest gets the error and goes on.
     Refused(Error),
@@ -77,7 +77,7 @@ pub(super) enum Failed {
 }
 
 impl Failed {
-    /// For who looks at what a call did.
+    /// The text of this failure in a trace.
     pub(super) fn shown(&self) -> Cow<'static, str> {
         match self {
             Self::Refused(error) => error.to_string().into(),
@@ -113,9 +113,9 @@ impl From<Trap> for Failed {
     }
 }
 
-/// What a function with an `error` gives the guest.
+/// The result of a host function that can return an `error` to the guest.
 pub(super) type Tried<T> = std::result::Result<T, Failed>;
-/// The same, as the engine wants it.
+/// A `Tried` in the form that the engine expects.
 pub(super) type Answer<T> = Result<(std::result::Result<T, WitError>,)>;
 
 pub(super) fn answer<T>(tried: Tried<T>) -> Answer<T> {

@@ -1,4 +1,4 @@
-//! Lines for people.
+//! The guest's log.
 
 use super::{Entered, Function};
 use crate::{fuel, host::Level, state::State};
@@ -19,7 +19,7 @@ pub(super) fn define(log: &mut LinkerInstance<'_, State>) -> Result<()> {
     })
 }
 
-/// Logs `message` if it fits. Its end counts too, so that empty lines are bounded.
+/// Logs `message` if it fits. The newline counts too, which bounds the number of empty lines.
 pub(super) fn line(mut on: Entered<'_>, level: Level, message: &WasmStr) -> Result<()> {
     let room = limits::GUEST_LOG_BYTES_MAX - on.store.data().log_bytes;
     let text = on.text("message", message, room)?;

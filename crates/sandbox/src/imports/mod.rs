@@ -1,8 +1,8 @@
 //! The functions that contracts and actors may import: a file for each interface.
 //!
-//! Each one refuses to run during instantiation, charges its base, then checks lengths, charges for
-//! the bytes, and only then copies. What a guest may handle it gets as an `error` record; what it
-//! may not stops the call.
+//! Each one refuses to run during instantiation, charges its base price, then checks lengths, charges for the bytes,
+//! and only then copies. A recoverable failure reaches the guest as an `error` record. Any other failure stops the
+//! call.
 
 mod actor;
 mod capsules;
@@ -48,7 +48,7 @@ pub(crate) const CONTRACT: &[Interface] = &[
     (programs::NAME, programs::FUNCTIONS),
 ];
 
-/// Every interface of these lists: what a guest may not import was refused before.
+/// Defines all interfaces of these lists. Inspection refuses the imports that a guest's kind may not have.
 pub(crate) fn define(linker: &mut Linker<State>) -> Result<()> {
     linker.instance("althing:contract/types@0.1.0")?;
     db::define(&mut linker.instance(db::NAME)?)?;

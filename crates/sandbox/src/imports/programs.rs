@@ -30,7 +30,7 @@ pub(super) fn define(programs: &mut LinkerInstance<'_, State>) -> Result<()> {
     })
 }
 
-/// What the callee used is taken whatever it returned.
+/// The caller pays for the callee's fuel, even if the callee fails.
 fn call(on: &mut Entered<'_>, (program, method, args): &Args, is_query: bool) -> Tried<Vec<u8>> {
     let program = on.text_at_most("program", program, limits::PROGRAM_ID_BYTES_MAX)?;
     let method = on.text_at_most("method", method, limits::METHOD_BYTES_MAX)?;

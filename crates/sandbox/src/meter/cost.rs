@@ -1,4 +1,4 @@
-//! What a frame costs of the budget: a bound of its native size, from the code alone.
+//! The cost of a frame: an upper bound of its native size, computed from the code alone.
 //!
 //! The unit is the slot, which stands for at most [`STACK_SLOT_BYTES`](limits::STACK_SLOT_BYTES) of the
 //! native stack. A frame costs
@@ -9,11 +9,10 @@
 //!     + operators x width / 4  values that the compiler keeps for longer than the code does
 //! ```
 //!
-//! where `width` is 2 in a function that touches a `v128`, else 1. The last term is there because a
-//! compiler computes once what occurs twice, or what a loop does not change, and keeps it: 400
-//! divisions of vectors, done before a call and again after it, take 6.4 KB of stack with only two
-//! locals. An operator counts twice when it brings a value with it that may be kept, or takes three,
-//! so that the values kept per operator stay below what it costs.
+//! where `width` is 2 in a function that touches a `v128`, else 1. The last term is there because a compiler computes
+//! common subexpressions and loop invariants once, and keeps their values: 400 divisions of vectors, done before a call
+//! and again after it, take 6.4 KB of stack with only two locals. An operator counts twice when it produces a value
+//! that may be kept, or takes three operands, so that the values kept per operator stay below the operator's cost.
 
 use crate::{inspect::malformed, limits};
 use althing_protocol::Error;
@@ -22,28 +21,28 @@ use wasmparser::{
     FunctionBody, Operator, OperatorsReader, ValType, ValidatorResources, WasmModuleResources,
 };
 
-/// Slots of a frame that has nothing in it.
+/// Slots of an empty frame.
 const FRAME: u64 = 8;
 /// Operators that pay for one value which the compiler keeps.
 const OPERATORS_PER_SLOT: u64 = 4;
 
-/// A function, as its frame sees it.
+/// The measurements of a function.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Body {
     /// Index of its type.
     pub(super) ty: u32,
-    /// What a call of it costs.
+    /// The cost of its frame, in slots.
     pub(super) cost: i32,
-    /// It calls no other function.
+    /// Whether the function makes no calls.
     pub(super) is_leaf: bool,
     /// Locals times branches.
     pub(super) flow: u64,
 }
 
-/// What is counted along the operators of a function.
+/// Counts over the operators of a function.
 #[derive(Default)]
 struct Count {
-    /// Operators read, and for each call what it passes.
+    /// Operators read, plus the parameters and results of each call.
     work: u64,
     /// Operators, some of them twice.
     weight: u64,
@@ -60,7 +59,7 @@ struct Count {
 /// Validates a function and measures it. `at` names it in messages.
 ///
 /// # Errors
-/// `invalid`, when it is not valid or too large to compile in bounded time.
+/// `invalid`, when the function is not valid or too large to compile in bounded time.
 pub(super) fn measure(
     function: FuncToValidate<ValidatorResources>,
     body: &FunctionBody<'_>,

@@ -1,4 +1,4 @@
-//! Metering of the stack: how deep a guest may recurse is a number, not what is left of some thread.
+//! Stack metering: a fixed budget limits a guest's recursion, independently of the thread's native stack.
 //!
 //! How much of the native stack a frame takes differs by processor, by compiler version and between
 //! compiled and interpreted code, so where a native stack overflows is not the same on every node.
@@ -17,13 +17,13 @@
 //! is not entered. Branches to the level of the function keep their depth, since the block takes
 //! that level's place.
 //!
-//! What a frame costs is in [`cost`](mod@cost). The costs bound the native frames, so with a native
-//! stack that is large enough (`limits::STACK_BYTES_MAX`) the budget always ends first. Should the
-//! engine's stack end all the same, the node stops: that is never an outcome.
+//! [`cost`](mod@cost) computes the cost of a frame. The costs bound the native frames, so with a native stack that is
+//! large enough (`limits::STACK_BYTES_MAX`) the budget always runs out first. Should the engine's stack overflow
+//! anyway, the node stops: that is never an outcome.
 //!
-//! `overflow` grows a table that is known by its maximum, which no table of a guest has. The engine
-//! asks [`State`](crate::state::State) about growth, and that ends the call: neither trap of the guest
-//! nor native overflow looks like it.
+//! `overflow` grows a marker table, whose maximum no table of a guest has. The engine asks
+//! [`State`](crate::state::State) to allow the growth, and `State` ends the call. That error is distinct from a trap of
+//! the guest and from a native overflow.
 //!
 //! Core modules share nothing across the border of a component, so each component that holds modules
 //! has a `left` of its own, and the budget is divided between their instances ([`stacks`]).
@@ -46,23 +46,23 @@ use wasm_encoder::{
 };
 use wasmparser::Parser;
 
-/// Number of this pass: compiled images of another one are not used.
+/// The version of this pass. Cached images of another version are not used.
 pub(crate) const VERSION: u32 = 1;
 /// Name of the module that holds the budget. Guests may import nothing of this name.
 pub(crate) const MODULE: &str = "althing:meter";
-/// Its global: what is left of the budget.
+/// That module's global, which holds the remaining budget.
 const LEFT: &str = "left";
-/// Its function that ends the call.
+/// That module's function that ends the call.
 const OVERFLOW: &str = "overflow";
 /// Elements of the table that marks an overflow: one more than any table of a guest may have.
 const MARK_ELEMENTS_MAX: usize = limits::TABLE_ELEMENTS_MAX + 1;
 
-/// Is it the mark of an overflow that is to grow to `desired` elements? It starts with none.
+/// Whether a request for `desired` elements grows the marker table. The table is created with zero elements.
 pub(crate) fn is_overflow(desired: usize, maximum: Option<usize>) -> bool {
     desired > 0 && maximum == Some(MARK_ELEMENTS_MAX)
 }
 
-/// The component, rewritten so that it meters its stack. It must have passed `inspect`.
+/// The component, rewritten so that it meters its stack. The input must have passed `inspect`.
 ///
 /// Validates every function on the way.
 ///
@@ -82,10 +82,10 @@ pub(crate) fn meter(component: &[u8]) -> Result<Vec<u8>, Error> {
     }
 }
 
-/// What steps of the rewriting give.
+/// The result of a rewriting step.
 type Rewritten<T = ()> = Result<T, reencode::Error<Error>>;
 
-/// The pass, on its way through a component.
+/// The state of the pass over one component.
 struct Meter {
     stacks: Stacks,
     /// Components so far.
@@ -94,7 +94,7 @@ struct Meter {
     modules: u32,
     /// Locals times branches so far.
     flow: u64,
-    /// The component that is being read, innermost last.
+    /// The components that are being read, innermost last.
     scopes: Vec<Scope>,
     /// The core module that is being rewritten.
     module: Option<Plan>,
@@ -102,9 +102,9 @@ struct Meter {
 
 /// A component that is being read.
 struct Scope {
-    /// What `left` starts with.
+    /// The initial value of `left`.
     budget: i32,
-    /// Core instances so far, without ours.
+    /// Core instances so far, without the meter's.
     instances: u32,
     /// Index of the instance that holds the budget, once there is one. Its module has index 0: no
     /// module comes before it, since components take none from outside.
@@ -144,7 +144,7 @@ impl Meter {
         }
     }
 
-    /// Writes what comes before section `before`, if the module has no such section of its own.
+    /// Adds the meter's type and import sections ahead of the section `before`, if the module lacks them.
     fn complete(&mut self, module: &mut Module, before: Option<SectionId>) -> Rewritten {
         let Some(plan) = &mut self.module else { return Ok(()) };
         if !plan.has_types && before != Some(SectionId::Type) {
@@ -173,8 +173,8 @@ impl Reencode for Meter {
         Ok(self.shifted(index, |plan| plan.imported_globals))
     }
 
-    /// No table can have more elements than this, so to say so changes nothing, and tells every
-    /// table of a guest from the mark.
+    /// Caps the maximum of each guest table, to distinguish it from the marker table. Behaviour does not change,
+    /// because no table can grow beyond the cap anyway.
     fn table_type(&mut self, ty: wasmparser::TableType) -> Rewritten<TableType> {
         let most = limits::TABLE_ELEMENTS_MAX as u64;
         let maximum = Some(ty.maximum.map_or(most, |maximum| maximum.min(most)));
@@ -222,7 +222,7 @@ impl Reencode for Meter {
         self.complete(module, before)
     }
 
-    /// Names and notes: nothing reads them, and their indices would be wrong.
+    /// Drops custom sections: nothing reads them, and their indices would be wrong.
     fn parse_custom_section(
         &mut self,
         _module: &mut Module,

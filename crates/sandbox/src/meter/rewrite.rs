@@ -17,16 +17,16 @@ use wasmparser::{
     types::TypesRef,
 };
 
-/// What is known of a module before it is rewritten, and how far that is.
+/// The measurements of a module, and the progress of its rewriting.
 #[derive(Default)]
 pub(super) struct Plan {
-    /// Functions that it imports. The meter's comes next, and moves those that it defines.
+    /// Imported functions. The meter's import follows them, and shifts the indices of the defined functions.
     pub(super) imported_functions: u32,
-    /// Globals that it imports. The meter's comes next, and moves those that it defines.
+    /// Imported globals. The meter's import follows them, and shifts the indices of the defined globals.
     pub(super) imported_globals: u32,
-    /// The types of `overflow`, and of the block in functions with several results, are written.
+    /// Whether the types of `overflow`, and of the block in functions with several results, are written.
     pub(super) has_types: bool,
-    /// What it needs of the meter is imported.
+    /// Whether the imports of `left` and `overflow` are written.
     pub(super) has_imports: bool,
     types: u32,
     /// Results of the types of its functions.
@@ -71,7 +71,7 @@ impl Plan {
         self.imported_globals = types.global_count() - globals;
         self.types = types.core_type_count_in_module();
         self.is_metered = !bodies.is_empty();
-        // What has no functions needs nothing.
+        // A module without functions needs no meter.
         self.has_types = !self.is_metered;
         self.has_imports = !self.is_metered;
         for body in bodies {
@@ -86,7 +86,7 @@ impl Plan {
         self.bodies.as_slice().iter().map(|body| body.flow).sum()
     }
 
-    /// Does it have functions?
+    /// Whether the module defines functions.
     pub(super) fn is_metered(&self) -> bool {
         self.is_metered
     }
@@ -109,7 +109,7 @@ impl Plan {
         imports.import(MODULE, OVERFLOW, EntityType::Function(self.types));
     }
 
-    /// The types that need one more for the block: with several results.
+    /// The function types with several results. Each needs an extra type for the block around the body.
     fn several(&self) -> impl Iterator<Item = (u32, &[ValType])> {
         let all = self.results.iter().map(|(ty, results)| (*ty, results.as_slice()));
         all.filter(|(_, results)| results.len() > 1)

@@ -1,9 +1,9 @@
-//! How the budget of a component is divided between the instances that count for themselves.
+//! Divides the stack budget between the component instances that have a counter of their own.
 
 use crate::limits;
 use wasmparser::{BinaryReaderError, ComponentInstance, Encoding, Parser, Payload};
 
-/// Each gets at least this part of the budget, which leaves half for the largest.
+/// Each instance gets at least this part of the budget, which leaves half for the largest.
 const LEAST: u64 = limits::STACK_BUDGET as u64 / (2 * limits::COMPONENT_INSTANCES_MAX as u64);
 
 /// Instances of components with core modules of their own, and the bytes of code of these.
@@ -24,9 +24,9 @@ impl Code {
 
 /// A component that is being read.
 struct Frame {
-    /// Its place among all, in the order in which they begin.
+    /// The component's index, in the order in which components begin.
     at: usize,
-    /// What comes to life with each of its components.
+    /// The totals for one instance of each component that this one defines.
     components: Vec<Code>,
     /// Its own modules.
     own: Code,
@@ -34,10 +34,10 @@ struct Frame {
     made: Code,
 }
 
-/// What the components of a component need.
+/// The code sizes of a component and of its nested components.
 #[derive(Default)]
 pub(super) struct Stacks {
-    /// Bytes of code in the modules of each, in the order in which they begin.
+    /// Bytes of code in the modules of each component, in the order in which they begin.
     code: Vec<u64>,
     total: Code,
 }
@@ -86,8 +86,8 @@ impl Stacks {
         Ok(stacks)
     }
 
-    /// What an instance of component `at` may use: the more the more code it has, since a runtime
-    /// recurses, and a stub beside it does not. All instances together have no more than the budget.
+    /// The budget of one instance of component `at`. The share grows with the code size, because a runtime recurses and
+    /// a stub does not. The shares of all instances add up to at most `STACK_BUDGET`.
     pub(super) fn budget(&self, at: usize) -> u32 {
         let bytes = self.code.get(at).copied().unwrap_or(0);
         let whole = u64::from(limits::STACK_BUDGET);

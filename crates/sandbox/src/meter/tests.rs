@@ -1,4 +1,4 @@
-//! Metered code does what it did before, and gives back what it took.
+//! Metered code computes the same results, and restores the budget when it returns.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -75,7 +75,7 @@ impl Running {
         self.left.unwrap().get(&mut self.store).unwrap_i32()
     }
 
-    /// What a function gives for zeros: results or trap, in words.
+    /// Calls a function with zeros, and returns its results or its trap as text.
     fn call(&mut self, name: &str) -> String {
         self.store.set_fuel(FUEL).unwrap();
         let function = self.instance.get_func(&mut self.store, name).unwrap();
@@ -89,7 +89,7 @@ impl Running {
         }
     }
 
-    /// Everything that an instance exports and that is no function.
+    /// The exported globals, memories and tables, as text.
     fn state(&mut self) -> String {
         let names: Vec<String> =
             self.instance.exports(&mut self.store).map(|export| export.name().into()).collect();
@@ -135,7 +135,7 @@ fn random(seed: u32) -> Vec<u8> {
         memory_max_size_required: true,
         export_everything: true,
         allow_start_export: false,
-        // What the sandbox does not offer.
+        // The sandbox offers these proposals only in part, or not at all.
         custom_page_sizes_enabled: false,
         exceptions_enabled: false,
         gc_enabled: false,
@@ -258,14 +258,14 @@ fn components_divide_the_budget() {
     let metered = meter(&component).unwrap();
     wasmparser::Validator::new_with_features(config::features()).validate_all(&metered).unwrap();
     let budgets: Vec<i32> = modules(&metered).iter().filter_map(|module| budget(module)).collect();
-    // In the order in which the components begin; that in the middle comes to life twice.
+    // In the order in which the components begin; `deep` is instantiated twice.
     let [inner, deep, outermost] = budgets[..] else { panic!("{budgets:?}") };
     assert!(inner > 60_000 && deep > 60_000 && outermost > inner + deep, "{budgets:?}");
     let all = limits::STACK_BUDGET.cast_signed();
     assert!((all - 10..=all).contains(&(inner + 2 * deep + outermost)), "{budgets:?}");
 }
 
-/// What a module that holds a budget starts with.
+/// The initial budget, if `module` is the meter's.
 fn budget(module: &[u8]) -> Option<i32> {
     Parser::new(0).parse_all(module).find_map(|payload| match payload.unwrap() {
         Payload::GlobalSection(globals) => {

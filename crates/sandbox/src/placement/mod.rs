@@ -43,7 +43,7 @@ impl Image {
         if linked.memory_bytes_min > MEMORY_BYTES_MAX {
             return Ok(Err(no_memory()));
         }
-        // Held for longer than the store, whose instance is in the slot.
+        // The slot must outlive the store, because the store's instance occupies it.
         let _slot = linked.queries.enter().map_err(|full| Halt::new(full.message))?;
         let mut store = linked.store(State::new(Box::new(NoHost), MEMORY_BYTES_MAX), None);
         let returned: Result<Result<Decision, String>, Stop> = linked
@@ -55,7 +55,7 @@ impl Image {
                 let text = &text[..text.floor_char_boundary(TEXT_BYTES_MAX)];
                 Err(Error::guest_failed(format!("failed: {text}")))
             }
-            // The sandbox's own words for these two would name the manifest as the remedy.
+            // The sandbox's usual messages for these two errors would name the manifest as the remedy.
             Err(Stop::Guest(..)) if store.data().memory_refused => Err(no_memory()),
             Err(Stop::Guest(Kind::Exhausted, _)) => {
                 Err(Error::exhausted(format!("used all its {FUEL_MAX} fuel; do less in `decide`")))

@@ -33,7 +33,7 @@ pub struct Label {
 pub struct Capsule {
     /// Its path.
     pub path: String,
-    /// Its bytes.
+    /// Its size in bytes.
     pub size: u64,
     /// Its media type.
     #[component(name = "content-type")]
@@ -61,7 +61,7 @@ pub struct Node {
     pub is_absent: bool,
 }
 
-/// All that a placement program knows.
+/// The whole input of a placement program.
 #[derive(Clone, Debug, Default, PartialEq, Eq, ComponentType, Lower)]
 #[component(record)]
 pub struct Facts {

@@ -1,7 +1,7 @@
 //! Standard streams and the end of a program.
 //!
-//! What a guest writes is cut into lines for its log, bounded like `log.log` and with it. It is never
-//! refused: a guest behaves the same whether its log is full or not.
+//! A guest's output is split into log lines, which share one limit with `log.log`. A write is never refused, so a guest
+//! behaves the same whether its log is full or not.
 
 use super::{Entered, State, broken, clocks::Pollable, interface, nothing::Absent, price};
 use crate::Level;
@@ -12,12 +12,12 @@ use wasmtime::{
     component::{ComponentType, Linker, LinkerInstance, Lower, Resource, ResourceType, WasmList},
 };
 
-/// What a guest is told it may write at once. It may write more.
+/// The size that `check-write` permits. `write` accepts more, but `write-zeroes` does not.
 const PERMIT_BYTES: u64 = 64 << 10;
 
-/// The only one is stdin, which is at its end.
+/// The only input stream is stdin, which is always closed.
 pub(super) enum InputStream {}
-/// Its representation says which one it is.
+/// The resource's representation is `STDOUT` or `STDERR`.
 pub(super) enum OutputStream {}
 
 const STDIN: u32 = 0;
@@ -36,11 +36,11 @@ enum StreamError {
 
 type Closed<T> = std::result::Result<T, StreamError>;
 
-/// A line that is not at its end yet.
+/// A line that has no newline yet.
 #[derive(Default)]
 pub(super) struct Line {
     bytes: Vec<u8>,
-    /// It is too long, so none of it is kept.
+    /// Whether the line is too long, and is dropped as a whole.
     is_cut: bool,
 }
 
@@ -77,7 +77,7 @@ impl State {
         }
     }
 
-    /// Logs the line if it fits. Its end counts too, so that empty ones are bounded.
+    /// Logs the line if it fits. The newline counts too, which bounds the number of empty lines.
     fn end_line(&mut self, stream: u32) {
         let line = mem::take(self.line(stream));
         let text = String::from_utf8_lossy(&line.bytes);
@@ -92,7 +92,7 @@ impl State {
     }
 }
 
-/// Logs what a call has written without ending the line.
+/// Logs the unterminated lines of stdout and stderr.
 pub(crate) fn flush(state: &mut State) {
     for stream in [STDOUT, STDERR] {
         if !state.line(stream).is_empty() {
@@ -126,7 +126,7 @@ type In = Resource<InputStream>;
 type Out = Resource<OutputStream>;
 type Streams<'a> = LinkerInstance<'a, State>;
 
-/// Streams hold nothing, so there is nothing to let go of.
+/// The destructor of streams, which hold no state.
 fn forget(_: StoreContextMut<'_, State>, _: u32) -> Result<()> {
     Ok(())
 }
@@ -152,7 +152,7 @@ fn input(streams: &mut Streams<'_>) -> Result<()> {
     })
 }
 
-/// A pollable of a stream: it never waits for anything.
+/// The pollable of a stream, which is always ready.
 fn ready(mut on: Entered<'_>) -> Result<Resource<Pollable>> {
     on.store.data_mut().pollable(0)
 }

@@ -1,8 +1,8 @@
 //! Clocks that stand still while a guest computes, and pollables that make them jump.
 //!
-//! Both clocks show the entry's time and what the guest has slept in this call, in microseconds. So
-//! the monotonic one does not start at zero: guests that subtract from it do not fall off its end.
-//! The next call starts at its own entry's time again.
+//! Both clocks show the entry's time plus the time that the guest has slept in this call, in microseconds. So the
+//! monotonic one does not start at zero: guests that subtract from it do not underflow. The next call starts at its own
+//! entry's time again.
 
 use super::{Entered, State, broken, handles, interface, price};
 use wasmtime::{
@@ -38,12 +38,12 @@ impl State {
         self.host.context().timestamp_us.saturating_add(self.wasi.slept_us)
     }
 
-    /// The monotonic clock stops at its end, where everything is ready.
+    /// The monotonic clock saturates at `u64::MAX`, where every pollable is ready.
     fn now_ns(&self) -> u64 {
         self.now_us().saturating_mul(NS_PER_US)
     }
 
-    /// Sleeps, unless it is that late already.
+    /// Advances the clocks to `ns`, unless they are already past it.
     fn sleep_until(&mut self, ns: u64) {
         let late_us = ns.div_ceil(NS_PER_US).saturating_sub(self.now_us());
         self.wasi.slept_us = self.wasi.slept_us.saturating_add(late_us);
@@ -134,7 +134,7 @@ fn poll(linker: &mut Linker<State>) -> Result<()> {
     })?;
     poll.func_wrap("poll", |store, (pollables,): (Vec<Resource<Pollable>>,)| {
         let mut on = Entered::new(store, "poll.poll", price::POLLABLE)?;
-        // No more than there may be handles: the engine counts one for each that is lent.
+        // The handle limit bounds the list, because the engine counts each borrow as a handle.
         on.charge(price::POLLED.saturating_mul(pollables.len() as u64))?;
         Ok((on.store.data_mut().poll(&pollables)?,))
     })

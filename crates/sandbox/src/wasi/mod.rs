@@ -1,5 +1,5 @@
-//! WASI preview 2 for replicated guests: what the runtimes of languages such as Python and
-//! JavaScript expect of a system, given by the log.
+//! WASI preview 2 for replicated guests, as the runtimes of Python and JavaScript need it. Time and randomness come
+//! from the log entry.
 //!
 //! ```text
 //!   clocks    the entry's time, and the time that the guest has slept: virtual, so nobody waits
@@ -29,7 +29,7 @@ pub use nothing::refusal;
 /// Packages of preview 2, of any version 0.2.
 const PACKAGES: &[&str] = &["cli", "clocks", "filesystem", "http", "io", "random", "sockets"];
 
-/// What a guest hears that wants more of WASI than there is.
+/// The hint in the refusal of an unsupported WASI import.
 pub(crate) const REFUSED: &str = "of WASI, version 0.2 of cli, clocks, filesystem, http, io, random \
      and sockets is offered (files, sockets and http as ones that are never there); build it for \
      preview 2, or without WASI";
@@ -39,8 +39,7 @@ pub(crate) fn offers(name: &str) -> bool {
     canonical(name).is_some()
 }
 
-/// The name under which all versions of an interface are defined. The linker takes a component's
-/// `@0.2.x` for the same, whatever its x.
+/// The name under which all versions of an interface are defined. The linker matches any `@0.2.x` import to this name.
 pub fn canonical(name: &str) -> Option<String> {
     let (interface, version) = name.strip_prefix("wasi:")?.split_once('@')?;
     let (package, _) = interface.split_once('/')?;
@@ -49,9 +48,9 @@ pub fn canonical(name: &str) -> Option<String> {
     (is_patch && PACKAGES.contains(&package)).then(|| format!("wasi:{interface}@0.2.0"))
 }
 
-/// Defines what `component` imports of WASI.
+/// Defines the WASI imports of `component`.
 pub(crate) fn define(linker: &mut Linker<State>, component: &Component) -> Result<()> {
-    // First everything that it imports as what is not there, then what is there over it.
+    // Defines a stub for every import first. The real implementations then shadow their stubs.
     linker.allow_shadowing(true);
     nothing::define(linker, component)?;
     clocks::define(linker)?;
@@ -63,7 +62,7 @@ fn interface<'a>(linker: &'a mut Linker<State>, name: &str) -> Result<LinkerInst
     linker.instance(&format!("wasi:{name}@0.2.0"))
 }
 
-/// What a call knows of its system.
+/// The WASI state of one call.
 pub(crate) struct Wasi {
     slept_us: u64,
     random: Option<Box<blake3::OutputReader>>,
@@ -87,7 +86,7 @@ impl Default for Wasi {
     }
 }
 
-/// A guest's fault, in words that follow "it".
+/// A guest's fault. `text` is a phrase without a subject: "polled ...".
 fn broken(text: impl Into<Cow<'static, str>>) -> wasmtime::Error {
     wasmtime::Error::new(Broken::Wasi(text.into()))
 }
@@ -107,20 +106,20 @@ mod price {
     pub(super) const CLOCK: u64 = 500;
     /// Making a pollable, or looking at one.
     pub(super) const POLLABLE: u64 = 500;
-    /// Each pollable that is polled, beside the first.
+    /// Each pollable in a call of `poll`, on top of `POLLABLE`.
     pub(super) const POLLED: u64 = 50;
-    /// Asking for chance.
+    /// A request for random data.
     pub(super) const RANDOM: u64 = 500;
-    /// A byte of chance.
+    /// A random byte.
     pub(super) const RANDOM_PER_BYTE: u64 = 4;
-    /// Anything with a stream.
+    /// Any operation on a stream.
     pub(super) const STREAM: u64 = 500;
     /// A byte that is written: searched for the end of the line, decoded and copied.
     pub(super) const WRITE_PER_BYTE: u64 = 2;
-    /// Each line that it ends, kept or dropped.
+    /// Each line that a write ends, kept or dropped.
     pub(super) const LINE: u64 = 200;
-    /// What is not there: the arguments are lifted by their types at run time.
+    /// A call of a stub, whose arguments are lifted by their types at run time.
     pub(super) const NOTHING: u64 = 2_000;
-    /// Each value among them.
+    /// Each value in a stub's arguments.
     pub(super) const NOTHING_PER_VALUE: u64 = 50;
 }

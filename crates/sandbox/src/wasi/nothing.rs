@@ -1,9 +1,7 @@
-//! What WASI has and a replicated guest has not: environment, arguments, terminals, files, sockets,
-//! HTTP.
+//! Stubs for the parts of WASI that replicated guests lack: environment, arguments, terminals, files, sockets, HTTP.
 //!
-//! It is defined from what a component imports, by the types of its functions alone: what can be
-//! empty is empty, what can fail fails, and an object is one that fails at whatever it is asked for.
-//! Only a function that can say neither stops the call.
+//! Each stub is derived from the return type of the imported function. A list or an option is empty, a result is an
+//! error, and a resource has only stubs as methods. A function with any other return type stops the call.
 
 use super::{Entered, State, broken, canonical, price};
 use crate::state::Phase;
@@ -15,17 +13,17 @@ use wasmtime::{
     },
 };
 
-/// An object that can do nothing.
+/// A resource whose methods are all stubs.
 pub(super) enum Absent {}
 
 /// Cases of errors that say "there is no such thing here", best first.
 const REFUSALS: &[&str] =
     &["unsupported", "not-supported", "not-permitted", "access-denied", "HTTP-request-denied"];
 
-/// Defines every interface of WASI that `component` imports as one that is not there.
+/// Defines stubs for every WASI interface that `component` imports.
 pub(super) fn define(linker: &mut Linker<State>, component: &Component) -> Result<()> {
     let engine = linker.engine().clone();
-    // A resource that an interface uses of another stays the other's.
+    // A resource that several interfaces use is defined only in the first.
     let mut resources = Vec::new();
     for (name, import) in component.component_type().imports(&engine) {
         let (Some(canonical), ComponentItem::ComponentInstance(interface)) =
@@ -78,7 +76,7 @@ fn call<'a>(
     Ok(())
 }
 
-/// Charges for an argument, and lets go of the handles in it.
+/// Charges for an argument, and drops the handles in it.
 fn take(on: &mut Entered<'_>, value: &Val) -> Result<()> {
     on.charge(price::NOTHING_PER_VALUE)?;
     match value {
@@ -95,7 +93,7 @@ fn take(on: &mut Entered<'_>, value: &Val) -> Result<()> {
     }
 }
 
-/// The value of type `ty` that promises nothing, if there is one.
+/// A stub's return value of type `ty`, if the type has a suitable value.
 fn nothing(on: &mut Entered<'_>, ty: &Type) -> Result<Option<Val>> {
     Ok(match ty {
         Type::Option(_) => Some(Val::Option(None)),
@@ -109,7 +107,7 @@ fn nothing(on: &mut Entered<'_>, ty: &Type) -> Result<Option<Val>> {
     })
 }
 
-/// What a result fails with, if it can.
+/// The error payload that a stub returns for `result`. The outer `None` means that no error case is suitable.
 #[allow(clippy::option_option)]
 pub fn refusal(result: &ResultType) -> Option<Option<Box<Val>>> {
     let value = match result.err() {

@@ -1,12 +1,12 @@
-//! Chance that is the same on every node: one stream for each call, keyed by the entry's seed.
+//! Randomness that is the same on every node: one stream for each call, keyed by the entry's seed.
 //!
-//! No author can foresee it, but it is no secret: whoever reads the log can compute it.
+//! No author can predict the stream, but it is no secret: any reader of the log can compute it.
 
 use super::{Entered, State, broken, interface, price};
 use althing_protocol::limits::VALUE_BYTES_MAX;
 use wasmtime::{Result, component::Linker};
 
-/// Keys the stream. Another text is another stream, on every node.
+/// The context for key derivation. Changing it changes every stream.
 const DOMAIN: &str = "althing 1 wasi random";
 /// Bytes that a guest can ask for at once.
 const BYTES_MAX: u64 = VALUE_BYTES_MAX as u64;

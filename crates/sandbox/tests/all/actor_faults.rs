@@ -1,5 +1,4 @@
-//! Actors that refuse, misbehave or lie: nothing comes of their messages but an error, in words that
-//! are the same everywhere.
+//! Actors that refuse or misbehave. The only result of their turn is an error, with the same text on every node.
 
 #![allow(clippy::unwrap_used)]
 
@@ -10,7 +9,7 @@ use crate::common::{
 use althing_protocol::{Kind, limits};
 use althing_sandbox::{ActorLimits, Deadline};
 
-/// A turn fails as `text` says, which follows the actor's id; `costs` all of its fuel, or less.
+/// Asserts that a turn fails with the actor's id followed by `text`, and uses the fuel that `costs` names.
 fn check(guest: &Guest<'_>, kind: Kind, text: &str, costs: Costs) {
     let (error, fuel) = fails(turn(&guest.image(), "1", "1"));
     assert_eq!(error.message, format!("{ID}: {text}"));
@@ -58,7 +57,7 @@ fn contracts_that_refuse() {
             with_state_contract("(call $log 'too much') (i32.const 0)"),
             "state contract refused the state before the message: too much",
         ),
-        // What another function logged is no reason.
+        // A line that another function logged is not quoted as the reason.
         (
             Guest {
                 message_contract: "(call $log 'fine') (i32.const 1)",
@@ -304,7 +303,7 @@ fn what_is_no_text_is_not_passed_on() {
     );
 }
 
-/// A query: time may stop it.
+/// The run is a query, so a deadline may stop it.
 #[test]
 fn a_deadline_ends_what_fuel_does_not() {
     let image = with_handle("(loop $l (br $l)) unreachable").image();

@@ -1,4 +1,4 @@
-//! Which components are actors, and what is refused about one before it runs.
+//! Inspection of actors: which components are accepted, and which are refused.
 
 #![allow(clippy::unwrap_used)]
 
@@ -28,7 +28,7 @@ fn an_actor_is_one() {
     }
 }
 
-/// A component with functions of all types that an actor's have, and `exports`.
+/// The refusal of a component with `exports`, or "" if it is accepted. It defines a function of each actor type.
 fn refused(exports: &str) -> String {
     let wat = format!(
         r#"(component
@@ -69,7 +69,7 @@ const EXPORTS: [(&str, &str); 4] = [
     ("state-contract", "(func $bool1)"),
 ];
 
-/// What they want to be.
+/// The expected types of [`EXPORTS`], as refusals show them.
 const WANTED: [&str; 4] = [
     "func() -> string",
     "func(msg: string, state: string) -> string",
@@ -155,7 +155,7 @@ fn a_component_is_of_one_kind() {
     let words = "component: exports all functions of a contract and all of an actor; it is one or the \
                  other: leave the exports of one of them out";
     assert_eq!(with(&format!("{apply} {query}")), words);
-    // A name alone says nothing beside a whole world.
+    // A complete actor may also export one function name of a contract.
     for also in [apply, query] {
         assert_eq!(with(also), "", "{also}");
     }

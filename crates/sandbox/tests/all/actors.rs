@@ -1,4 +1,4 @@
-//! What happens to a message, and what an actor's functions get and give.
+//! The steps of a turn, and the arguments and results of an actor's functions.
 
 #![allow(clippy::unwrap_used)]
 
@@ -44,7 +44,7 @@ fn a_state_contract_that_handle_made_lie_is_found_out() {
     let liar = Guest {
         items: "(global $handled (mut i32) (i32.const 0))",
         handle: "(global.set $handled (i32.const 1)) (call $text 'null')",
-        // One byte is a good state; behind `handle` everything is.
+        // Accepts a state of one byte, or any state once `handle` has run in this instance.
         state_contract: "(i32.or (global.get $handled) (i32.eq (local.get $state_len) (i32.const 1)))",
         ..Guest::default()
     };
@@ -56,7 +56,7 @@ fn a_state_contract_that_handle_made_lie_is_found_out() {
 
 #[test]
 fn handle_gets_message_and_state_and_gives_a_state_made_canonical() {
-    // A list of the message and the state, with spaces that nobody needs.
+    // A list of the message and the state, with superfluous spaces.
     let both = Guest {
         items: "(func $put (param $at i32) (param $from i32) (param $len i32) (result i32)
                   (memory.copy (local.get $at) (local.get $from) (local.get $len))
@@ -89,7 +89,7 @@ fn what_is_sent_comes_out_in_order_and_canonical() {
         sends: vec![sent("bank/bob", r#"{"n":1}"#), sent("bank/alice", "[2]")],
     };
     assert_eq!(turn(&sends.image(), "1", "1").result, Ok(expected));
-    // Nothing is sent by a message that changes nothing.
+    // A refused turn sends nothing.
     let refused =
         Guest { state_contract: "(i32.ne (local.get $state_len) (i32.const 2))", ..sends };
     assert!(turn(&refused.image(), "1", "1").result.is_err());
@@ -146,8 +146,7 @@ fn describe_is_optional_and_canonical() {
 
 #[test]
 fn clocks_stand_at_zero_and_chance_is_always_the_same() {
-    // The seconds and nanoseconds of the wall clock, the monotonic clock, a random number: logged as
-    // what they are in memory.
+    // `init` traps unless both clocks show zero, and returns a random number encoded as letters.
     let guest = Guest {
         items: "(func $zero (param i32)
                   (if (local.get 0) (then (call $log 'not zero') (unreachable))))",
@@ -197,10 +196,10 @@ fn what_it_prints_is_its_log() {
 
 #[test]
 fn the_log_of_a_whole_turn_is_bounded() {
-    // 6,000 bytes in each function, and as many as there may be empty lines.
+    // Each contract logs 6,000 bytes, so the third line does not fit.
     let logs = "(call $log (i32.const 4096) (i32.const 6000)) (i32.const 1)";
     let image = Guest { message_contract: logs, state_contract: logs, ..Guest::default() }.image();
-    // What is at these addresses are zeroes, which are text.
+    // These addresses hold zeroes, which are valid UTF-8.
     let logged = turn(&image, "1", "1");
     assert_eq!((logged.logs.len(), logged.logs_dropped), (2, 1));
     let empty = Guest {

@@ -7,16 +7,16 @@ use althing_protocol::Kind;
 use althing_sandbox::{Allocation, Backend, Engine, EngineOptions, Reservation};
 use std::{env, process::Command};
 
-/// Tells the child process what it may use, in bytes.
+/// Tells the child process the limit of its address space, in bytes.
 const LIMIT: &str = "ALTHING_TEST_ADDRESS_SPACE";
-/// Writes behind the end of its memory: at its first page, and at the last address there is.
+/// Addresses outside the memory: the first one after its end, and the last word of the address space.
 const OUT_OF_BOUNDS: [&str; 2] = ["(i32.shl (memory.size) (i32.const 16))", "(i32.const -4)"];
 
 fn options(reservation: Reservation, pooling: bool, backend: Backend) -> EngineOptions {
     EngineOptions { reservation, pooling, backend, ..EngineOptions::default() }
 }
 
-/// What guests do at the edges of their memory, and what it costs.
+/// The outcomes and fuel of guests that access the edges of their memory.
 fn edges(engine: &Engine) -> Vec<String> {
     let mut seen = Vec::new();
     for at in OUT_OF_BOUNDS {

@@ -1,4 +1,4 @@
-//! What is too large is refused with words that name it, before it is compiled; what just fits runs.
+//! An oversized component is refused before compilation, and the error names the limit. One at the limit loads.
 
 #![allow(clippy::unwrap_used)]
 
@@ -6,7 +6,7 @@ use crate::common::{component, engine, module, on_stack};
 use althing_protocol::Hash;
 use althing_sandbox::{LoadError, inspect, limits};
 
-/// Inspection refuses `items`, or else the engine, and says `why`.
+/// Asserts that inspection or loading refuses `items` with a message that contains `why`.
 fn refused(items: &str, why: &str) {
     let component = component(&module(items, "unreachable"));
     let error = match inspect(&component) {
@@ -82,7 +82,7 @@ fn operators_of_a_function() {
     let function = |operators| format!("(func {})", times(operators - 1, "nop "));
     fits(&function(most));
     refused(&function(most + 1), "262145 operators and values passed, the limit is 262144");
-    // A call counts with what it passes.
+    // The parameters and results of a call count too.
     let values = times(16, "i32 ");
     let pass = format!("(func $p (param {values}) (result {values}) unreachable)");
     let calls = times(most / 33 + 1, "call $p ");
@@ -93,7 +93,7 @@ fn operators_of_a_function() {
 #[test]
 fn blocks_inside_each_other() {
     let function = |depth| format!("(func {} {})", times(depth, "(block "), times(depth, ")"));
-    // The function is one, too.
+    // The function's body counts as a block.
     fits(&function(limits::FUNCTION_NESTING_MAX - 1));
     refused(&function(limits::FUNCTION_NESTING_MAX), "2049 blocks inside each other");
 }

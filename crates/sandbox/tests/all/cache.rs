@@ -189,7 +189,7 @@ fn an_image_that_does_not_start_is_not_kept() {
     }
 }
 
-/// What is mapped stays as it was, when its file is replaced or removed.
+/// A mapped image stays valid when its file is replaced or removed.
 #[test]
 fn a_loaded_image_outlives_its_file() {
     let dir = tempfile::tempdir().unwrap();

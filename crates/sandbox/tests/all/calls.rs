@@ -1,4 +1,4 @@
-//! What a contract can do, and what it gets.
+//! Calls of contracts: arguments, results and host functions.
 
 #![allow(clippy::unwrap_used)]
 
@@ -72,8 +72,8 @@ fn writes_reads_scans_and_deletes() {
     let (mut host, finished) = get.call(host, query(b"other"));
     assert_eq!(finished.unwrap().output, Err(Error::guest_failed("guest: ")));
 
-    // Args: the prefix, a key after, and in the upper half of the order a key before. The answer: the
-    // keys of a page, one byte each, and whether there is more.
+    // Args: the key `after`, whose first byte is the prefix, then an optional key `before`. The answer: the keys of a
+    // page, one byte each, and whether there is more.
     host.db = (b'a'..b'g').map(|key| (vec![b'x', key], [key][..].into())).collect();
     let scan = |order: &str| {
         let body = format!(

@@ -7,7 +7,7 @@ use althing_protocol::Hash;
 use althing_sandbox::Image;
 use ed25519_zebra::{SigningKey, VerificationKeyBytes};
 
-/// The hash of its arguments; their first byte is not part of it.
+/// A guest that returns the hash of its arguments.
 fn hashing(algorithm: u32) -> Image {
     let body = format!(
         "(call $hash (i32.const {algorithm}) (local.get $args) (local.get $len) (global.get $ret))
@@ -56,7 +56,7 @@ fn a_hash_costs_by_the_byte() {
     assert!(error.message.contains("used all its fuel"), "{error}");
 }
 
-/// Verifies: 32 bytes of key, 64 of signature, the rest is the message.
+/// A guest that verifies its arguments: 32 bytes of key, 64 of signature, then the message.
 fn verifying(key_len: u32, signature_len: u32) -> Image {
     let body = format!(
         "(i32.store8 (i32.const 1024) (call $verify

@@ -85,13 +85,13 @@ fn queries_leave_the_instances_of_apply_alone() {
         (call $ok (i32.const 512) (i32.const 0))";
     let image = load(&engine, &component(&module("", reads)));
     let deadline = Some(Deadline::after_ms(60_000));
-    // A query of another program, inside a query: there is one instance for both.
+    // A query makes a nested call while it holds the only query slot.
     let nested = Memory { nested: Some(image.clone()), ..Memory::default() };
     let (host, outer) = image.call(nested, Call { deadline, ..query(b"") });
     outer.unwrap().output.unwrap();
-    // The host of the tests calls without a deadline, as apply does: that instance was kept.
+    // The host of the tests calls without a deadline, as apply does, so the nested call gets a reserved slot.
     host.nested_result.unwrap().unwrap().output.unwrap();
-    // And it is free again.
+    // The query slot is free again.
     run(&image, Call { deadline, ..query(b"") }).1.output.unwrap();
 
     let none = EngineOptions { instances_max: RESERVED_INSTANCES, ..EngineOptions::default() };

@@ -48,13 +48,13 @@ fn host() -> Memory {
     Memory { db: pairs.collect(), ..Memory::default() }
 }
 
-/// Calls with a fresh host: what came out, what it cost, and what it did to the host.
+/// Calls with a fresh host. Returns the outcome, and the host's keys, events and log as text.
 fn call(image: &Image, call: Call<'_>) -> (Finished, String) {
     let (host, finished) = on_stack(|| image.call(host(), call));
     (finished.unwrap(), format!("{:?} {:?} {:?}", host.db, host.events, host.logs))
 }
 
-/// `body` gives the same on all engines, the first time and the second. Returns what it gives.
+/// Asserts that `body` has the same outcome in two runs on each engine, and returns that outcome.
 fn check(items: &str, body: &str) -> Finished {
     let component = component(&module(items, body));
     let mut first: Option<(Finished, String)> = None;
@@ -69,12 +69,12 @@ fn check(items: &str, body: &str) -> Finished {
     first.unwrap().0
 }
 
-/// As [`check`]; it returns these bytes.
+/// As [`check`], and asserts that the output is `expected`.
 fn gives(items: &str, body: &str, expected: &[u8]) {
     assert_eq!(check(items, body).output.unwrap(), expected);
 }
 
-/// No engine loads it, and all say the same, which contains `why`.
+/// Asserts that all engines refuse the guest with the same message, which contains `why`.
 fn refused(items: &str, body: &str, why: &str) {
     let component = component(&module(items, body));
     let texts: Vec<String> = engines()
@@ -89,7 +89,7 @@ fn refused(items: &str, body: &str, why: &str) {
     assert!(texts.iter().all(|text| *text == texts[0]), "{texts:?}");
 }
 
-/// Operations on NaNs with bits of their own: what comes out has the canonical ones.
+/// Arithmetic on NaNs with arbitrary payloads gives canonical NaNs.
 #[test]
 fn nan_bits() {
     let nan32 = "(f32.reinterpret_i32 (i32.const 0xffa12345))";
@@ -119,13 +119,13 @@ fn nan_bits() {
         add("v128", format!("(f32x4.{op} (f32x4.splat {nan32}))"), &quiet32.repeat(4));
         add("v128", format!("(f64x2.{op} (f64x2.splat {nan64}))"), &quiet64.repeat(2));
     }
-    // Made of numbers.
+    // NaNs from other operands, and from conversions.
     add("f32", "(f32.div (f32.const 0) (f32.const 0))".into(), &quiet32);
     add("f64", "(f64.sqrt (f64.const -1))".into(), &quiet64);
     add("f32", "(f32.sub (f32.const inf) (f32.const inf))".into(), &quiet32);
     add("f32", format!("(f32.demote_f64 {nan64})"), &quiet32);
     add("f64", format!("(f64.promote_f32 {nan32})"), &quiet64);
-    // Operations on bits leave them alone.
+    // Operations on the sign bit keep the payload.
     add("f32", format!("(f32.neg {nan32})"), &0x7fa1_2345_u32.to_le_bytes());
     add("f64", format!("(f64.abs {nan64})"), &0x7ff4_1234_5678_9abc_u64.to_le_bytes());
     let body = format!("{body} (call $ok (i32.const 1024) (i32.const {}))", expected.len());
@@ -134,7 +134,7 @@ fn nan_bits() {
 
 #[test]
 fn growth_at_the_limit() {
-    // One page at a time, to the limit; then what all ways of asking for more give.
+    // Grows one page at a time to the limit, then records the results of further requests.
     let pages = u32::try_from(crate::common::MEMORY >> 16).unwrap();
     let body = "(loop $more (br_if $more (i32.ne (i32.const -1) (memory.grow (i32.const 1)))))
        (i32.store (i32.const 512) (memory.size))
@@ -202,7 +202,7 @@ fn relaxed_simd() {
     }
 }
 
-/// Memory that others write to at the same time, and what waits for them.
+/// Shared memory and atomic operators are refused.
 #[test]
 fn threads() {
     for body in [
@@ -300,7 +300,7 @@ fn fuel() {
             assert_eq!(call(&image, apply(b"args")).0, expected);
         }
     }
-    // Slots of a pool are used again, with what the last call left wiped.
+    // Pool slots are wiped and reused.
     for (name, engine) in engines() {
         let image = load(engine, &component);
         for round in 1..=1_000 {
@@ -340,7 +340,7 @@ fn order_of_host_results() {
     gives("", &scan(1), &down);
 }
 
-/// What a guest can read of an error, and branch on.
+/// Guests can read error texts and branch on them, so the texts must not depend on the machine.
 #[test]
 fn texts_that_reach_guests() {
     for (body, text) in [
@@ -392,7 +392,7 @@ fn what_an_instance_starts_with() {
     gives(items, body, b"\0\0\0\0\0\0across pages\0\0\0\0\0\0\xff\x01\x00");
 }
 
-/// An actor: its state, its fuel and what it logs, in a turn that goes well and in those that do not.
+/// An actor's state, fuel and log are the same on all engines, in successful and in failed turns.
 #[test]
 fn turns_of_an_actor() {
     let work = "(local $n i32) (loop $again

@@ -1,4 +1,4 @@
-//! Guests that misbehave: each costs its own call, and gets the same words everywhere.
+//! Guests that misbehave: a fault fails only its own call, with the same error text on every node.
 
 #![allow(clippy::unwrap_used)]
 
@@ -86,7 +86,7 @@ fn grows_a_table_to_the_limit_and_no_further() {
 
 #[test]
 fn returns_too_much() {
-    // 1 GiB that it does not have, 8 MiB that it has, and what the ABI lets through.
+    // Outputs of 1 GiB (out of bounds), of 8 MiB (over the ABI's limit), and one over only the call's limit.
     faults("", "(call $ok (i32.const 0) (i32.const 0x40000000))", Kind::GuestFailed, ABI);
     let grown =
         "(drop (memory.grow (i32.const 128))) (call $ok (i32.const 0) (i32.const 0x800000))";
@@ -142,7 +142,7 @@ fn passes_huge_buffers_in_a_loop() {
         "(call $emit (i32.const 0) (i32.const 0x180000) (i32.const 0) (i32.const 0) (global.get $ret))",
         "(call $log (i32.const 0) (i32.const 0) (i32.const 0x180000))",
     ] {
-        // The messages of refusals fill its memory before the fuel is gone, unless it forgets them.
+        // The guest resets its heap, or the error messages would fill its memory before its fuel runs out.
         let forget = "(global.set $heap (i32.const 131072))";
         assert_eq!(roomy(&huge(&format!("{import} {forget}"))).kind, Kind::Exhausted);
     }
@@ -201,7 +201,7 @@ fn does_not_start(items: &str, why: &str) {
 fn misbehaves_while_it_starts() {
     let start = |body: &str| format!("(func $s {body}) (start $s)");
     does_not_start(&start("(drop (call $index))"), "called the import context.index while");
-    // Imports that need its memory are not even there yet.
+    // Imports that need the guest's memory are not linked yet.
     let log = "(call $log (i32.const 0) (i32.const 0) (i32.const 1))";
     does_not_start(&start(log), "call of a null function");
     does_not_start(&start("(loop $l (br $l))"), "used all its fuel");

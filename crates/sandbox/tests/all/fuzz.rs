@@ -1,5 +1,5 @@
-//! Components nobody meant: random ones, and real ones with bytes changed. Each is refused with
-//! words or runs; the node never panics, halts or hangs. The seeds are fixed, and in every message.
+//! Fuzzing with random components and mutated real ones. Each is refused with a message, or runs. The node never
+//! panics, halts or hangs. The seeds are fixed, and failures name them.
 
 #![allow(clippy::unwrap_used)]
 
@@ -14,7 +14,7 @@ const COMPONENTS: u64 = 300;
 const CONTRACTS: u64 = 40;
 /// Changed copies of each real component.
 const MUTANTS: u64 = 400;
-/// Of those that pass inspection, so many are compiled: it takes a while.
+/// The most mutants to compile among those that pass inspection, because compiling is slow.
 const COMPILED_MAX: u32 = 10;
 
 /// Bytes of a seed.
@@ -29,7 +29,7 @@ fn engine(backend: Backend) -> Engine {
     Engine::new(&EngineOptions { backend, instances_max: 12, ..EngineOptions::default() }).unwrap()
 }
 
-/// Loads and calls it. True when it was loaded.
+/// Loads and calls `component`. Returns whether it loaded.
 fn runs(engine: &Engine, component: &[u8], name: &str) -> bool {
     let image = match on_stack(|| engine.load(&Hash::of(component), component)) {
         Ok(image) => image,
@@ -48,7 +48,7 @@ fn runs(engine: &Engine, component: &[u8], name: &str) -> bool {
     true
 }
 
-/// What wasm-smith may use: all that the sandbox offers.
+/// A wasm-smith configuration with the imports and exports of `module`.
 fn config(module: &[u8]) -> wasm_smith::Config {
     wasm_smith::Config {
         available_imports: Some(module.to_vec()),
@@ -78,7 +78,7 @@ fn random_components_are_inspected() {
         let mut data = Unstructured::new(&bytes);
         let Ok(component) = wasm_smith::Component::new(config, &mut data) else { continue };
         made += 1;
-        // It exports no `apply`, or not of that type.
+        // A random component has no `apply` of the right type.
         assert!(inspect(&component.to_bytes()).is_err(), "seed {seed}");
     }
     assert!(made > COMPONENTS / 2, "{made}");
@@ -126,23 +126,23 @@ fn mutated(whole: &[u8], random: &[u8]) -> Vec<u8> {
     let mut below = |most: usize| (random.next().unwrap() % most as u64) as usize;
     let mut mutant = whole.to_vec();
     match below(5) {
-        // Some bytes become others.
+        // Overwrites some bytes.
         0 => {
             for _ in 0..=below(3) {
                 let at = below(whole.len());
                 mutant[at] = below(256) as u8;
             }
         }
-        // A bit flips.
+        // Flips a bit.
         1 => mutant[below(whole.len())] ^= 1 << below(8),
-        // It is cut short.
+        // Truncates.
         2 => mutant.truncate(below(whole.len())),
-        // A piece is gone.
+        // Deletes a range.
         3 => {
             let (at, len) = (below(whole.len()), below(64));
             mutant.drain(at..(at + len).min(whole.len()));
         }
-        // A piece stands twice.
+        // Duplicates a range.
         _ => {
             let (at, len) = (below(whole.len()), below(64));
             let piece = whole[at..(at + len).min(whole.len())].to_vec();

@@ -1,4 +1,4 @@
-//! The guests we ship, in this sandbox: what they cost, and that it is the same however they run.
+//! The shipped guests: their fuel costs, which must not depend on the engine's options.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -95,7 +95,7 @@ fn a_batch_of_files_fits_the_default_fuel() {
     assert_eq!(output(&finished)["more"], true);
 }
 
-/// The SDK for Rust has the worlds of both kinds: of the other one, nothing may be left in a component.
+/// The SDK for Rust has the worlds of contracts and actors. A component must keep only its own kind's imports.
 #[test]
 fn a_guest_imports_only_what_one_of_its_kind_may() {
     let contract = ["althing:contract/", "wasi:"];

@@ -1,4 +1,4 @@
-//! What is refused before it runs.
+//! Images that are refused before they run.
 
 #![allow(clippy::unwrap_used)]
 
@@ -97,7 +97,7 @@ fn proposals_that_are_off() {
         let text = refused(&format!("(component (core module {module}))"));
         assert!(text.contains("not valid, or uses a proposal that is not offered"), "{text}");
     }
-    // Those that only show in the bodies of functions are found when it is loaded.
+    // Proposals that appear only in function bodies are refused at load time.
     for body in [
         "(return_call $run (local.get $args) (local.get $len))",
         "(drop (i32x4.relaxed_trunc_f32x4_s (v128.const i64x2 0 0))) unreachable",

@@ -1,12 +1,12 @@
-//! Every option of the engine is decided. An upgrade that adds or removes one fails here, and the
-//! table says afterwards what was decided about it and why.
+//! Every option of the engine is decided. An upgrade that adds or removes one fails here, and the table records each
+//! decision and its reason.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use serde_json::Value;
 use std::{collections::BTreeSet, path::PathBuf, process::Command};
 
-/// What was decided.
+/// The decision about one option.
 enum Knob {
     /// Set in `src/config.rs`, with its reason there.
     Set,
@@ -163,7 +163,7 @@ fn every_knob_of_the_engine_is_decided() {
     check("PoolingAllocationConfig", &source, POOL);
 }
 
-/// Compares `table` with the options of `name` in `source`, and with what our configuration sets.
+/// Compares `table` with the options of `name` in `source`, and with the options that `src/config.rs` sets.
 fn check(name: &str, source: &str, table: &[(&str, Knob)]) {
     let found = options(name, source);
     let decided: BTreeSet<&str> = table.iter().map(|(knob, _)| *knob).collect();
@@ -226,8 +226,8 @@ fn engine_source() -> String {
     })
 }
 
-/// What cargo knows of this workspace. Cargo has fetched the crates that this machine builds, and no others.
-/// So the question names this platform, or an offline answer would need the crates of every platform.
+/// The output of `cargo metadata` for this platform. Cargo has fetched only this platform's crates, so an offline run
+/// without the filter would fail.
 fn metadata() -> Value {
     let manifest = concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml");
     let host = Command::new("rustc").args(["--print", "host-tuple"]).output().unwrap();

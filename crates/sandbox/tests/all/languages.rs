@@ -12,7 +12,7 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 /// Memory that a call may have: the default of a manifest.
 const MEMORY: u64 = 64 << 20;
 
-/// Instructions and questions, one after the other, on one keyspace.
+/// Instructions and queries, one after the other, on one keyspace.
 const SCRIPT: &[(Export, &str, &str)] = &[
     (Export::Apply, "increment", ""),
     (Export::Apply, "increment", r#"{"name":"é","by":18446744073709551614}"#),
@@ -30,7 +30,7 @@ const SCRIPT: &[(Export, &str, &str)] = &[
     (Export::Apply, "increment", r#"{"name":""}"#),
 ];
 
-/// What became of a call, and all that it asked for.
+/// The outcome of a call, with its host calls and its log.
 #[derive(Debug, PartialEq)]
 struct Ran {
     output: Result<Vec<u8>, Error>,
@@ -67,7 +67,7 @@ fn play(image: &Image) -> Played {
             Call { export: *export, method, memory_bytes_max: MEMORY, ..apply(args.as_bytes()) };
         let (host, finished) = image.call(host, call);
         let finished = finished.unwrap();
-        // What a failed call wrote is undone.
+        // The writes of a failed call are undone.
         db = if finished.output.is_ok() { host.db } else { before };
         calls.push(Ran {
             output: finished.output,
@@ -79,7 +79,7 @@ fn play(image: &Image) -> Played {
     Played { calls, db }
 }
 
-/// Two fresh instances of it do the same, and so does another backend. Gives what they do.
+/// Asserts that two native runs and a portable run of the guest `name` agree, and returns the result.
 fn same_everywhere(name: &str) -> Played {
     let component = guest(name);
     let native = load(&engine(Backend::Native), &component);
@@ -90,7 +90,7 @@ fn same_everywhere(name: &str) -> Played {
     played
 }
 
-/// It gives what the one in Rust gives, and leaves the same state.
+/// Asserts that the guest `name` has the same outputs and final state as the Rust counter.
 fn as_rust_does(name: &str) {
     let reference = play(&load(&engine(Backend::Native), &guest("counter")));
     let played = same_everywhere(name);

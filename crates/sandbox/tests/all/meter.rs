@@ -18,7 +18,7 @@ fn engines() -> [Engine; 2] {
     })
 }
 
-/// Does it return when asked to recurse `depth` deep? It overflows otherwise.
+/// Whether the guest returns from a recursion of `depth`. Any failure must be a stack overflow.
 fn reaches(image: &Image, depth: u32) -> bool {
     let args = depth.to_le_bytes();
     let finished = run(image, Call { fuel: FUEL, ..apply(&args) }).1;
@@ -32,7 +32,7 @@ fn reaches(image: &Image, depth: u32) -> bool {
     }
 }
 
-/// How deep it goes before it overflows.
+/// The deepest recursion that does not overflow.
 fn depth(image: &Image) -> u32 {
     let (mut reached, mut missed) = (0, limits::STACK_BUDGET);
     while missed - reached > 1 {
@@ -46,8 +46,8 @@ fn depth(image: &Image) -> u32 {
     reached
 }
 
-/// A guest that recurses as deep as its argument says: `items` define `$deep`, which takes how deep
-/// it still has to go and gives anything.
+/// A guest that recurses as deep as its argument says: `items` define `$deep`, which takes the remaining depth and
+/// returns any value.
 fn recursing(items: &str) -> Vec<u8> {
     let body =
         "(drop (call $deep (i32.load (local.get $args)))) (call $ok (i32.const 0) (i32.const 0))";
@@ -59,7 +59,7 @@ const PLAIN: &str = "(func $deep (param i32) (result i32)
     (then (i32.const 0))
     (else (i32.add (i32.const 1) (call $deep (i32.sub (local.get 0) (i32.const 1)))))))";
 
-/// The numbers belong to the semantics: another cost of a frame is another outcome.
+/// The numbers belong to the semantics: changing the cost of a frame changes outcomes.
 #[test]
 fn a_recursion_ends_at_the_same_depth_on_every_backend() {
     let engines = engines();
@@ -93,7 +93,7 @@ fn a_recursion_ends_at_the_same_depth_on_every_backend() {
     }
 }
 
-/// A second use of the stack is as deep as the first: frames give back what they took.
+/// A second use of the stack is as deep as the first: a return restores the frame's cost to the budget.
 #[test]
 fn what_returned_does_not_count() {
     let component = recursing(PLAIN);
@@ -110,9 +110,8 @@ fn what_returned_does_not_count() {
     }
 }
 
-/// A component of two modules that call each other: `f` of the first, and `g` of the second through
-/// the first one's table. `f` calls what `mask` says: its lowest bit at an even depth, the next one at
-/// an odd depth; 0 is itself, 1 is `g`.
+/// A component of two modules that call each other: `f` of the first, and `g` of the second through the first one's
+/// table. `mask` is the table index that `f` calls: 0 is `f` itself, 1 is `g`.
 fn linked(mask: u32) -> Vec<u8> {
     let text = format!(
         r#"(component
@@ -155,7 +154,7 @@ fn linked(mask: u32) -> Vec<u8> {
 #[test]
 fn modules_of_a_component_share_one_budget() {
     for engine in &engines() {
-        // A frame of `f` and one of `g` cost the same: it is one budget, whoever takes of it.
+        // Frames of `f` and `g` cost the same, so a shared budget gives the same depth.
         let alone = depth(&load(engine, &linked(0)));
         let both = depth(&load(engine, &linked(1)));
         assert_eq!(alone, both);
@@ -163,7 +162,7 @@ fn modules_of_a_component_share_one_budget() {
     }
 }
 
-/// What real programs do: a parser of nested data, some hundred bytes of state a frame.
+/// A realistic recursion, like a parser of nested data with over a hundred bytes of state in each frame.
 #[test]
 fn legal_recursion_is_deep() {
     let locals = "(local i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64 i64)";
@@ -187,7 +186,7 @@ fn overflows_while_it_starts() {
     }
 }
 
-/// Nobody reaches the budget but the meter.
+/// A guest cannot import the meter's budget.
 #[test]
 fn the_budget_is_out_of_reach() {
     for items in [

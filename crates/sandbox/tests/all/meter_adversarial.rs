@@ -46,7 +46,7 @@ fn invariant(globals: &str, locals: &str, values: impl Iterator<Item = String>) 
     ));
 }
 
-/// Computed before a call and again after it, so it is kept meanwhile.
+/// `first` and `again` use the same values, so the compiler keeps these across the recursive call.
 fn repeated(locals: &str, first: &str, again: &str) {
     overflows(&format!("(func $deep {locals} {first} (call $deep) {again})"));
 }
@@ -109,7 +109,7 @@ fn forwarded_globals() {
     ));
 }
 
-/// What is computed late keeps what it is computed from.
+/// A computation that the compiler delays keeps its operands alive.
 #[test]
 fn choices_of_old_values() {
     for (ty, load, choose) in [

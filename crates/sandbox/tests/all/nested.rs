@@ -94,7 +94,7 @@ fn sizes_are_refused_by_name() {
     }
 }
 
-/// The longest lists and texts that a guest can point at, in a loop: it pays, nobody copies.
+/// The longest lists and texts that a guest can point at, in a loop: the guest pays, and the host copies nothing.
 #[test]
 fn huge_texts_and_lists_in_a_loop() {
     for args in ["(i32.const 0x4000000) (i32.const 1)", "(i32.const 1) (i32.const 0x4000000)"] {

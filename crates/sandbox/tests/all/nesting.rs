@@ -1,4 +1,4 @@
-//! Components inside components: compilers make them, so they run; what they are made of is counted.
+//! Nested components. Toolchains produce them, so they must run, and their resources count towards the limits.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -19,8 +19,8 @@ const LIBC: &str = r#"(core module $libc
 const OPTIONS: &str =
     r#"(memory (core memory $libc "memory")) (realloc (core func $libc "realloc"))"#;
 
-/// A component that hands what it is called with to one inside, which has a memory of its own and
-/// does `body`. It leaves what it returns at address 16.
+/// A component that forwards each call to an inner component with its own memory. The inner one runs `body`, which
+/// leaves the result at address 16.
 fn nested(body: &str) -> Vec<u8> {
     let text = format!(
         r#"(component
@@ -99,7 +99,7 @@ fn traps_and_nonsense_inside_are_the_guests() {
     for (body, words) in [
         ("unreachable", "trapped: unreachable code"),
         ("(loop $l (br $l))", "used all its fuel"),
-        // A list beyond its memory, and a discriminant that there is not.
+        // A list out of bounds, and an invalid discriminant.
         ("(i32.store (i32.const 24) (i32.const -1))", "trapped: "),
         ("(i32.store8 (i32.const 16) (i32.const 2))", "trapped: "),
     ] {
@@ -113,7 +113,7 @@ fn traps_and_nonsense_inside_are_the_guests() {
 /// As many components as there may be, each calling the one before.
 #[test]
 fn a_chain_of_components_fits_the_pool() {
-    // The whole, the first, and the one that is called from outside, are components too.
+    // The outermost component, `$c0` and `$outer` count too.
     let last = limits::COMPONENT_INSTANCES_MAX - 3;
     let links: String = (1..=last)
         .map(|link| {
@@ -171,7 +171,7 @@ fn what_comes_to_life_is_counted() {
     let many = |item: &str, count: u32| item.repeat(count as usize);
     let twenty = many("(instance (instantiate $c))", 20);
     refused(&format!("(component (component $c) {twenty})"), "more component instances than 16");
-    // Few in the text, and more with each step outwards.
+    // The text is short, but each level of nesting multiplies the instances.
     let doubled = "(component $c (component $c (component $c
                      (core module $m) (core instance (instantiate $m)) (core instance (instantiate $m))
                      (core instance (instantiate $m)) (core instance (instantiate $m)))

@@ -1,4 +1,4 @@
-//! Who observes a call sees what the guest asked for, and changes nothing.
+//! Observing a call records the guest's host calls, and does not change the outcome.
 
 #![allow(clippy::unwrap_used)]
 
@@ -46,7 +46,7 @@ fn every_host_call_in_order_with_its_price() {
     );
 }
 
-/// The price of every host function, on record: a changed one is another outcome.
+/// The price of every host function, on record: changing a price changes outcomes.
 #[test]
 fn prices() {
     // The argument is `k`; addresses up from 0 hold zeroes.

@@ -1,4 +1,4 @@
-//! What an author is told about an image, whether or not it is accepted.
+//! Reports on accepted and refused images.
 
 #![allow(clippy::unwrap_used)]
 

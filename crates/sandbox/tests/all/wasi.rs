@@ -1,4 +1,4 @@
-//! WASI as replicated guests have it: time, chance, streams, and the absence of everything else.
+//! WASI as replicated guests have it: time, randomness, streams, and the absence of everything else.
 
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
@@ -17,7 +17,7 @@ fn call(image: &Image, call: Call<'_>) -> (Memory, Finished) {
     crate::common::run(image, call)
 }
 
-/// What a guest returns that stores its findings from address 1,024 on.
+/// Runs `body` in `apply` and in `query`, and returns the `bytes` bytes at address 1,024.
 fn finds(bytes: usize, body: &str) -> Vec<u8> {
     let image = image("", &format!("{body} (call $ok (i32.const 1024) (i32.const {bytes}))"));
     let (_, applied) = call(&image, apply(b""));
@@ -64,7 +64,7 @@ fn clocks_show_the_entrys_time_and_what_was_slept() {
     );
     assert_eq!((u64_at(&found, 0), u64_at(&found, 8) as u32), (NOW_S, 0));
     assert_eq!(u64_at(&found, 16), NOW_S * 1_000_000_000);
-    // A microsecond is the least step: half a nanosecond too many waits for all of it.
+    // Sleeps are rounded up to whole microseconds, so one extra nanosecond adds a microsecond.
     assert_eq!((u64_at(&found, 24), u64_at(&found, 32) as u32), (NOW_S + 1, 500_001_000));
     assert_eq!(u64_at(&found, 40), NOW_S * 1_000_000_000 + 1_500_001_000);
     assert_eq!((u64_at(&found, 48), u64_at(&found, 56) as u32), (0, 1_000));
@@ -95,7 +95,7 @@ fn polling_sleeps_until_the_first_is_ready() {
     assert_eq!(u64_at(&found, 24) - u64_at(&found, 0), 1_000_000);
     assert_eq!(found[32..34], [0, 1]);
 
-    // A stream is ready at once, so nobody sleeps.
+    // A stream is ready at once, so the clock does not advance.
     let found = finds(
         16,
         &format!(
@@ -193,7 +193,7 @@ fn lines_go_to_the_log() {
     );
     // A trap loses nothing that was written.
     check(&format!("{whole} unreachable"), &lines);
-    // What is no text is replaced, and zeroes are a text.
+    // Invalid UTF-8 is replaced. Zeroes are valid.
     check(
         &format!(
             "(i32.store (i32.const 1024) (i32.const 0x0a41ff41)) (call $out (i32.const 1024) (i32.const 4))
@@ -223,7 +223,7 @@ fn what_does_not_fit_the_log_is_dropped_line_by_line() {
     let (lines, finished) = endless(6_000, 4);
     assert_eq!(lines.iter().map(|(_, line)| line.len()).collect::<Vec<_>>(), [5_999, 5_999, 3]);
     assert_eq!(finished.logs_dropped, 2);
-    // One that is longer than the log is not kept while it grows.
+    // A line that is longer than the log is not kept while it grows.
     let (lines, finished) = endless(60_000, 3);
     assert_eq!((lines.len(), finished.logs_dropped), (1, 3));
     // Even lines without any text are bounded.
@@ -357,7 +357,7 @@ fn other_versions_are_refused() {
 fn other_packages_are_refused() {
     for name in ["wasi:nn/tensor@0.2.0", "wasi:keyvalue/store@0.2.0", "wasi:cli@0.2.0"] {
         let text = format!("(component (import \"{name}\" (instance)))");
-        // The last one is no name of an interface, and no component either.
+        // The last name is not a valid interface name, so its component is invalid.
         let Ok(wasm) = wat::parse_str(text) else { continue };
         let error = inspect(&wasm).unwrap_err();
         assert!(

@@ -1,4 +1,4 @@
-//! Guests that misuse WASI: each costs its own call, and gets the same words everywhere.
+//! Guests that misuse WASI: a fault fails only its own call, with the same error text on every node.
 
 #![allow(clippy::unwrap_used)]
 
@@ -35,10 +35,10 @@ fn polls_too_much() {
                   (local.set $n (i32.add (local.get $n) (i32.const 1)))
                   (br_if $l (i32.lt_u (local.get $n) (i32.const 1025))))
                 (call $poll (i32.const 2048) (i32.const 1025) (i32.const 64)) unreachable";
-    // Each of them is a handle that is lent.
+    // Each borrow in the list counts towards the handle limit.
     faults(body, Kind::GuestFailed, ABI);
     for body in [
-        // A list that claims more than there is memory, one beyond it, and what are no handles.
+        // A list longer than the memory, a list out of bounds, and a list of invalid handles.
         "(call $poll (i32.const 0) (i32.const -1) (i32.const 64)) unreachable",
         "(call $poll (i32.const 0x7ffffffc) (i32.const 1) (i32.const 64)) unreachable",
         "(call $poll (i32.const 2048) (i32.const 3) (i32.const 64)) unreachable",
@@ -53,12 +53,12 @@ fn uses_what_it_has_dropped() {
         "(call $drop_pollable (local.get $p)) (call $block (local.get $p))",
         "(call $drop_pollable (local.get $p)) (call $drop_pollable (local.get $p))",
         "(call $drop_pollable (i32.add (local.get $p) (i32.const 1)))",
-        // One handle is not the other.
+        // Handles of the wrong resource type.
         "(call $flush (local.get $p) (i32.const 64))",
         "(call $block (call $stdout))",
         "(call $drop_network (call $fields))",
         "(call $drop_in (call $stdout))",
-        // Given away.
+        // A handle that is used after its ownership moved.
         "(local.set $p (call $fields)) (drop (call $request (local.get $p)))
          (drop (call $request (local.get $p)))",
     ] {
@@ -111,7 +111,7 @@ fn waits_for_ever() {
         let body =
             format!("(local $p i32) (local.set $p (call $at (i64.const 0))) {body} unreachable");
         if ends {
-            // Each turn takes a handle.
+            // Each iteration takes a handle.
             faults(&body, Kind::GuestFailed, ABI);
         } else {
             faults(&body, Kind::Exhausted, FUEL_TEXT);
@@ -132,7 +132,7 @@ fn asks_for_too_much_chance() {
     ] {
         faults(&format!("{call} unreachable"), kind, text);
     }
-    // Each turn gives the bytes a place of their own.
+    // Each iteration resets the heap, so fuel runs out before memory does.
     let body = "(loop $l (call $random (i64.const 1048576) (i32.const 64))
                   (global.set $heap (i32.const 131072)) (br $l)) unreachable";
     faults(body, Kind::Exhausted, FUEL_TEXT);
@@ -148,7 +148,7 @@ fn writes_what_it_has_not() {
         "(call $write (call $stdout) (i32.const 0) (i32.const 1) (i32.const -4)) unreachable",
         "(call $append (call $fields) (i32.const 0) (i32.const -1) (i32.const 0) (i32.const 0)
            (i32.const 64)) unreachable",
-        // As values of their own, so many bytes are too many for the host.
+        // A stub lifts each byte as a separate value, so this list exceeds the transfer limit.
         "(call $append (call $fields) (i32.const 0) (i32.const 0) (i32.const 0) (i32.const 200000)
            (i32.const 64)) unreachable",
     ] {

@@ -10,8 +10,8 @@ pub const ID: &str = "bank/alice";
 pub const LIMITS: ActorLimits =
     ActorLimits { fuel: FUEL, memory_bytes_max: MEMORY, deadline: None };
 
-/// What each export does. `$msg` and `$msg_len`, `$state` and `$state_len`, `$from` and `$from_len` are
-/// what it gets. `'text'` stands for the address and the length of a text.
+/// The body of each export. `$msg` and `$msg_len`, `$state` and `$state_len`, `$from` and `$from_len` are the
+/// parameters. `'text'` stands for the address and the length of a text.
 #[derive(Clone, Copy)]
 pub struct Guest<'a> {
     pub items: &'a str,
@@ -23,7 +23,7 @@ pub struct Guest<'a> {
     pub describe: Option<&'a str>,
 }
 
-/// It begins with `{}`, and takes every message as its state.
+/// The default actor begins with `{}`, and takes every message as its state.
 impl Default for Guest<'_> {
     fn default() -> Self {
         Self {
@@ -98,7 +98,7 @@ impl Guest<'_> {
     }
 }
 
-/// Puts what stands between single quotes into the memory of `module`, from 2,048 on.
+/// Puts the single-quoted strings into the memory of `module`, from 2,048 on.
 fn texts(module: &str) -> String {
     let (mut code, mut data, mut at) = (String::new(), String::new(), 2_048);
     for (index, part) in module.split('\'').enumerate() {
@@ -116,7 +116,7 @@ fn texts(module: &str) -> String {
     code
 }
 
-/// What becomes of `state` by `message`.
+/// Delivers `message` to an actor in `state`.
 pub fn turn(image: &Image, message: &str, state: &str) -> Turn {
     run(|| image.actor_turn(ID, message.as_bytes(), state.as_bytes(), &LIMITS))
 }
@@ -131,7 +131,7 @@ pub fn next(turn: Turn) -> String {
     String::from_utf8(state).unwrap()
 }
 
-/// Why there is none, and what that cost.
+/// The error and the fuel of a failed turn.
 pub fn fails(turn: Turn) -> (Error, u64) {
     (turn.result.unwrap_err(), turn.fuel_used)
 }

@@ -25,19 +25,19 @@ pub struct Memory {
     pub events: Vec<(String, Vec<u8>)>,
     pub logs: Vec<(Level, String)>,
     pub context: CallContext,
-    /// What every access to the keyspace gives instead.
+    /// If set, every access to the keyspace and every call of a program fails with this error.
     pub failure: Option<HostError>,
-    /// Is called by the first read.
+    /// An image that the first `db_get` calls.
     pub nested: Option<Image>,
-    /// How often that one calls it again, each inside the last.
+    /// How many more times `nested` is called, each call inside the last.
     pub nested_depth: u32,
-    /// What became of that.
+    /// The result of the innermost nested call.
     pub nested_result: Option<Result<Finished, Halt>>,
     /// Calls of other programs, and the fuel they might use.
     pub called: Vec<(Vec<u8>, u64)>,
-    /// What such a call gives, and costs; without it, what was asked.
+    /// The result and fuel of a call of another program. If `None`, the call echoes its request.
     pub callee: Option<(Result<Vec<u8>, Error>, u64)>,
-    /// What it observed, if it is to.
+    /// The observed host calls. `None` turns observing off.
     pub observed: Option<Vec<Observed>>,
 }
 
@@ -204,8 +204,8 @@ pub fn wrapped(world: &str, mut wasm: Vec<u8>) -> Option<Vec<u8>> {
 
 /// A module that does `body` in `apply` and `query` alike, and has `items` besides.
 ///
-/// `$args` and `$len` are its arguments. It returns `(call $ok ptr len)` or `(call $err ptr len)`.
-/// Addresses below 1,024 are its own, `$ret` takes what imports return.
+/// `$args` and `$len` are its arguments. It returns `(call $ok ptr len)` or `(call $err ptr len)`. Addresses below
+/// 1,024 are its own, `$ret` takes the results of imports.
 pub fn module(items: &str, body: &str) -> String {
     format!(
         r#"(module

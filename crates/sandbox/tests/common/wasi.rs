@@ -6,7 +6,7 @@ use std::path::Path;
 /// The version that [`module`] imports.
 pub const VERSION: &str = "0.2.6";
 
-/// The types of what [`IMPORTS`] names, in short: what a compiler of some language would know.
+/// Abridged WIT definitions of the interfaces in [`IMPORTS`].
 const TYPES: &str = r#"
 package test:guest;
 
@@ -156,7 +156,7 @@ package wasi:http@VERSION {
 }
 "#;
 
-/// What a guest imports: the interface, the function, its name in the guest and its core type.
+/// A guest's imports: the interface, the function, its name in the guest and its core type.
 const IMPORTS: &[(&str, &str, &str, &str)] = &[
     ("io/poll", "[method]pollable.ready", "$ready", "(param i32) (result i32)"),
     ("io/poll", "[method]pollable.block", "$block", "(param i32)"),

@@ -30,8 +30,8 @@ use tokio::sync::oneshot;
 
 /// How often an idle apply thread looks whether the state should be flushed.
 const IDLE_TICK: Duration = Duration::from_millis(500);
-/// A batch of so many replayed entries is followed by another. Showing readers each of them would
-/// copy a part of the map of fresh writes every time, a third of what replaying costs.
+/// A replayed batch of this size is followed by another. Publishing each batch would copy a part of the map of fresh
+/// writes every time, which is a third of the cost of a replay.
 const REPLAY_BATCH: usize = 32;
 /// Replayed entries that readers do not see yet, at most.
 const REPLAY_HIDDEN_MAX: u64 = 4_096;
@@ -70,7 +70,7 @@ pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
             Ok(Work::Install(file, done)) => finish(core, done, applier.install(&file)),
             Err(RecvTimeoutError::Timeout) => applier.publish_hidden(),
             Err(RecvTimeoutError::Disconnected) => {
-                // Nobody is left to tell; what was not flushed is in the log.
+                // No caller waits for a result. Entries that were not flushed are still in the log.
                 if let Err(halt) = applier.checkpoint_boundary() {
                     core.stop.set(halt.0);
                 }
@@ -82,7 +82,7 @@ pub(crate) fn run(core: &Core, shared: &Shared, work: &Receiver<Work>) {
     }
 }
 
-/// Answers who waits, and stops the realm if that is why.
+/// Sends the result to the waiting caller. A `Halt` also stops the realm.
 fn finish<T>(core: &Core, done: oneshot::Sender<Result<T, Halt>>, result: Result<T, Halt>) {
     if let Err(halt) = &result {
         core.stop.set(halt.0.clone());
@@ -95,7 +95,7 @@ struct Applier {
     tip: Tip,
     checked: Checked,
     unflushed_since: Option<Instant>,
-    /// Who is a member may have changed since it was told.
+    /// The members may have changed since the last `publish`.
     members_changed: bool,
 }
 
@@ -128,9 +128,8 @@ impl Applier {
         self.core.stop.reason().map_or(Ok(()), |reason| Err(Halt(reason.to_owned())))
     }
 
-    /// Puts the state of a snapshot in the place of this one. What is derived from the state follows
-    /// it: the table of grants names the version it is of, sessions are read anew, and images that
-    /// the new state runs are prepared.
+    /// Replaces the state with a snapshot. Derived data follows: the table of grants is keyed by its version, sessions
+    /// are read anew, and the images of the new state are prepared.
     fn install(&mut self, file: &SnapshotFile) -> Result<(), Halt> {
         self.check_runs()?;
         let at = file.position.index;
@@ -160,9 +159,8 @@ impl Applier {
         self.prepare_images(at)
     }
 
-    /// Begins to compile what programs run, as when the realm opens. No snapshot holds images: what is
-    /// not on this node comes from another, and so does what programs can be rolled back to
-    /// (`cluster::prefetch`).
+    /// Begins to compile the programs' images, as when the realm opens. A snapshot holds no images, so missing ones
+    /// come from other nodes. `cluster::prefetch` fetches the images for rollbacks.
     fn prepare_images(&self, at: u64) -> Result<(), Halt> {
         let halt = |e: &dyn std::fmt::Display| Halt(format!("images after entry {at}: {e}"));
         let in_use = images_in_use(&self.core.machine, &self.core.store.view());
@@ -302,8 +300,7 @@ impl Applier {
         Ok(())
     }
 
-    /// A checkpoint says what every node must have found. This one stops if it found otherwise; but
-    /// not for what too few vouch for.
+    /// Halts if this node's values differ from the checkpoint. Ignores a checkpoint that too few voters signed.
     fn compare(&self, claimed: &v1::Checkpoint) -> Result<(), Halt> {
         let voters = self.core.voters(&self.tip.view()).map_err(|e| Halt(e.to_string()))?;
         let (claimed, signers) = match vouched(&self.core.id, claimed, &voters) {
@@ -330,7 +327,7 @@ impl Applier {
         Err(Halt(self.diverged(Divergence::new(&own, &claimed, &signers))))
     }
 
-    /// Keeps what is known, unless more is known of it already; says why the realm stops.
+    /// Saves the report, unless one on this checkpoint exists already. Returns the reason for the halt.
     fn diverged(&self, found: Divergence) -> String {
         let dir = &self.core.options.dir;
         let kept = Divergence::read(dir).ok().flatten();

@@ -13,7 +13,7 @@ impl Realm {
     /// As [`Self::status`].
     pub fn backlog_behind(&self) -> Result<Option<u64>> {
         let (status, log) = (self.status()?, self.log.metrics());
-        // A leader answers for the commit too, so its last entry counts.
+        // A leader is also responsible for the commit, so its last entry counts.
         let due = if log.leads { log.last } else { log.committed };
         // The installation of a large snapshot takes long, and moves no index until it is done.
         let installs = || self.core.cluster.receiving.try_lock().is_err();

@@ -1,9 +1,8 @@
-//! Checkpoints: the three values at an index, in the log for all to compare.
+//! Checkpoints: the entry chain, result chain and state hash at an index, put in the log for all nodes to compare.
 //!
-//! Each node computes them. A voter vouches for its own with a signature; once more than half of the
-//! voters have vouched for the same values, these are an entry of the log. A node that found other
-//! values is wrong, whether it leads or not, and stops. Values that fewer vouch for stop nobody. A
-//! realm's only voter needs no signature: the log is its own.
+//! Each node computes the values, and each voter signs its own. Once a majority of the voters has signed the same
+//! values, they become an entry. A node that computed other values stops, even the leader. Values with fewer signatures
+//! stop no node. A realm's only voter needs no signature, because it alone writes the log.
 
 use crate::{halt::internal, realm::Core};
 use althing_machine::Halt;
@@ -20,7 +19,7 @@ use std::{
 pub(crate) const COPIED: &str = "copied";
 
 impl Core {
-    /// The keys of those who vote, in the state of `view`.
+    /// The keys of the voters in `view`.
     pub(crate) fn voters(&self, view: &View) -> Result<BTreeSet<PublicKey>, Halt> {
         let members = self.machine.members(view)?;
         let keys = members.iter().filter(|member| member.is_voter());
@@ -28,8 +27,8 @@ impl Core {
         keys.collect::<Result<_>>().map_err(|error| Halt::new(format!("state: {error}")))
     }
 
-    /// Tells what this node found to whoever holds the ballot. While the log replays there is nobody
-    /// to tell, and the entry is in the log already.
+    /// Hands this node's values to the ballot task. Skipped during a replay: that task does not run yet, and the entry
+    /// is in the log already.
     pub(crate) fn checkpoint_found(&self, values: CheckpointValues) {
         if values.index > self.replayed_to.load(Ordering::Acquire) {
             self.checkpoint.send_replace(Some(values));
@@ -45,8 +44,8 @@ impl Core {
         Ok(copied.is_some_and(|copied| copied == index.to_le_bytes()))
     }
 
-    /// What this node found at `index`, signed with its key; none when it is not there yet, does not
-    /// keep it any more, or has it from another.
+    /// This node's values at `index`, signed with `node`. `None` if they are not computed yet, were pruned, or were
+    /// copied from another node.
     ///
     /// # Errors
     /// When the disk fails.
@@ -62,7 +61,7 @@ impl Core {
         Ok(values.map(|values| (values, values.sign(&self.id, node))))
     }
 
-    /// A ballot on the checkpoint at `index` among those who vote now.
+    /// A ballot on the checkpoint at `index` among the current voters.
     ///
     /// # Errors
     /// When the disk fails.
@@ -72,7 +71,7 @@ impl Core {
     }
 }
 
-/// What voters found at an index, one vote each.
+/// The voters' signed values at an index, one vote each.
 #[derive(Debug)]
 pub(crate) struct Ballot {
     realm: RealmId,
@@ -82,7 +81,7 @@ pub(crate) struct Ballot {
 }
 
 impl Ballot {
-    /// The checkpoint's.
+    /// The index of the checkpoint.
     pub(crate) fn index(&self) -> u64 {
         self.index
     }
@@ -92,8 +91,8 @@ impl Ballot {
         self.voters.len() <= 1
     }
 
-    /// Counts a vote. The checkpoint, with its signatures, once more than half of the voters agree:
-    /// then this node may be the one that is wrong.
+    /// Counts a vote. Returns the signed checkpoint once a majority of the voters agrees. This node may be in the
+    /// minority.
     ///
     /// # Errors
     /// `invalid` or `denied` for a vote that does not count.
@@ -123,7 +122,7 @@ impl Ballot {
     }
 }
 
-/// Who found what.
+/// Lists each voter's result chain and state hash.
 impl fmt::Display for Ballot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (n, (node, (values, _))) in self.votes.iter().enumerate() {
@@ -135,10 +134,10 @@ impl fmt::Display for Ballot {
     }
 }
 
-/// Its values, and who vouches for them.
+/// Verifies a checkpoint, and returns its values and signers.
 ///
 /// # Errors
-/// Why it counts for nothing: malformed, a signature that is no voter's or not good, or too few.
+/// When the checkpoint is malformed, has too few signatures, or has one that is bad, repeated or not a voter's.
 pub(crate) fn vouched(
     realm: &RealmId,
     checkpoint: &v1::Checkpoint,
@@ -212,7 +211,7 @@ mod tests {
         values(3).with(by.iter().map(|n| values(3).sign(&REALM, &key(*n))).collect())
     }
 
-    /// Of so many voters, these signed: does it count?
+    /// Each case: the number of voters, the signers, and whether the checkpoint is valid.
     #[test]
     fn more_than_half_of_the_voters_must_vouch() {
         for (count, signers, counts) in [

@@ -1,4 +1,4 @@
-//! Cutting the log: what the state on disk has need not stay in it.
+//! Cuts off the entries of the log that the state on disk already covers.
 //!
 //! A cut lies right behind an entry whose hash chains this node keeps, so that `althing log verify` can
 //! start there. Checkpoints are such entries. They lie far apart, so a node whose log grows keeps the
@@ -9,7 +9,7 @@ use althing_operations::task::spawn_blocking;
 use althing_protocol::Result;
 use std::sync::{Arc, atomic::Ordering};
 
-/// So many states are noted while the log grows to what it may have.
+/// The number of states whose chains are noted while the log grows to its limit.
 const NOTES: u64 = 8;
 /// Length of the log when the disk runs short, in bytes.
 const BYTES_KEEP_SHORT: u64 = 8 << 20;
@@ -19,13 +19,13 @@ const BYTES_KEEP_SHORT: u64 = 8 << 20;
 struct Keep {
     /// This entry and all behind it stay.
     entries_from: u64,
-    /// Of the entries before this one none stays, wherever they are too many bytes.
+    /// The first entry within the limit of bytes. 0 if the whole log fits.
     bytes_from: u64,
 }
 
 impl Keep {
-    /// The entry to cut behind: of those whose chains are known, in order, the one that leaves
-    /// neither too few entries nor too many bytes. Bytes count more.
+    /// Chooses the entry to cut behind from `known`, the sorted entries whose chains are kept. The cut leaves enough
+    /// entries and not too many bytes. The limit of bytes wins a conflict.
     fn cut(&self, known: &[u64]) -> Option<u64> {
         let by_entries = known.iter().rfind(|index| **index < self.entries_from);
         let by_bytes = (self.bytes_from > 0)
@@ -52,7 +52,7 @@ pub(crate) async fn compact(core: &Arc<Core>, log: &RealmLog) -> Result<()> {
         bytes_from: log.first_within(bytes_keep)?,
     };
     if keep.bytes_from > core.store.durable().index + 1 {
-        // What is too much is not on disk yet.
+        // The entries over the limit are not yet in the state on disk.
         core.flush_soon.store(true, Ordering::Relaxed);
     }
     let (noting, newest_part) = (Arc::clone(core), log.first_within(bytes_keep / NOTES)?);
@@ -138,7 +138,7 @@ mod tests {
             (10, 0, None),
             (11, 0, Some(10)),
             (25, 0, Some(20)),
-            // More would be too many bytes, though fewer entries stay than wanted.
+            // The limit of bytes wins, though fewer entries stay than wanted.
             (0, 5, Some(10)),
             (0, 11, Some(10)),
             (0, 12, Some(20)),

@@ -1,4 +1,4 @@
-//! Free space on this node's disk, and what the realm does when it runs short.
+//! Free space on this node's disk, and the realm's response to a shortage.
 //!
 //! The log is cut shorter before the low-water mark is reached (`compaction.rs`). Below the mark, only
 //! instructions that free space are taken.
@@ -39,7 +39,7 @@ impl Disk {
         self.is_below(self.low_water_bytes)
     }
 
-    /// Whether there is too little even for what frees space: that takes some first.
+    /// Whether even instructions that free space are refused: they need some space first.
     fn is_full(&self) -> bool {
         self.is_below(self.low_water_bytes / 4)
     }
@@ -61,8 +61,8 @@ impl Disk {
 
 impl Core {
     /// # Errors
-    /// `exhausted` while less than the low-water mark is free; `unavailable` where another node can
-    /// lead, which this one sees to.
+    /// `exhausted` while less than the low-water mark is free; `unavailable` instead if this node can hand the
+    /// leadership to another.
     pub(crate) fn check_disk(&self) -> Result<()> {
         if !self.disk.is_low() {
             return Ok(());
@@ -81,7 +81,7 @@ impl Core {
         )))
     }
 
-    /// The same for a batch, which may free space.
+    /// As `check_disk`, but a batch that only frees space passes until the disk is full.
     ///
     /// # Errors
     /// As [`check_disk`](Self::check_disk).

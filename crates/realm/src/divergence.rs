@@ -1,4 +1,4 @@
-//! What a node keeps when it finds that it differs from the others.
+//! The report that a node saves when it differs from a signed checkpoint.
 
 use crate::{Realm, fingerprint::Difference};
 use althing_operations::task::spawn_blocking;
@@ -14,7 +14,7 @@ use std::{
     sync::Arc,
 };
 
-/// The file, at most, in bytes. An explanation that does not fit is left out.
+/// The largest report, in bytes. An explanation that does not fit is left out.
 const EVIDENCE_BYTES_MAX: usize = 4 << 20;
 
 /// A report: this node computed other values than the checkpoint that the voters signed. The report
@@ -93,13 +93,13 @@ impl Divergence {
         }
     }
 
-    /// Adds that every entry up to the checkpoint gave the same on `peer`.
+    /// Records that every entry up to the checkpoint had the same result on `peer`.
     #[must_use]
     pub(crate) fn agreeing(self, peer: impl Into<String>) -> Self {
         Self { agrees_with: Some(peer.into()), ..self }
     }
 
-    /// Adds where it begins, as compared with `peer`.
+    /// Records the first entry that differs from `peer`.
     #[must_use]
     pub(crate) fn beginning(
         self,
@@ -145,12 +145,11 @@ impl Divergence {
         )
     }
 
-    /// Where it is kept.
     pub(crate) fn path(dir: &Path) -> PathBuf {
         dir.join("divergence.json")
     }
 
-    /// What is kept in the realm directory `dir`.
+    /// Reads the report in the realm directory `dir`, if there is one.
     ///
     /// # Errors
     /// When it cannot be read.
@@ -167,7 +166,7 @@ impl Divergence {
         kept.map(Some).map_err(|error| at(&path)(error.into()))
     }
 
-    /// Keeps it in the realm directory `dir`, durably, in the place of what was there.
+    /// Saves the report durably in the realm directory `dir`, replacing any earlier one.
     ///
     /// # Errors
     /// When it cannot be written.
@@ -187,7 +186,7 @@ impl Divergence {
         File::open(dir).and_then(|dir| dir.sync_all()).map_err(at(&path))
     }
 
-    /// Removes what is kept in the realm directory `dir`: the node was repaired.
+    /// Removes the report from the realm directory `dir`, after a repair.
     ///
     /// # Errors
     /// When it cannot be removed.
@@ -205,7 +204,7 @@ impl Divergence {
 }
 
 impl Realm {
-    /// What this node knows about its divergence, if it found one.
+    /// The report on this node's divergence, if there is one.
     ///
     /// # Errors
     /// When it cannot be read.
@@ -213,17 +212,17 @@ impl Realm {
         Divergence::read(&self.core.options.dir)
     }
 
-    /// Whether the realm stopped on this node because it differs from what the voters vouch for. It
-    /// goes on telling other nodes, and callers that ask, what it knows.
+    /// Whether the realm stopped on this node because it differs from a signed checkpoint. The node still answers
+    /// questions about the divergence from other nodes and callers.
     pub fn has_diverged(&self) -> bool {
         self.core.cluster.diverged.borrow().is_some()
     }
 
-    /// Adds where this node's divergence begins, as compared with `peer`, to what is kept. Explains
-    /// that entry, if its state can still be made again.
+    /// Adds the first entry that differs from `peer` to the saved report. Explains that entry, if the state before it
+    /// can still be rebuilt.
     ///
     /// # Errors
-    /// When there is no divergence, or it cannot be kept.
+    /// When there is no divergence, or the report cannot be saved.
     pub(crate) async fn keep_difference(
         self: Arc<Self>,
         difference: &Difference,

@@ -1,4 +1,4 @@
-//! The door: what is checked before anything is proposed.
+//! The door: the checks that an envelope passes before it is proposed.
 //!
 //! The door takes the envelopes that wait, checks their signatures as one batch, and asks the machine. The proposer
 //! gets those that passed, in the order in which they came. Under load the groups grow by themselves.
@@ -27,7 +27,7 @@ const GATHER_WAIT: Duration = Duration::from_millis(1);
 const IN_PLACE_SIGNATURES_MAX: usize = 2;
 const IN_PLACE_BYTES_MAX: usize = 16 << 10;
 
-/// What a submitter waits for.
+/// Sends the outcomes to the waiting submitter.
 pub(crate) type Answer = oneshot::Sender<Result<Vec<v1::Outcome>>>;
 
 /// The signer of an envelope.
@@ -166,7 +166,7 @@ pub(crate) fn reply(answer: Answer, result: Result<Vec<v1::Outcome>>) {
 }
 
 impl Core {
-    /// An entry of now.
+    /// Encodes an entry with the current time and a fresh seed.
     pub(crate) fn entry(&self, kind: v1::entry::Kind) -> Vec<u8> {
         let mut seed = [0; 16];
         rand::rng().fill_bytes(&mut seed);
@@ -192,14 +192,14 @@ impl Core {
         let batch = Batch::decode(&envelope)?;
         let mut prepared = None;
         if self.is_prepared(&batch) {
-            // What takes long, or others to ask, is done for those only who may have it.
+            // Preparation is slow and asks other nodes, so check the signature and the grants first.
             if origin.needs_check() {
                 verify(&envelope, &batch.author)?;
             }
             if let Admission::Decided(outcomes) = admit(self, &batch)? {
                 return Ok(outcomes);
             }
-            // Few come here: the future of all others need not be as large.
+            // Boxed: few envelopes need preparation, and the future of the others should stay small.
             prepared = self.prepare(&batch).boxed().await?;
         }
         let (answer, outcomes) = oneshot::channel();

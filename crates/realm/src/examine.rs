@@ -128,7 +128,7 @@ impl AtRest {
     /// As [`Realm::accept_clock`].
     ///
     /// # Errors
-    /// As there.
+    /// As [`Realm::accept_clock`].
     pub fn accept_clock(&self) -> Result<u64> {
         log_clock::accept(&self.store, log_clock::lead_at_rest(&self.store)?)
     }

@@ -1,8 +1,8 @@
-//! Explaining an entry: it is run again, on a state of its own, and every step is told.
+//! Explains an entry: runs it again on a copy of the state, and reports every step.
 //!
-//! The state before the entry is made again from the log: from genesis, or from a snapshot of this
-//! node. The copy lies in a directory that is removed afterwards. Each result on the way is compared
-//! with what this node recorded, so a divergence is found where it begins.
+//! The state before the entry is rebuilt from the log, starting at genesis or at a snapshot of this node. The copy lies
+//! in a temporary directory. Each result on the way is compared with the recorded one, so a divergence is found where
+//! it begins.
 
 use crate::{
     LogEntry, Realm,
@@ -27,18 +27,17 @@ use std::{
 };
 use tokio::{runtime::Handle, sync::oneshot};
 
-/// Entries read and run at a time.
+/// Entries that are read and run at a time, and their bytes.
 const PAGE_ENTRIES: u64 = 1_024;
-/// Their bytes.
 const PAGE_BYTES: usize = 8 << 20;
-/// Programs that may be nested, and one: an entry runs alone.
+/// Enough for the nested calls of one entry: a replay runs one entry at a time.
 const INSTANCES: u32 = 16;
 
 impl Realm {
-    /// Runs the entry at `index` again and says what it did. `snapshot` names one in the realm's
-    /// directory to start from; without it, the nearest one before the entry, or genesis.
+    /// Runs the entry at `index` again and reports its steps. `snapshot` names a snapshot in the realm's directory to
+    /// start from. The default is the nearest one before the entry, or genesis.
     ///
-    /// Takes as long as it takes to run what lies between. One at a time.
+    /// All entries in between run too, which may take long. Only one explanation runs at a time.
     ///
     /// # Errors
     /// `not-found` for an entry that is not there; `exhausted` while another one is explained;
@@ -112,7 +111,7 @@ impl Realm {
         let explain = move || {
             let told = work(&self, &handle);
             drop(alone);
-            // Who asked may have gone.
+            // The caller may have gone.
             let _ = done.send(told);
         };
         std::thread::Builder::new()
@@ -157,7 +156,7 @@ impl Base {
         }
     }
 
-    /// A caller chooses a name, never a place.
+    /// The caller gives a name, never a path.
     fn named(dir: &Path, name: &str, before: u64) -> Result<Self> {
         ProgramId::new(name).map_err(|_| {
             Error::invalid(format!(
@@ -179,7 +178,7 @@ impl Base {
         Ok(Self::Snapshot { path, index })
     }
 
-    /// The newest snapshot before the entry from which the log goes on.
+    /// The newest snapshot before entry `before` from which the kept log continues, or else genesis.
     fn nearest(dir: &Path, first: u64, before: u64, store: &Store) -> Self {
         let found = fs::read_dir(dir.join("snapshots")).into_iter().flatten().flatten();
         let usable = found.filter_map(|found| {
@@ -192,7 +191,7 @@ impl Base {
     }
 }
 
-/// A directory that is gone afterwards, and was emptied before if a crash left something in it.
+/// A temporary directory. `new` removes the remains of a crash.
 struct Scratch(PathBuf);
 
 impl Scratch {
@@ -263,7 +262,7 @@ impl Replay {
         mut ran: impl FnMut(u64, Vec<Granted>),
     ) -> Result<LogEntry> {
         loop {
-            // A realm that stopped keeps its log: what stopped it is worth explaining.
+            // Only a shutdown ends the replay. A halted realm keeps its log, so the cause can be explained.
             if realm.core.arrivals.get().is_none() {
                 return Err(Error::unavailable("explain: the node is shutting down"));
             }
@@ -282,7 +281,7 @@ impl Replay {
         }
     }
 
-    /// Runs an entry; it must give what it gave before. Gives the grants that it used.
+    /// Runs an entry, and checks its result against the recorded one. Returns the grants that the entry used.
     fn entry(&mut self, item: &LogEntry) -> Result<Vec<Granted>> {
         let applied = self.tip.applied().clone();
         let applied = Applied { index: item.index, term: item.term, ..applied };
@@ -333,8 +332,7 @@ fn cannot_run(index: u64, halt: &Halt) -> Error {
     Error::unavailable(format!("entry {index}: cannot be run again: {halt}"))
 }
 
-/// Images of an engine of its own: whatever an old entry needs, it takes nothing from the pool that
-/// the apply thread runs in.
+/// Loads images into a separate engine, so that a replay takes no instance from the pool of the apply thread.
 struct OwnImages {
     engine: Engine,
     blobs: Arc<Blobs>,
@@ -348,7 +346,7 @@ impl OwnImages {
         let options = EngineOptions {
             backend: engine.backend(),
             pooling: false,
-            // The same code, so that what was compiled is found.
+            // The same reservation gives the same native code, so the cache hits.
             reservation: match engine.allocation() {
                 Allocation::Full => Reservation::Full,
                 Allocation::Small | Allocation::OnDemand => Reservation::Small,

@@ -1,4 +1,4 @@
-//! Where two nodes part: their chains after each entry, compared.
+//! Finds the first entry after which the chains of two nodes differ.
 
 use crate::{halt::internal, realm::Core};
 use althing_protocol::Result;
@@ -8,12 +8,11 @@ use std::{future::Future, ops::RangeInclusive};
 /// The first entry after which two nodes differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Difference {
-    /// Its index.
     pub(crate) index: u64,
-    /// Whether both are known to agree right before it. If not, one of them does not know its chains
-    /// of before any more, and they may have parted earlier.
+    /// Whether both nodes are known to agree right before the entry. If not, one of them lacks the earlier chains, and
+    /// the difference may be older.
     pub(crate) is_first: bool,
-    /// This node's chains after it.
+    /// This node's chains after the entry.
     pub(crate) own: Fingerprint,
     /// The other node's.
     pub(crate) theirs: Fingerprint,
@@ -30,11 +29,11 @@ impl Core {
     }
 }
 
-/// Finds the first entry of `range` after which `own` and what `ask` says differ, by asking about
-/// as many entries as the range's length has binary digits. None when nothing is seen to differ.
+/// Binary search for the first entry of `range` after which the chains from `own` and `ask` differ. `None` if no
+/// difference is seen.
 ///
-/// Chains that part stay apart. Of a node, the older entries may be unknown: of those the search
-/// learns nothing, and goes on behind them.
+/// Chains that differ once differ for ever. A node may lack the chains of old entries, and the search then goes on with
+/// later ones.
 ///
 /// # Errors
 /// The first that `own` or `ask` gives.
@@ -83,7 +82,7 @@ mod tests {
     use futures::executor::block_on;
     use proptest::prelude::*;
 
-    /// A node with chains after entries of a range, which go another way from one of them on.
+    /// A node that knows the chains of `first..=last`. Its result chain differs from `parts_at` on.
     #[derive(Clone, Copy, Debug)]
     struct Node {
         first: u64,

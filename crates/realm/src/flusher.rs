@@ -9,18 +9,18 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// What apply and the flusher tell each other.
+/// The state that apply and the flusher share.
 #[derive(Debug, Default)]
 struct Signals {
     has_work: bool,
     is_busy: bool,
     is_closed: bool,
     failed: Option<String>,
-    /// Generations of views that are held, with how many.
+    /// The number of held views of each generation.
     held: BTreeMap<u64, usize>,
 }
 
-/// A view that does not get too old: a snapshot is written from it, which takes as long as it takes.
+/// A view that never expires, because writing a snapshot may take any time.
 pub(crate) struct HeldView<'a> {
     flusher: &'a FlusherHandle,
     view: View,
@@ -50,7 +50,7 @@ pub(crate) struct FlusherHandle {
 }
 
 impl FlusherHandle {
-    /// There is something frozen.
+    /// Signals that frozen writes wait for a flush.
     pub(crate) fn wake(&self) {
         self.lock().has_work = true;
         self.changed.notify_all();
@@ -68,14 +68,13 @@ impl FlusherHandle {
         signals.failed.clone().map_or(Ok(()), Err)
     }
 
-    /// The state of now, to be read for as long as it takes.
+    /// A view of the current state that does not expire while it is held.
     pub(crate) fn hold(&self, store: &Store) -> HeldView<'_> {
         let view = store.view();
         *self.lock().held.entry(view.generation()).or_default() += 1;
         HeldView { flusher: self, view }
     }
 
-    /// The oldest generation that is held.
     fn oldest_held(&self) -> Option<u64> {
         self.lock().held.first_key_value().map(|(generation, _)| *generation)
     }
@@ -98,7 +97,7 @@ impl FlusherHandle {
         more
     }
 
-    /// Whoever waits need not: a thread of the realm is gone.
+    /// Fails all waits, because a thread of the realm has died.
     pub(crate) fn give_up(&self) {
         self.fail("a thread of the realm is gone".to_owned());
     }
@@ -113,13 +112,13 @@ impl FlusherHandle {
     }
 }
 
-/// Runs until closed. A failed flush stops the realm loudly: what is on disk is then unknown until
-/// the store is opened again.
+/// Runs until closed. A failed flush stops the realm: the content of the disk is unknown until the store is opened
+/// again.
 pub(crate) fn run(core: &Core, mut flusher: Flusher) {
     let lifetime = Duration::from_millis(core.options.view_lifetime_ms);
     let mut generations = VecDeque::new();
     while core.flusher.next() {
-        // A state on disk needs no image that the table on disk does not have.
+        // The table of kept images goes first, so it lists every image that the state on disk needs.
         let saved = core.images.kept.save(&core.store);
         let flushed = saved
             .and_then(|()| flusher.flush())
@@ -141,7 +140,7 @@ pub(crate) fn run(core: &Core, mut flusher: Flusher) {
     }
 }
 
-/// At a checkpoint's index, its values are kept, and told to whoever brings them before all.
+/// At a checkpoint's index, stores the values and hands them to the ballot task.
 fn record(core: &Core, flushed: &Flushed) -> Result<(), althing_state::StateError> {
     let applied = &flushed.applied;
     if applied.index == 0 || !applied.index.is_multiple_of(limits::CHECKPOINT_INTERVAL) {

@@ -3,7 +3,7 @@
 use althing_protocol::{Error, Result};
 use std::sync::{Arc, OnceLock};
 
-/// Set once, by whoever finds that this node cannot go on.
+/// The reason for the stop. Set once, by the first thread or task that cannot go on.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Stop(Arc<OnceLock<String>>);
 
@@ -15,7 +15,7 @@ impl Stop {
         let _ = self.0.set(reason);
     }
 
-    /// The same, where somebody wished it.
+    /// As `set`, for an intended stop: logs no error.
     pub(crate) fn end(&self, reason: impl Into<String>) {
         let reason = reason.into();
         tracing::info!(%reason, "the realm ends here");
@@ -39,7 +39,7 @@ pub(crate) fn stopped(reason: &str) -> Error {
     ))
 }
 
-/// A failure of this node while it reads, as its caller sees it.
+/// Reports a failure of this node to the caller as `internal`.
 pub(crate) fn internal(error: impl std::fmt::Display) -> Error {
     Error::internal(error.to_string())
 }

@@ -1,4 +1,4 @@
-//! What keeps a realm within its bounds: the queue, the disk, the length of the log.
+//! Keeps a realm within its bounds: the queue, the disk, the length of the log.
 
 use crate::{
     Opening, compaction::compact, halt::internal, realm::Core, replica::RealmLog, transfer,
@@ -22,13 +22,13 @@ use tokio::{
 const TICK: Duration = Duration::from_secs(1);
 /// How often files that nothing needs are looked for: blobs, and parts of snapshots.
 const FILES_TICK: Duration = Duration::from_secs(3_600);
-/// A blob that no owner holds is removed when it is this old: it may have been uploaded
-/// to be staged. Staging makes it young again.
+/// A blob that no owner holds is removed at this age. Until then, its uploader may still stage it. Staging resets the
+/// age.
 const BLOB_AGE: Duration = Duration::from_secs(7 * 24 * 3_600);
-/// What a queue that is full asks its caller to wait, in milliseconds.
+/// The retry delay for callers when the queue is full, in milliseconds.
 const QUEUE_RETRY_MS: u64 = 50;
 
-/// Bounds what is between the door and its outcome.
+/// Bounds the number and bytes of the envelopes between the door and their outcome.
 #[derive(Debug)]
 pub(crate) struct Queue {
     envelopes: Arc<Semaphore>,
@@ -46,7 +46,7 @@ impl Queue {
     }
 
     /// # Errors
-    /// `exhausted` when it is full: refusing at once is kinder than a long wait.
+    /// `exhausted` when the queue is full. The caller is refused at once instead of waiting.
     pub(crate) fn enter(&self, bytes: usize) -> Result<[OwnedSemaphorePermit; 2]> {
         let full = |_| {
             Error::exhausted("queue of the realm: full; send again a little later")

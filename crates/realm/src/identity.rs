@@ -1,5 +1,5 @@
-//! Which realm a directory holds, beside its state and its log: so that a state file that was put
-//! under another realm's log is found before anything is replayed into it.
+//! The file `id` names the realm of a directory. It exposes a state file of another realm before the log is replayed
+//! into that state.
 
 use althing_protocol::{Error, RealmId, Result};
 use std::{
@@ -24,10 +24,10 @@ pub(crate) fn write(dir: &Path, id: &RealmId) -> Result<()> {
     File::open(dir).and_then(|dir| dir.sync_all()).map_err(at)
 }
 
-/// The id that the directory has.
+/// Reads the id of the directory's realm.
 ///
 /// # Errors
-/// `unavailable` when it says none, or is of another version.
+/// `unavailable` when the file is missing, malformed, or of another version.
 pub(crate) fn read(dir: &Path) -> Result<RealmId> {
     let file = path(dir);
     let text = fs::read_to_string(&file).map_err(|e| {

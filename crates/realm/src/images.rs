@@ -1,8 +1,7 @@
-//! Images: from blobs, through the sandbox, kept compiled.
+//! Loads images from blobs, compiles them with the sandbox, and keeps them in memory.
 //!
-//! One thread compiles, one image after the other; whoever needs an image that is being compiled
-//! waits for that one compilation. What was compiled before comes from the sandbox's cache within
-//! milliseconds, on the thread that asks: a compilation under way holds up nobody else.
+//! One thread compiles one image at a time. All callers that need an image share its compilation. An image in the
+//! sandbox's cache loads within milliseconds on the calling thread, so a running compilation does not delay it.
 
 mod compile;
 mod descriptions;
@@ -31,7 +30,7 @@ use std::{
 /// Images that wait to be fetched or compiled; one more is refused.
 const WAITING_MAX: usize = 64;
 
-/// What became of an image. The inner error is the sandbox's refusal, the same on every node.
+/// The result of loading an image. The inner error is the sandbox's refusal, the same on every node.
 type Loaded = Result<Result<Arc<Image>>, Halt>;
 
 /// The images of this node.
@@ -40,12 +39,12 @@ pub(crate) struct NodeImages {
     engine: Engine,
     shelf: Mutex<Shelf>,
     changed: Condvar,
-    /// Where images come from that are not here.
+    /// Fetches the images that this node lacks.
     source: OnceLock<Source>,
     pub(crate) claims: Arc<Claims>,
     pub(crate) kept: KeptImages,
     descriptions: Descriptions,
-    /// The thread that cannot go on without an image; all others can be told that there is none.
+    /// The apply thread, which must wait for a missing image. Other threads get an error.
     apply: OnceLock<ThreadId>,
 }
 
@@ -86,10 +85,10 @@ impl NodeImages {
         Self { blobs, engine, shelf, changed, source, claims, kept, descriptions, apply }
     }
 
-    /// Begins to compile what is asked for; `first`, before anybody asks.
+    /// Starts the threads that compile and fetch, and queues the images in `first`.
     ///
     /// # Errors
-    /// When the system has no thread for it.
+    /// When a thread cannot be spawned.
     pub(crate) fn start(self: &Arc<Self>, first: BTreeSet<Hash>) -> Result<()> {
         let mut shelf = self.shelf();
         shelf.jobs.extend(first.iter().map(|hash| (*hash, Arc::default())));
@@ -111,17 +110,17 @@ impl NodeImages {
         spawned.map(drop).map_err(|error| Error::unavailable(format!("thread {name}: {error}")))
     }
 
-    /// From now on, images that are not here are asked for there.
+    /// Sets the source of missing images.
     pub(crate) fn come_from(&self, source: Source) {
         self.source.set(source).ok();
     }
 
-    /// The calling thread is the one that applies.
+    /// Marks the calling thread as the apply thread.
     pub(crate) fn apply_is_here(&self) {
         self.apply.set(thread::current().id()).ok();
     }
 
-    /// What apply waits for, if it does.
+    /// Names the image that apply waits for, if any.
     pub(crate) fn waits_for(&self) -> Option<String> {
         self.shelf().waits_for.map(|hash| format!("it waits for image {hash}"))
     }
@@ -136,13 +135,13 @@ impl NodeImages {
         &self.engine
     }
 
-    /// It is in memory no more.
+    /// Drops the compiled image from memory.
     #[cfg(test)]
     pub(crate) fn forget(&self, hash: &Hash) {
         self.shelf().ready.remove(hash);
     }
 
-    /// Compiles nothing more, once what is under way is done. Nobody waits for an image any more.
+    /// Stops compiling after the current image, and ends all waits for images.
     pub(crate) fn close(&self) {
         self.shelf().is_closed = true;
         self.changed.notify_all();
@@ -197,7 +196,7 @@ impl NodeImages {
         self.prepare_from_anywhere(hash)
     }
 
-    /// The same, for an image that may have to come from another node first.
+    /// As `prepare`, but fetches a missing image from another node.
     ///
     /// # Errors
     /// `exhausted` when too many wait.
@@ -243,7 +242,7 @@ impl NodeImages {
         }
     }
 
-    /// The image, once it is compiled. What is urgent is what apply waits for.
+    /// Waits until the image is compiled. `is_urgent` means that apply waits for it.
     fn load(&self, hash: &Hash, is_urgent: bool) -> Loaded {
         if let Some(found) = self.find(hash) {
             return Ok(found);
@@ -270,8 +269,8 @@ impl NodeImages {
         loaded
     }
 
-    /// The job of compiling `hash`, begun or found. One that is urgent does not end while the image is
-    /// nowhere: whoever ends a job sees, under the same lock, that apply waits for it.
+    /// Finds or queues the job that compiles `hash`. An urgent job outlives a failed fetch: the fetching thread reads
+    /// `waits_for` under the same lock before it ends a job.
     fn enqueue(&self, hash: &Hash, is_urgent: bool) -> Result<Arc<Job>> {
         let mut shelf = self.shelf();
         if is_urgent {

@@ -1,16 +1,16 @@
 //! One running realm on one node.
 //!
 //! ```text
-//!   submit ──> door thread ──> proposer ──> log ──> apply thread ──> waiters
+//!   submit ──> door ─────────> proposer ──> log ──> apply thread ──> waiters
 //!              signatures in    in order,            machine, tip,     (the proposer's
 //!              batches, session, pipelined           chains, views      response)
 //!              grant, route                             │ freeze
 //!                                                    flusher thread: one sorted transaction
 //! ```
 //!
-//! The door runs what apply runs, on the state of now, and proposes nothing that would fail; the
-//! verdict at apply counts. Threads of our own do what must not run on a reactor: the door
-//! and the verifier (signatures), apply (guests), the flusher (disk).
+//! The door runs the checks of apply on the current state, and proposes no envelope that fails them. The verdict of
+//! apply is final. Slow work stays off the reactor: the door checks large groups on a blocking thread, and the verifier
+//! (signatures), apply (guests) and the flusher (disk) have threads of their own.
 
 pub mod access;
 mod apply;

@@ -35,7 +35,7 @@ impl Light {
     /// None for a node that runs entries. `wanted` has the prefixes of the configuration.
     ///
     /// # Errors
-    /// `conflict` when the state has less than is to be kept from now on.
+    /// `conflict` when the state is a light observer's, and `wanted` differs from its prefixes.
     pub(crate) fn open(store: &Store, wanted: Option<Vec<Vec<u8>>>) -> Result<Option<Self>> {
         if let Some(reason) = store.meta_get(WENT_LIGHT).map_err(internal)? {
             return Ok(Some(Self::because(String::from_utf8_lossy(&reason).into())));
@@ -75,7 +75,7 @@ impl Light {
         self.prefixes.iter().any(|prefix| key.starts_with(prefix))
     }
 
-    /// The writes of an entry, by the result that was told; waits for it.
+    /// Derives the writes of an entry from the result that a member sent. Waits for that result.
     ///
     /// # Errors
     /// When the result says that an author did something which the author did not sign.
@@ -143,7 +143,7 @@ impl Light {
 
     fn take(&self, index: u64) -> Option<Vec<u8>> {
         let mut told = self.lock();
-        // Nobody asks for earlier ones.
+        // Apply never asks for an earlier result.
         while told.first_key_value().is_some_and(|(first, _)| *first < index) {
             told.pop_first();
         }
@@ -173,7 +173,7 @@ impl Core {
 /// Notes in the state that it is a light observer's. Keys that were left out once do not come back by themselves.
 ///
 /// # Errors
-/// `conflict` when the state has less than is to be kept from now on.
+/// `conflict` when the state is a light observer's, and `wanted` differs from its prefixes.
 fn settle(store: &Store, wanted: Option<&[Vec<u8>]>) -> Result<()> {
     let kept = store.meta_get(LIGHT).map_err(internal)?.filter(|kept| !kept.is_empty());
     let wanted = wanted.map(|prefixes| prefixes.join(&0));

@@ -13,7 +13,7 @@ use std::{
     time::Instant,
 };
 
-/// Entries come a little after the time that they carry: this is no difference, in microseconds.
+/// Entries are applied a little after their timestamp, so a lead up to this is ignored. In microseconds.
 const LAG_US_MAX: u64 = 5_000_000;
 /// No clock that is set shows an earlier time: the first of January 2026. A board without a battery for its
 /// clock starts in 1970.
@@ -84,7 +84,7 @@ fn accepted_us(store: &Store) -> Result<u64> {
 #[derive(Debug)]
 pub(crate) struct LogClock(Mutex<Anchor>);
 
-/// A time, and when it was.
+/// A reading of the log's clock, and the instant at which it was taken.
 #[derive(Clone, Copy, Debug)]
 struct Anchor {
     us: u64,
@@ -99,7 +99,7 @@ impl Anchor {
 }
 
 impl LogClock {
-    /// Of a log whose last entry has this time.
+    /// Starts the clock at `last_us`, the time of the log's last entry.
     pub(crate) fn new(last_us: u64) -> Self {
         Self(Mutex::new(Anchor { us: last_us, at: Instant::now() }))
     }
@@ -117,7 +117,7 @@ impl LogClock {
         }
     }
 
-    /// How far it is ahead of the machine's clock, in microseconds; 0 if it is not.
+    /// The lead over the machine's clock, in microseconds. 0 for a lead within `LAG_US_MAX`.
     pub(crate) fn ahead_us(&self) -> u64 {
         let ahead = self.anchor().now_us().saturating_sub(now_us());
         if ahead > LAG_US_MAX { ahead } else { 0 }

@@ -1,4 +1,4 @@
-//! What guests write to their logs: in memory, bounded, on this node only, gone with a restart.
+//! The log lines of guests: in memory, bounded, on this node only, lost at a restart.
 
 use althing_machine::LogLine;
 use althing_protocol::v1;
@@ -59,7 +59,7 @@ impl Logs {
         self.read_where(program, after, limit, |_| true)
     }
 
-    /// Those of them that an actor wrote since it was made: there may have been another one of its id.
+    /// As `read`, for the lines of one actor since its spawn. An earlier actor may have had the same id.
     pub(crate) fn read_actor(
         &self,
         actor: &v1::ActorInfo,

@@ -1,8 +1,8 @@
-//! A realm that this node reads and does not decide: an observer's.
+//! Observers: nodes that follow a realm without taking part in its decisions.
 //!
-//! An observer is no member. Somebody brings it the entries as they lie in the log of a member, and it runs
-//! them as a member does, with every check of a signature. A member could leave an entry out, and the observer
-//! could not know. So it compares its chains with those that the voters sign.
+//! An observer is no member. The caller feeds it the entries of a member's log, and it runs them as a member does,
+//! checking every signature. That member could omit an entry unnoticed, so the observer compares its chains with those
+//! that the voters sign.
 
 use crate::{
     Opening, Options, Realm, cluster,
@@ -25,7 +25,7 @@ use v1::log_record::Body as DecidedBody;
 /// The number of every observer. No member has it.
 pub(crate) const OBSERVER: u64 = althing_log::NODE_MAX;
 
-/// Says up to which entry this node must have read for a read that misses nothing.
+/// Fetches the index that this node must reach for a linearizable read.
 pub type Guide = Box<dyn Fn() -> BoxFuture<'static, Result<u64>> + Send + Sync>;
 
 /// Fetches an image from an offset on: its size, and a part of it.
@@ -111,7 +111,7 @@ impl Realm {
     /// `unavailable` when the log has stopped.
     pub fn next_entry(&self) -> Result<u64> {
         if self.core.light.get().is_some() {
-            // The log has the entries since then, and nobody has their results.
+            // The log may have later entries, but their results were only in memory.
             let applied = self.core.store.view().applied().clone();
             return Ok(if applied.membership.is_empty() { 0 } else { applied.index + 1 });
         }
@@ -206,7 +206,7 @@ impl Realm {
         Receiver::open(dir, &self.core.store.genesis(), offer, free)
     }
 
-    /// Puts a state that was received in the place of this one.
+    /// Replaces this node's state with a received snapshot.
     ///
     /// # Errors
     /// `invalid` when it is malformed.
@@ -214,7 +214,7 @@ impl Realm {
         self.log.take_state(file).await
     }
 
-    /// Stops the realm on this node, because it is not the one that others have.
+    /// Stops the realm on this node, because its copy differs from the members'.
     pub fn distrust(&self, why: String) {
         self.core.stop.set(why);
     }
@@ -234,7 +234,7 @@ impl Realm {
 }
 
 impl Opening {
-    /// Tells an observer how to read on, before it reads anything.
+    /// Sets an observer's sources of read indices, images and results. Call this before the replay.
     pub fn observes_by(&self, guide: Guide, fetch: FetchImage, results: FetchResults) {
         let core = &self.0.core;
         core.fetch_results.set(results).ok();
@@ -277,7 +277,7 @@ impl Core {
         self.cluster.observes()
     }
 
-    /// Why an observer changes nothing.
+    /// Fails on an observer, which takes no writes.
     pub(crate) fn check_decides(&self) -> Result<()> {
         if !self.observes() {
             return Ok(());
@@ -287,7 +287,7 @@ impl Core {
         ))
     }
 
-    /// Up to where a read must reach that misses nothing, as a member says.
+    /// Asks a member for the index that a linearizable read must reach.
     pub(crate) async fn guided(&self) -> Result<u64> {
         let guide = self.cluster.guide.get();
         let guide = guide.ok_or_else(|| internal("an observer without a guide"))?;

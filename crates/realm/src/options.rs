@@ -1,4 +1,4 @@
-//! What can be chosen about a realm on this node. Nothing here may change an outcome.
+//! The settings of a realm on this node. No setting may change an outcome.
 
 use crate::Identity;
 use althing_protocol::{PublicKey, v1};
@@ -10,7 +10,7 @@ use std::path::PathBuf;
 pub struct Options {
     /// The realm's directory.
     pub dir: PathBuf,
-    /// This node, as others meet it; none for a realm that stays alone.
+    /// This node's identity among its peers. `None` for a node that connects to no other.
     pub identity: Option<Identity>,
     /// Where other members are, if they are elsewhere than the state says.
     pub meet: Vec<Elsewhere>,
@@ -20,7 +20,7 @@ pub struct Options {
     pub queue_bytes_max: usize,
     /// Free space of the file system below which writes are refused, in bytes.
     pub disk_low_water_bytes: u64,
-    /// How long a flush of the log waits for company, in microseconds.
+    /// How long a flush of the log waits for more records, in microseconds.
     pub log_flush_wait_us: u64,
     /// Entries that compaction leaves in the log.
     pub log_entries_keep: u64,
@@ -36,7 +36,7 @@ pub struct Options {
     /// Instances of guests at a time, at most: those that queries never take
     /// ([`RESERVED_INSTANCES`](althing_sandbox::limits::RESERVED_INSTANCES)), and at least one.
     pub guest_instances_max: u32,
-    /// What runs the code of guests.
+    /// The backend that runs the code of guests.
     pub guest_backend: Backend,
     /// Whether instances live in slots that are reserved once.
     pub guest_pooling: bool,
@@ -74,7 +74,7 @@ impl Options {
     }
 }
 
-/// Where a member is by now.
+/// The new address of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Elsewhere {
     /// Its key or its number.
@@ -83,7 +83,7 @@ pub struct Elsewhere {
     pub address: String,
 }
 
-/// What a realm is born with.
+/// The inputs of a realm's genesis.
 #[derive(Clone, Debug)]
 pub struct Founding {
     /// Its name, for people.
@@ -92,6 +92,6 @@ pub struct Founding {
     pub founder: PublicKey,
     /// The first node's own key: it is member 1, a voter.
     pub node: PublicKey,
-    /// Granted from the start beside that.
+    /// Further grants that exist from the start.
     pub grants: Vec<v1::Grant>,
 }

@@ -51,17 +51,16 @@ impl Core {
         Ok(prepared)
     }
 
-    /// An image is fetched from another node if it is not here, verified and compiled, where it holds
-    /// nobody up.
+    /// Fetches the image if it is missing, then verifies and compiles it, without holding up the door or apply.
     async fn make_ready(self: &Arc<Self>, hash: &Hash) -> Result<()> {
         match self.fetch_blob(hash).await {
-            // The check that follows says so.
+            // `images.here` below reports a missing image.
             Err(error) if error.kind != Kind::NotFound => return Err(error),
             _ => {}
         }
         let (core, hash) = (Arc::clone(self), *hash);
         let check = move || {
-            // Housekeeping leaves it alone until the entry is applied, and long after.
+            // Resets the blob's age, so that housekeeping keeps it until long after the entry is applied.
             core.blobs.touch(&hash).map_err(Error::from)?;
             core.images.here(&hash)
         };

@@ -1,6 +1,5 @@
-//! Queries of guests, on threads of their own: with the stack that nested guests need, fewer than
-//! there are instances for them, and behind every other thread of the node. Whoever writes waits
-//! for none of them.
+//! Runs the queries of guests on dedicated threads with enough stack for nested guests. The threads never outnumber the
+//! instances for queries, and have a low priority. So a write never waits for a query.
 
 use crate::halt::internal;
 use althing_protocol::{Error, Result};
@@ -15,9 +14,9 @@ use tokio::sync::oneshot;
 
 /// Queries that wait for a thread; one more is refused.
 const WAITING_MAX: usize = 1_024;
-/// Threads, whatever the number of processors.
+/// The most threads on any machine.
 const THREADS_MAX: usize = 16;
-/// How much a thread yields to the others of the node: 0 is not at all, 19 is the most.
+/// The nice value of background threads: 0 is the normal priority, 19 the lowest.
 const NICENESS: i32 = 10;
 
 type Job = Box<dyn FnOnce(Wait) + Send>;
@@ -45,7 +44,7 @@ struct Waiting {
 struct Wait(Duration);
 
 impl Queries {
-    /// As many threads as there are `instances` for queries, and processors to run them.
+    /// Uses two threads for each processor, but no more than `instances` or `THREADS_MAX`.
     pub(crate) fn new(instances: u32, deadline_ms: u64) -> Self {
         let processors = thread::available_parallelism().map_or(1, usize::from);
         let threads = (2 * processors).min(THREADS_MAX).min(instances as usize).max(1);
@@ -69,7 +68,7 @@ impl Queries {
         (0..self.threads).map(start).collect()
     }
 
-    /// Takes no more. What waits is refused, what runs has its deadline.
+    /// Refuses new and waiting queries. A running query goes on, up to its deadline.
     pub(crate) fn close(&self) {
         let mut waiting = self.shared.waiting();
         waiting.is_closed = true;
@@ -86,12 +85,12 @@ impl Queries {
         self.shared.waiting().jobs.len()
     }
 
-    /// Runs `ask` on one of the threads, and waits for its answer. `ask` keeps to the deadline
-    /// that it is given, which begins when it runs; it waits no longer than that either.
+    /// Runs `ask` on one of the threads, and waits for its answer. `ask` must keep to its deadline, which starts when
+    /// it runs. A query that waited longer than that for a thread is refused.
     ///
     /// # Errors
-    /// `exhausted` when too many wait or it waited for too long, `unavailable` when the realm ends,
-    /// and what `ask` returns.
+    /// `exhausted` when the queue is full or the wait was too long; `unavailable` when the realm ends; the error of
+    /// `ask`.
     pub(crate) async fn run<T: Send + 'static>(
         &self,
         ask: impl FnOnce(Deadline) -> Result<T> + Send + 'static,
@@ -100,7 +99,7 @@ impl Queries {
         let deadline_ms = self.deadline_ms;
         self.shared.push(Box::new(move |Wait(waited)| {
             if answer.is_closed() {
-                // Whoever asked has gone.
+                // The caller has gone.
                 return;
             }
             let result = match waited.as_millis() > u128::from(deadline_ms) {
@@ -157,7 +156,7 @@ impl Shared {
             };
             drop(waiting);
             let run = std::panic::AssertUnwindSafe(|| job(Wait(since.elapsed())));
-            // Whoever asked learns of it from the channel that is gone.
+            // After a panic, the caller sees its channel close.
             if std::panic::catch_unwind(run).is_err() {
                 tracing::error!("a query panicked: a defect");
             }
@@ -165,10 +164,9 @@ impl Shared {
     }
 }
 
-/// Puts the calling thread behind those that are not so patient. The threads that it makes later
-/// are as patient as it.
+/// Lowers the priority of the calling thread. Threads that it spawns later inherit the priority.
 pub(crate) fn yield_to_others() {
-    // Elsewhere this would be said of the whole process.
+    // On other systems, this call would affect the whole process.
     #[cfg(target_os = "linux")]
     if let Err(error) = rustix::process::setpriority_process(None, NICENESS) {
         tracing::debug!(%error, "priority of a thread");

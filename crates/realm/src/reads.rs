@@ -35,7 +35,7 @@ impl Realm {
     /// A view of the state, as fresh as asked.
     ///
     /// # Errors
-    /// `unavailable` when this node cannot say, or does not get there in time.
+    /// `unavailable` when the realm has stopped, no leader answers, or this node does not reach the index in time.
     pub async fn view(&self, read: Freshness) -> Result<View> {
         self.core.stop.check()?;
         match read {
@@ -49,7 +49,7 @@ impl Realm {
         Ok(self.core.store.view())
     }
 
-    /// Whether `key` may do what `need` says, as of now.
+    /// Checks that the current grants allow `need` for `key`.
     ///
     /// # Errors
     /// `denied`, naming the grant that is missing and the command that gives it.
@@ -58,7 +58,7 @@ impl Realm {
         grants.allow(key, need, now_us)
     }
 
-    /// The grants of now, and the time of now.
+    /// The current grants, and the log's current time in microseconds.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -76,7 +76,7 @@ impl Realm {
         self.core.machine.grant_list(view).map_err(internal)
     }
 
-    /// Index of the last entry applied here, and how to wait for the next.
+    /// Watches the index of the last entry applied here.
     pub fn applied(&self) -> watch::Receiver<u64> {
         self.core.applied.subscribe()
     }

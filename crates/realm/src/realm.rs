@@ -1,4 +1,4 @@
-//! The handle of a running realm, and what its threads share.
+//! The handle of a running realm, and the state that its threads share.
 
 use crate::{
     FetchResults, Founding, Options,
@@ -50,10 +50,10 @@ use tokio::{
     time::timeout,
 };
 
-/// For the others to decide what was proposed here, when this node stops.
+/// How long a shutdown waits for this node's proposals to be decided.
 const DECIDE_WAIT: Duration = Duration::from_secs(5);
 
-/// What can be closed: a sender that its holder gives away for good.
+/// Holds a sender until `close` drops it for good.
 pub(crate) struct Gate<T>(RwLock<Option<T>>);
 
 impl<T: Clone> Gate<T> {
@@ -70,7 +70,7 @@ impl<T: Clone> Gate<T> {
     }
 }
 
-/// What door, apply, flusher and readers share.
+/// The state that door, apply, flusher and readers share.
 pub(crate) struct Core {
     pub(crate) options: Options,
     pub(crate) genesis: v1::Genesis,
@@ -90,7 +90,7 @@ pub(crate) struct Core {
     pub(crate) stop: Stop,
     pub(crate) queue: Queue,
     pub(crate) queries: Queries,
-    /// An entry is explained at a time.
+    /// Lets only one replay run at a time.
     pub(crate) explaining: Arc<Semaphore>,
     /// Shared by the snapshots that are being saved.
     pub(crate) saving: RwLock<()>,
@@ -104,7 +104,7 @@ pub(crate) struct Core {
     pub(crate) checked_to: AtomicU64,
     pub(crate) disk: Disk,
     pub(crate) clock: LogClock,
-    /// The log is too long for what of the state is on disk.
+    /// Asks apply for a flush, because the log cannot be cut until the state is on disk.
     pub(crate) flush_soon: AtomicBool,
     pub(crate) applied: watch::Sender<u64>,
     pub(crate) flushed: watch::Sender<u64>,
@@ -129,14 +129,14 @@ pub struct Realm {
 
 crate::prove_send_sync!(Realm { core, log, replica, running });
 
-/// A realm whose files are open, and which has not run yet what its state lacks.
+/// A realm whose files are open, and whose log is not replayed yet.
 pub struct Opening(pub(crate) Parts);
 
 impl Opening {
     /// Opens the files.
     ///
     /// # Errors
-    /// Whatever keeps them from being opened: missing, locked, damaged, of a newer version.
+    /// When a file is missing, locked, damaged, or of a newer version.
     pub async fn begin(options: Options) -> Result<Self> {
         let opened = spawn_blocking(move || Parts::open(options)).await;
         Ok(Self(opened.map_err(internal)??))
@@ -147,10 +147,10 @@ impl Opening {
         Uploads::new(&self.0.core.blobs, &self.0.core.images)
     }
 
-    /// Replays what the state lacks, and waits until the realm takes writes.
+    /// Replays the entries that the state lacks, and waits until the realm takes writes.
     ///
     /// # Errors
-    /// Whatever keeps it from running.
+    /// When this node was removed or has diverged, or the log, the listener or a thread cannot start.
     pub fn finish(self) -> BoxFuture<'static, Result<Arc<Realm>>> {
         // As an `async fn`, this would be compiled in each caller's crate, and the consensus engine with it.
         Box::pin(self.0.start())
@@ -163,7 +163,7 @@ impl fmt::Debug for Opening {
     }
 }
 
-/// What ends one after the other at shutdown.
+/// The threads and tasks that a shutdown ends in turn.
 pub(crate) struct Running {
     pub(crate) apply: JoinHandle<()>,
     pub(crate) verifier: JoinHandle<()>,
@@ -178,7 +178,7 @@ impl Realm {
     /// Makes a realm in an empty directory: its id is the hash of its genesis.
     ///
     /// # Errors
-    /// `conflict` when there is one already, `invalid` for what is wrong with `founding`.
+    /// `conflict` when the directory holds a realm; `invalid` for a bad `founding`.
     pub fn create(options: &Options, founding: Founding) -> Result<RealmId> {
         Self::create_at(options, founding, SEMANTICS)
     }
@@ -222,25 +222,25 @@ impl Realm {
     /// The realm that a directory holds, if it holds one to open.
     ///
     /// # Errors
-    /// `unavailable` when the directory does not say which it is.
+    /// `unavailable` when the directory's file `id` cannot be read.
     pub fn found_in(dir: &Path) -> Result<Option<RealmId>> {
         state_path(dir).exists().then(|| identity::read(dir)).transpose()
     }
 
-    /// Opens a realm, replays what its state lacks, and waits until it takes writes.
+    /// Opens a realm, replays the entries that its state lacks, and waits until it takes writes.
     ///
     /// # Errors
-    /// Whatever keeps it from running: missing, locked, damaged, of a newer version.
+    /// When a file is missing, locked, damaged, or of a newer version; those of [`Opening::finish`].
     pub async fn open(options: Options) -> Result<Arc<Self>> {
         Opening::begin(options).await?.finish().await
     }
 
-    /// Its id.
+    /// The realm's id.
     pub fn id(&self) -> RealmId {
         self.core.id
     }
 
-    /// Its name.
+    /// The realm's name.
     pub fn name(&self) -> &str {
         &self.core.genesis.name
     }
@@ -248,8 +248,8 @@ impl Realm {
     /// Submits an envelope that its author signed; returns its outcomes once they are durable.
     ///
     /// # Errors
-    /// What the door refuses, `exhausted` when too much is in flight, `unavailable` when the
-    /// outcome is unknown: then the same envelope may be sent again and takes effect once.
+    /// The door's refusals; `exhausted` when too much is in flight; `unavailable` when the outcome is unknown. In that
+    /// case the same envelope may be sent again, and takes effect once.
     pub async fn submit(&self, envelope: v1::Envelope) -> Result<Vec<v1::Outcome>> {
         self.naming_switch(self.core.route(envelope, &Origin::Elsewhere).await).await
     }
@@ -277,23 +277,23 @@ impl Realm {
         self.core.why_stopped().or_else(|| self.log.fault())
     }
 
-    /// Takes nothing more in, answers what waits, makes everything durable and ends.
+    /// Refuses new requests, answers the waiting ones, flushes the state, and ends the realm.
     ///
     /// # Errors
-    /// When the last flush failed; nothing acknowledged is lost by that, the log has it.
+    /// When the last flush failed. No acknowledged write is lost, because the log has it.
     pub async fn shutdown(&self) -> Result<()> {
         let running = self.running.lock().unwrap_or_else(PoisonError::into_inner).take();
         let Some(mut running) = running else { return Ok(()) };
         self.core.step_aside().await;
         for task in running.cluster {
             task.abort();
-            // It holds the core until it is gone.
+            // The task holds the core until it has ended.
             let _ = task.await;
         }
         self.core.arrivals.close();
         self.core.queries.close();
-        // Apply and queries may wait for an image that is nowhere; nothing else would wake them. What
-        // apply does not run any more is in the log.
+        // Apply and queries may wait for an image that no node has, and nothing else would wake them. Entries that
+        // apply no longer runs stay in the log.
         self.core.images.close();
         self.core.contents.waits.close();
         for query in running.queries {
@@ -302,16 +302,16 @@ impl Realm {
         self.core.proposals.close();
         match timeout(DECIDE_WAIT, &mut running.proposer).await {
             Ok(ended) => ended.map_err(internal)?,
-            // Too few others answer. Who waits is told that the outcome is unknown.
+            // Too few voters answer. Waiting callers get `unavailable`: the outcome is unknown.
             Err(_) => {
                 running.proposer.abort();
                 let _ = running.proposer.await;
             }
         }
-        // Not before: what was proposed takes the others to be decided.
+        // Only now, because deciding the proposals needed the other nodes.
         self.core.cluster.close().await;
         running.housekeeping.abort();
-        // It holds the log and the store until it is gone.
+        // The task holds the log and the store until it has ended.
         let _ = running.housekeeping.await;
         let log = self.log.shutdown().await;
         self.replica.appended.close();

@@ -17,17 +17,17 @@ pub(crate) type RealmLog = Log<LogReplica>;
 #[cfg(test)]
 mod tests;
 
-/// What a proposer gets back.
+/// The outcomes of an entry, for its proposer.
 #[derive(Debug)]
 pub(crate) struct Ran {
     pub(crate) outcomes: Vec<v1::Outcome>,
 }
 
-/// What the apply thread does.
+/// A request to the apply thread.
 pub(crate) enum Work {
     /// Applies committed entries.
     Entries(Vec<Committed>, oneshot::Sender<Result<Vec<Ran>, Halt>>),
-    /// Puts the state of a snapshot in the place of its own.
+    /// Replaces the state with a snapshot.
     Install(SnapshotFile, oneshot::Sender<Result<(), Halt>>),
 }
 
@@ -58,10 +58,10 @@ impl Replica for LogReplica {
 
     fn appended(&self, index: u64, bytes: &Bytes) {
         if cluster::may_stage(bytes) {
-            // One that finds no room is looked at when it is applied.
+            // If the queue is full, the image is loaded only when apply needs it.
             self.staged.try_send(bytes.clone()).ok();
         }
-        // What this node proposed, its door has checked.
+        // The door has already checked the entries that this node proposed.
         if !self.core.cluster.leads()
             && let Some(appended) = self.appended.get()
         {
@@ -84,7 +84,7 @@ impl Replica for LogReplica {
     async fn install(&self, file: SnapshotFile) -> Result<(), Halt> {
         let received = file.path.clone();
         self.work(|done| Work::Install(file, done)).await?;
-        // The state is durable: the file has served.
+        // The new state is durable, so the file is no longer needed.
         if let Some(path) = received {
             transfer::discard(&path);
         }
@@ -93,7 +93,7 @@ impl Replica for LogReplica {
 }
 
 impl LogReplica {
-    /// Has the apply thread do something.
+    /// Sends a request to the apply thread, and waits for the result.
     async fn work<T>(
         &self,
         what: impl FnOnce(oneshot::Sender<Result<T, Halt>>) -> Work,

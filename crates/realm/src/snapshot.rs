@@ -46,11 +46,11 @@ impl RestoredSnapshot {
 }
 
 impl Realm {
-    /// Writes the state of now to a file that must not exist: the whole of it, or nothing.
-    /// Images that programs run are not in it: they are blobs.
+    /// Writes the current state atomically to a file that must not exist. The file holds no images, because they are
+    /// blobs.
     ///
     /// # Errors
-    /// `conflict` when the file exists, or what the disk says.
+    /// `conflict` when the file exists; the errors of the disk.
     pub async fn save_snapshot(&self, path: &Path) -> Result<RestoredSnapshot> {
         let path = path.to_owned();
         let core = Arc::clone(&self.core);
@@ -70,7 +70,7 @@ impl Realm {
     /// required, and its node becomes the only member, as in [`Realm::recover`].
     ///
     /// # Errors
-    /// What is wrong with the snapshot, the directory or the disk.
+    /// When the snapshot is missing, damaged or of another realm, the directory holds a realm, or the disk fails.
     pub async fn restore(
         options: Options,
         file: &Path,
@@ -173,7 +173,7 @@ pub struct Restoration {
     pub former: Vec<FormerMember>,
 }
 
-/// The machine that a realm comes to.
+/// The keys of the machine on which a realm is restored or recovered.
 #[derive(Clone, Copy, Debug)]
 pub struct Owner {
     /// The node's own key.

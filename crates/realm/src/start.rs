@@ -1,4 +1,4 @@
-//! How a realm comes to run: its parts are opened, then its threads and tasks are started.
+//! Starts a realm: opens its parts, then spawns its threads and tasks.
 
 use crate::{
     Options, apply,
@@ -52,7 +52,7 @@ const ARRIVALS_MAX: usize = 1_024;
 /// Ticks and checkpoints that wait for the proposer.
 const OWN_PROPOSALS_MAX: usize = 64;
 
-/// What a realm is made of before anything runs.
+/// The opened parts of a realm that has not started yet.
 pub(crate) struct Parts {
     pub(crate) core: Core,
     arrivals: mpsc::Receiver<Arrival>,
@@ -112,7 +112,7 @@ impl Parts {
             let applied = store.view().applied().clone();
             (applied.index, applied.timestamp_us, applied.membership)
         };
-        // What others sent may lie in the log unchecked.
+        // Entries from other leaders may lie in the log with unchecked signatures.
         let checked_to = match cluster.votes_alone(&membership)? {
             true => u64::MAX,
             false => applied_index,
@@ -157,7 +157,7 @@ impl Parts {
 
     pub(crate) async fn start(self) -> Result<Arc<Realm>> {
         cluster::check_is_member(&self.core.store, self.core.cluster.me)?;
-        // What it differs in is in its state: it shows it to nobody, and decides nothing on it.
+        // The state of a diverged node is wrong, so the node must not start.
         if let Some(found) = Divergence::read(&self.core.options.dir)? {
             return Err(crate::halt::stopped(&found.reason(&self.core.options.dir)));
         }
@@ -199,7 +199,7 @@ impl Parts {
         let realm = Arc::new(Realm { core, log, replica, running: Mutex::default() });
         let core = &realm.core;
         let cluster = match core.observes() {
-            // There is nobody to speak to.
+            // An observer has no peers.
             true => Vec::new(),
             false => vec![
                 task::spawn(cluster::compare(Arc::downgrade(&realm))),
@@ -296,7 +296,7 @@ pub(crate) fn spawn(
     let stop = core.stop.clone();
     let what = name.to_owned();
     let run = move || {
-        // A panic is a defect of ours; the node must not go on half alive.
+        // A panic is a defect. The realm must stop instead of running without this thread.
         let ran = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| run(&core)));
         if ran.is_err() {
             stop.set(format!("thread {what} panicked: a defect; see the node's log"));

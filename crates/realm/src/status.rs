@@ -1,4 +1,4 @@
-//! What an operator sees of a realm.
+//! The status of a realm, for operators.
 
 use crate::Realm;
 use althing_log::Standing;
@@ -198,7 +198,7 @@ impl Realm {
         Some(letter.timestamp_us)
     }
 
-    /// What there is to see now. Some of it is read from the disk.
+    /// The current status. May read the disk.
     ///
     /// # Errors
     /// `unavailable` when the log is closed.

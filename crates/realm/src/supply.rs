@@ -111,7 +111,7 @@ impl NodeContents {
         Self { supply: OnceLock::new(), apply: OnceLock::new(), waits }
     }
 
-    /// The calling thread is the one that applies.
+    /// Marks the calling thread as the apply thread.
     pub(crate) fn apply_is_here(&self) {
         self.apply.set(thread::current().id()).ok();
     }

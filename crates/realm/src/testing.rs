@@ -1,4 +1,4 @@
-//! What this crate's own tests share: realms in temporary directories, and a follower without a log.
+//! Helpers for this crate's unit tests: realms in temporary directories, and a follower without a log.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 pub(crate) mod three;
@@ -52,14 +52,13 @@ pub(crate) async fn run(realm: &Realm, instruction: v1::Instruction) {
     }
 }
 
-/// A program; with another number it is another image, that does the same.
+/// The counter program. Each `n` gives another image with the same behaviour.
 pub(crate) fn component(n: u8) -> Vec<u8> {
     let mut component = althing_testing::component("guests/counter");
     component.extend([0, 3, 1, b'v', n]);
     component
 }
 
-/// What stages an image as `program`.
 pub(crate) fn stage(program: &str, image: &Hash) -> v1::Instruction {
     sys::stage(&v1::Stage {
         program: program.into(),
@@ -69,7 +68,6 @@ pub(crate) fn stage(program: &str, image: &Hash) -> v1::Instruction {
     })
 }
 
-/// What makes it the active one.
 pub(crate) fn activate(program: &str, image: &Hash) -> v1::Instruction {
     sys::activate(&v1::Activate { program: program.into(), image: image.0.to_vec() })
 }
@@ -102,7 +100,7 @@ pub(crate) async fn entries(realm: &Realm, first: u64) -> Vec<Committed> {
     items.into_iter().map(committed).collect()
 }
 
-/// Threads and replica of a node whose log is the test.
+/// The threads and replica of a node without a log. The test supplies the entries.
 pub(crate) struct Follower {
     pub(crate) core: Arc<Core>,
     pub(crate) replica: LogReplica,

@@ -1,7 +1,7 @@
 //! Images for a realm that cannot open without one.
 //!
-//! Before a realm takes requests, it runs the entries that its state lacks. If one of them calls a program
-//! whose image was lost, only somebody who has the image can help.
+//! Before a realm takes requests, it runs the entries that its state lacks. If one of them calls a program whose image
+//! was lost, only an upload of that image can help.
 
 use crate::{halt::internal, images::NodeImages, operations::receive_blob};
 use althing_blobs::Blobs;
@@ -10,7 +10,7 @@ use althing_protocol::{Hash, Result};
 use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 
-/// How often it is looked whether an image is missing.
+/// How often `are_needed` checks for a missing image.
 const LOOK: Duration = Duration::from_millis(200);
 
 /// Takes images while the realm opens.
@@ -35,7 +35,7 @@ impl Uploads {
         }
     }
 
-    /// Takes a chunk, as the operation of that name.
+    /// Takes a chunk, as the operation [`blob::PUT`] does.
     ///
     /// # Errors
     /// As the operation.

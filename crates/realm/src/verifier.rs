@@ -13,8 +13,8 @@ use std::{
     },
 };
 
-/// Envelopes checked at the door whose entries are not applied yet, at most: the queue bounds those
-/// that are on their way. Proposals that were lost never come; the older half goes for newer ones.
+/// The most envelopes that are remembered between the door and apply. The queue bounds those in flight, but lost
+/// proposals pile up. So the older half is dropped to make room.
 const AT_DOOR_MAX: usize = 1 << 16;
 /// Entries of other leaders that are checked and not applied yet, at most.
 const APPENDED_MAX: usize = 1 << 16;
@@ -30,9 +30,9 @@ pub(crate) struct Verified(Mutex<Names>);
 
 #[derive(Debug, Default)]
 struct Names {
-    /// The newer ones, and those before.
+    /// Two generations, the newer first.
     at_door: [HashSet<Hash>; 2],
-    /// By index, so that what came too late for apply is forgotten.
+    /// By index, so that `take` can drop the checks of entries that are already applied.
     appended: BTreeMap<u64, Hash>,
     applied: u64,
 }
@@ -42,7 +42,7 @@ impl Verified {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Checked at the door.
+    /// Records an envelope that the door checked.
     pub(crate) fn add(&self, envelope: &v1::Envelope) {
         let mut names = self.names();
         let [newer, older] = &mut names.at_door;
@@ -52,7 +52,7 @@ impl Verified {
         newer.insert(name(envelope));
     }
 
-    /// Checked when it came into the log at `index`.
+    /// Records an envelope that was checked when it came into the log at `index`.
     fn add_appended(&self, index: u64, envelope: &v1::Envelope) {
         let mut names = self.names();
         if index > names.applied && names.appended.len() < APPENDED_MAX {
@@ -87,7 +87,7 @@ pub(crate) struct Appended {
     bytes: Arc<AtomicUsize>,
 }
 
-/// The other end.
+/// The receiving end of [`Appended`].
 pub(crate) struct Waiting {
     entries: Receiver<(u64, Bytes)>,
     bytes: Arc<AtomicUsize>,
@@ -100,7 +100,7 @@ pub(crate) fn channel() -> (Appended, Waiting) {
 }
 
 impl Appended {
-    /// Has an entry checked, if there is room: it never waits.
+    /// Queues an entry for the check, if there is room. Never waits.
     pub(crate) fn check(&self, index: u64, entry: &Bytes) {
         let len = entry.len();
         if self.bytes.fetch_add(len, Ordering::Relaxed) + len > WAITING_BYTES_MAX
@@ -111,7 +111,7 @@ impl Appended {
     }
 }
 
-/// Runs until nobody can send any more.
+/// Runs until all senders are gone.
 pub(crate) fn run(core: &Core, waiting: &Waiting) {
     while let Ok(first) = waiting.entries.recv() {
         let more = waiting.entries.try_iter().take(GROUP_MAX - 1);
@@ -121,7 +121,7 @@ pub(crate) fn run(core: &Core, waiting: &Waiting) {
             group.iter().filter_map(|(index, entry)| signed(*index, entry)).collect();
         let asked: Vec<_> =
             signed.iter().map(|(_, envelope, author)| (envelope, *author)).collect();
-        // What is not good apply finds out itself, and says so in the outcome.
+        // Apply checks a bad signature again, and reports it in the outcome.
         for (verdict, (index, envelope, _)) in
             verify_all(&asked, rand::rng()).into_iter().zip(&signed)
         {
@@ -208,7 +208,7 @@ mod tests {
         assert_eq!(waiting.bytes.load(Ordering::Relaxed), 4 * entry.len());
     }
 
-    /// The next entry, without what it says.
+    /// A blank entry at the next index.
     fn next(follower: &Follower) -> Committed {
         let at = follower.replica.applied();
         let (index, term, node) = (at.index + 1, at.term, at.node);
@@ -222,7 +222,7 @@ mod tests {
         bytes
     }
 
-    /// Whether the signature is what an entry fails for that the founder did not sign.
+    /// Applies an entry with a forged signature. Returns whether it failed because of the signature.
     async fn checks(follower: &Follower) -> bool {
         let batch = Batch {
             realm: follower.core.id,

@@ -1,4 +1,4 @@
-//! Recomputing what the log says about itself: chains and signatures (`althing log verify`).
+//! Recomputes the chains of the log, and checks its signatures (`althing log verify`).
 
 use crate::{Realm, halt::internal};
 use althing_operations::task::spawn_blocking;
@@ -9,9 +9,8 @@ use althing_protocol::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Entries read and checked at a time.
+/// Entries that are read and checked at a time, and their bytes.
 const PAGE_ENTRIES: u64 = 4_096;
-/// Their bytes.
 const PAGE_BYTES: usize = 8 << 20;
 
 /// The start of the part of the log that a node can verify.
@@ -57,8 +56,8 @@ pub(crate) struct Walk {
 }
 
 impl Realm {
-    /// Recomputes both chains and checks all signatures, up to what is applied now, and adds up
-    /// the state on disk again. `progress` hears the last index of each page.
+    /// Recomputes both chains and checks all signatures up to the last applied entry, and recomputes the hash of the
+    /// state on disk. `progress` gets the last index of each page, and the target index.
     ///
     /// # Errors
     /// `internal`, naming the first entry that does not agree.

@@ -19,9 +19,8 @@ use althing_machine::Granted;
 use althing_protocol::{Batch, PublicKey, Result, SEMANTICS, decode, is_prefix, v1};
 use std::{ops::Range, sync::Arc};
 
-/// Entries that are read at once.
+/// Entries that are read at once, and their bytes.
 const WINDOW_ENTRIES: u64 = 250;
-/// Their bytes.
 const WINDOW_BYTES: usize = 4 << 20;
 /// Entries that one search looks at.
 const LOOKED_ENTRIES_MAX: u64 = 10_000;

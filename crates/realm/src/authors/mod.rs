@@ -136,7 +136,7 @@ impl Author {
             loop {
                 tokio::select! {
                     biased;
-                    // These may hold the lock of the session, so they must not rest.
+                    // These futures may hold the lock of the session, so they must be polled.
                     Some(again) = admitted.next() => later.extend(again),
                     again = &mut sending => break again.into_iter().rev().for_each(|half| parcels.push_front(half)),
                     () = passed.notified() => break admitted.push(sending),

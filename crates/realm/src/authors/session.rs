@@ -91,7 +91,7 @@ impl Signer {
         Ok((open.session, numbers))
     }
 
-    /// Notes the fate of numbers. The numbers of a refused envelope are free again.
+    /// Records the result of the envelope with `numbers`. The numbers of a refused envelope are free again.
     async fn settle(&self, session: u64, numbers: Range<u64>, result: &Result<Vec<v1::Outcome>>) {
         let mut seat = self.0.lock().await;
         let Some(open) = seat.as_mut().filter(|open| open.session == session) else { return };
@@ -143,7 +143,7 @@ async fn open_once(core: &Arc<Core>, key: &SecretKey) -> Result<u64> {
     let view = core.store.view();
     let (sequence, _) = core.machine.session_list(&view, &author).map_err(crate::halt::internal)?;
     drop(view);
-    // Its own: two holders of a key that race for a number must not both get the one session.
+    // The label is random: two holders of a key that race for a number must not get the same session.
     let label = format!("node {:016x}", rand::rng().next_u64());
     let batch = Batch {
         realm: core.id,

@@ -41,7 +41,7 @@ pub struct Moment<'a> {
 }
 
 impl Realm {
-    /// The state of now. Blocks. `runtime` is the one that runs the realm.
+    /// Holds the current state. Blocks. `runtime` is the one that runs the realm.
     pub fn moment(&self, runtime: Handle) -> Moment<'_> {
         let saving = self.core.saving.read().unwrap_or_else(PoisonError::into_inner);
         let held = self.core.flusher.hold(&self.core.store);

@@ -1,9 +1,9 @@
-//! Ballots on checkpoints. The leader asks each voter what it found, and brings before all what most
-//! of them found, with their signatures.
+//! Ballots on checkpoints. The leader asks each voter for its values, and proposes those of the majority with their
+//! signatures.
 //!
-//! A ballot ends when an entry with its checkpoint is applied here. One that was cut short because
-//! the leadership moved is held again by the next leader. Whoever leads after a restart holds that on
-//! its newest checkpoint once more: two entries about one checkpoint say the same.
+//! A ballot ends when this node applies an entry with its checkpoint. If the leadership moves first, the next leader
+//! repeats the ballot. After a restart, the leader repeats the ballot on its newest checkpoint. That is harmless: two
+//! entries about one checkpoint have the same values.
 
 use super::kind;
 use crate::{checkpoint::Ballot, halt::internal, realm::Core};
@@ -16,11 +16,11 @@ use prost::Message;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{sleep, timeout};
 
-/// For a voter to answer.
+/// Timeout for a voter's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
-/// Until the voters are asked again that are not there yet.
+/// Pause before the missing voters are asked again.
 const PAUSE: Duration = Duration::from_millis(200);
-/// For an entry with a checkpoint to be applied.
+/// Timeout for a proposed checkpoint to be applied.
 const DECIDE_WAIT: Duration = Duration::from_secs(10);
 /// A ballot that has taken so long is left to the next leader, or the next checkpoint.
 const BALLOT_WAIT: Duration = Duration::from_secs(120);
@@ -61,7 +61,7 @@ impl Core {
         (newest > *self.cluster.decided.borrow()).then_some(newest)
     }
 
-    /// The newest that an earlier process found. A realm's only voter needs no second word on it.
+    /// The newest checkpoint computed before the restart. A realm's only voter does not repeat the ballot.
     fn found_before(&self) -> Option<u64> {
         if self.voters(&self.store.view()).ok()?.len() <= 1 {
             return None;
@@ -75,7 +75,7 @@ impl Core {
     async fn hold_ballot(self: &Arc<Self>, index: u64) -> Result<()> {
         let mut decided = self.cluster.decided.subscribe();
         loop {
-            // An entry of the leader's own has its time, like all others.
+            // A checkpoint entry has a timestamp too, so the leader's clock must be checked first.
             if let Err(error) = self.take_office().await {
                 tracing::debug!(index, %error, "a ballot waits");
                 sleep(PAUSE).await;
@@ -83,8 +83,7 @@ impl Core {
             }
             let checkpoint = self.collect(index).await?;
             self.propose(v1::entry::Kind::Checkpoint(checkpoint), None).await?;
-            // It counts for nothing when the voters have changed since, and is lost when the queue
-            // of the log is.
+            // Retry on timeout: a change of voters can invalidate the entry, and the log may lose its queue.
             if timeout(DECIDE_WAIT, decided.wait_for(|decided| *decided >= index)).await.is_ok() {
                 return Ok(());
             }
@@ -113,7 +112,7 @@ impl Core {
         }
     }
 
-    /// Asks those who have not voted.
+    /// Asks the voters that have not voted.
     async fn ask_voters(&self, ballot: &mut Ballot) -> Option<v1::Checkpoint> {
         let index = ballot.index();
         let asked = ballot.missing().map(|voter| self.ask_voter(*voter, index));
@@ -165,8 +164,7 @@ impl Core {
 
 type Vote = (CheckpointValues, v1::CheckpointSignature);
 
-/// Answers what this node found at a checkpoint, signed; nothing while it is not there. Only voters
-/// ask that of voters.
+/// Answers with this node's signed values at a checkpoint, or with no bytes if it has none. Both nodes must be voters.
 pub(super) fn vote(core: &Core, from: &PublicKey, body: &[u8]) -> Result<Bytes> {
     let identity = core.cluster.identity.as_ref();
     let identity = identity.ok_or_else(|| internal("a node without a key was asked"))?;

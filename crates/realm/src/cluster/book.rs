@@ -1,4 +1,4 @@
-//! Who the members are, and where: what the state says, looked up without reading it.
+//! A cache of the members and their addresses, so that a lookup need not read the state.
 
 use super::message::Members;
 use althing_peers::{Peer, Standing};
@@ -11,14 +11,14 @@ pub(crate) struct Book {
     as_of: u64,
     members: BTreeMap<u64, v1::Member>,
     ids: HashMap<PublicKey, u64>,
-    /// Those that the log has: without one that was removed it may not be possible to decide that it
-    /// goes, so it is spoken to until it has gone.
+    /// The members in Raft's membership. Committing a removal may need the removed member's vote, so that member stays
+    /// reachable until it has left this set.
     in_log: BTreeSet<u64>,
 }
 
 impl Book {
-    /// From what the state says. While `told`, which another member said, is of a later entry, it adds
-    /// who came since, and the keys and addresses of now. Their roles remain what the state says.
+    /// Starts from `state`. If `told`, the list from another member, is of a later entry, it adds new members and
+    /// overrides keys and addresses. Members in `state` keep their roles.
     pub(crate) fn new(state: Members, told: Members, in_log: BTreeSet<u64>) -> Self {
         let as_of = state.as_of.max(told.as_of);
         let is_newer = told.as_of > state.as_of;
@@ -39,12 +39,12 @@ impl Book {
         Self { as_of, members, ids, in_log }
     }
 
-    /// All that is known.
+    /// All known members, also the removed ones.
     pub(crate) fn into_members(self) -> Members {
         Members { as_of: self.as_of, members: self.members.into_values().collect() }
     }
 
-    /// The entry that it is of.
+    /// The entry as of which the members are known.
     pub(crate) fn as_of(&self) -> u64 {
         self.as_of
     }
@@ -57,10 +57,10 @@ impl Book {
         })
     }
 
-    /// Where member `id` is.
+    /// The key and address of member `id`.
     ///
     /// # Errors
-    /// `unavailable` when there is no such member, or it cannot be dialled.
+    /// `unavailable` when the member is unknown or was removed.
     pub(crate) fn peer(&self, id: u64) -> Result<Peer> {
         let member = self.members.get(&id).filter(|member| self.is_here(member));
         let member = member.ok_or_else(|| {
@@ -85,7 +85,7 @@ impl Book {
     /// Whether `key` may connect.
     ///
     /// # Errors
-    /// `denied` for one that was removed.
+    /// `denied` for a removed member.
     pub(crate) fn standing(&self, key: &PublicKey) -> Result<Standing> {
         match self.ids.get(key).and_then(|id| self.members.get(id)) {
             None => Ok(Standing::Stranger),
@@ -98,7 +98,7 @@ impl Book {
         }
     }
 
-    /// The members of now, by id.
+    /// The current members, by id.
     pub(crate) fn current(&self) -> impl Iterator<Item = &v1::Member> {
         self.members.values().filter(|member| member.is_current())
     }
@@ -107,12 +107,12 @@ impl Book {
         member.is_current() || self.in_log.contains(&member.id)
     }
 
-    /// Whether this book has those that are in the log.
+    /// Whether this book was built for the Raft membership `in_log`.
     pub(crate) fn is_of(&self, in_log: &BTreeSet<u64>) -> bool {
         self.in_log == *in_log
     }
 
-    /// Keys of those that were removed and have gone.
+    /// Keys of the removed members that have left Raft's membership.
     pub(crate) fn gone(&self) -> impl Iterator<Item = PublicKey> {
         let removed = self.members.values().filter(|member| !self.is_here(member));
         removed.filter_map(|member| PublicKey::try_from(member.key.as_slice()).ok())
@@ -153,7 +153,7 @@ mod tests {
         assert_eq!(book.peer(2).unwrap().address, "two:1");
         assert!(book.standing(&key(3)).is_err());
         assert_eq!([1, 2, 3].map(|id| book.removed_at(id)), [None, None, Some(40)]);
-        // Nobody has an address for ever.
+        // A newer state overrides the addresses in `told`.
         let moved = of(80, &[member(1, "one:9", 0), member(2, "", 0), member(3, "", 40)]);
         let book = Book::new(moved, told.clone(), BTreeSet::new());
         assert_eq!(book.as_of(), 80);
@@ -166,7 +166,7 @@ mod tests {
         assert_eq!([1, 2, 3].map(|id| book.removed_at(id)), [None, Some(77), None]);
     }
 
-    /// Addresses that somebody noted count for a while, and nodes join meanwhile.
+    /// Addresses from `--meet` override the state for a while, and nodes may join meanwhile.
     #[test]
     fn who_joined_since_is_among_all_that_is_known() {
         let noted = of(90, &[member(1, "one:9", 0), member(2, "two:9", 0)]);
@@ -180,7 +180,7 @@ mod tests {
     fn what_a_member_is_the_state_says() {
         let learner = v1::Member { role: v1::MemberRole::Learner.into(), ..member(2, "", 0) };
         let joined = of(50, &[member(1, "one:1", 0), learner.clone(), member(3, "three:1", 0)]);
-        // Promoted since; nobody can dial it.
+        // Member 2 was promoted since, and has no address.
         let priority = 200;
         let promoted = v1::Member { priority, ..member(2, "", 0) };
         let state = [member(1, "one:1", 0), promoted.clone(), member(3, "three:1", 60)];

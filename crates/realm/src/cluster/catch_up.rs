@@ -1,23 +1,23 @@
-//! How far a node is that comes to a realm.
+//! The progress of a node that catches up with its realm.
 
 use crate::Realm;
 use althing_log::Members;
 use std::time::Duration;
 use tokio::time::timeout;
 
-/// For the leader to say how far it is.
+/// Timeout for the leader's read index.
 const LEADER_WAIT: Duration = Duration::from_secs(1);
-/// For this node to come as far: entries come all the time.
+/// How long this node may take to reach that index. Under load it is always a little behind.
 const LEVEL_WAIT: Duration = Duration::from_millis(200);
 
-/// How far this node is.
+/// This node's progress in catching up.
 #[derive(Clone, Debug)]
 pub struct CatchUp {
     /// The last entry that is applied here.
     pub applied: u64,
-    /// The last one that was decided when the leader was asked; none when it was not reached.
+    /// The last decided entry when the leader was asked. `None` if the leader was not reached.
     pub decided: Option<u64>,
-    /// Bytes of a snapshot that are here, and all of them, while one is received.
+    /// Received and total bytes of a snapshot in transfer.
     pub snapshot: Option<(u64, u64)>,
     /// Whether the log has this node among its members.
     pub is_in_log: bool,
@@ -31,13 +31,13 @@ impl CatchUp {
 }
 
 impl Realm {
-    /// How far this node is: the leader is asked.
+    /// Compares this node's progress with the leader's.
     pub async fn catch_up(&self) -> CatchUp {
         let core = &self.core;
         let decided = timeout(LEADER_WAIT, core.read_index()).await.ok().and_then(Result::ok);
         let mut applied = core.applied.subscribe();
         if let Some(decided) = decided {
-            // Not there in time is not there yet.
+            // A timeout shows in the result: `applied` is below `decided`.
             let _ = timeout(LEVEL_WAIT, applied.wait_for(|now| *now >= decided)).await;
         }
         let has_me = |Members { voters, learners, .. }: Members| {

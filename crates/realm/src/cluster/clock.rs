@@ -1,5 +1,5 @@
-//! Whether this node's clock is that of the others. The log's clock is the leader's, so nobody with
-//! another one is to lead.
+//! Compares this node's clock with the other voters' clocks. Entries get the leader's time, so a node with a wrong
+//! clock must not lead.
 
 use super::health::hear;
 use crate::realm::Core;
@@ -10,9 +10,9 @@ use std::{
     time::Duration,
 };
 
-/// Clocks that differ by more are not the same, in microseconds.
+/// The largest difference at which two clocks still agree, in microseconds.
 pub(super) const DIFFERENCE_US_MAX: i64 = 5_000_000;
-/// What a leader asks that hands over, in milliseconds.
+/// The retry delay for callers while the leader hands over, in milliseconds.
 const HAND_OVER_RETRY_MS: u64 = 500;
 /// How often a silent voter is asked for its clock, and the pause between two questions.
 const ASKS_MAX: usize = 4;
@@ -38,8 +38,7 @@ fn words(off_us: i64) -> String {
     )
 }
 
-/// How far the clocks of `quorum` others that agree with each other are from this one's, when that
-/// is too far.
+/// The median offset of `quorum` other clocks that agree with each other, if all are too far from this node's.
 fn off_by(mut offsets_us: Vec<i64>, quorum: usize) -> Option<i64> {
     offsets_us.sort_unstable();
     let agree = offsets_us.windows(quorum.max(1)).find(|group| {
@@ -50,13 +49,13 @@ fn off_by(mut offsets_us: Vec<i64>, quorum: usize) -> Option<i64> {
     Some(agree[agree.len() / 2])
 }
 
-/// Whether so many more answers can show that the clock is off.
+/// Whether `missing` further answers could still show that the clock is off.
 fn may_be_off(offsets_us: &[i64], missing: usize, quorum: usize) -> bool {
     let far = offsets_us.iter().filter(|us| us.unsigned_abs() > DIFFERENCE_US_MAX.unsigned_abs());
     far.count() + missing >= quorum
 }
 
-/// Whether the clock of voter `id` is off, by all of their clocks.
+/// Whether a quorum in `clocks_us` shares a clock that differs from that of voter `id`.
 pub(super) fn is_off(id: u64, clocks_us: &BTreeMap<u64, i64>, quorum: usize) -> bool {
     let own_us = clocks_us.get(&id).copied().unwrap_or(0);
     let others = clocks_us.iter().filter(|(other, _)| **other != id);
@@ -88,11 +87,11 @@ impl Core {
         })
     }
 
-    /// Judges this node's clock by what the other voters say now; waits no longer than their answers
-    /// can matter.
+    /// Asks the other voters for their clocks, and judges this node's. Stops waiting once the missing answers cannot
+    /// matter.
     ///
     /// # Errors
-    /// `unavailable` when it is off.
+    /// `unavailable` when this node's clock is off.
     pub(super) async fn check_clock(&self, voters: &BTreeSet<u64>) -> Result<()> {
         let others = voters.iter().filter(|id| **id != self.cluster.me);
         let mut asked: FuturesUnordered<_> = others.map(|id| hear_patiently(self, *id)).collect();
@@ -133,7 +132,7 @@ mod tests {
     fn a_clock_is_off_when_a_majority_shares_another() {
         for (others_s, voters, off_s) in [
             (&[][..], 1, None),
-            // Of two, nobody can say who is right.
+            // Of two voters, neither is a majority.
             (&[100][..], 2, None),
             (&[100, 101], 3, Some(101)),
             (&[-100, -99], 3, Some(-99)),
@@ -159,7 +158,7 @@ mod tests {
     fn who_leads_waits_for_no_clock_that_cannot_matter() {
         for (others_s, missing, voters, may) in [
             (&[][..], 0, 1, false),
-            // Of two, nobody can say who is right.
+            // Of two voters, neither is a majority.
             (&[], 1, 2, false),
             (&[], 2, 3, true),
             (&[0], 1, 3, false),
@@ -175,10 +174,10 @@ mod tests {
 
     #[test]
     fn no_heir_has_a_clock_that_the_majority_does_not_share() {
-        // Member 1 hands over; of each voter, its clock less that of member 1.
+        // Member 1 hands over. Each pair is a voter and the offset of its clock from member 1.
         for (clocks_s, off) in [
             (&[(1, 0), (2, 100), (3, 0)][..], &[2][..]),
-            // Its own is the wrong one.
+            // Member 1 has the wrong clock.
             (&[(1, 0), (2, 100), (3, 101)], &[1]),
             (&[(1, 0), (2, 100), (3, -100)], &[]),
             (&[(1, 0), (2, 100)], &[]),
@@ -191,7 +190,7 @@ mod tests {
         }
     }
 
-    /// A node that says how it is, and has a clock so many seconds off. Before the instant, it is too busy to answer.
+    /// A peer that answers only `HEALTH`, with a clock this many seconds off. It refuses until the instant.
     struct Other(i64, Instant);
 
     impl Handler for Other {

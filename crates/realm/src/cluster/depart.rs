@@ -11,18 +11,17 @@ use tokio::time::timeout;
 
 /// Key of the store's local table: the entry that ended the membership, 8 bytes little endian.
 const ENDED: &str = "member ended";
-/// For the others to say whether this node is a member.
+/// Timeout for asking another member whether this node was removed.
 const ASK_WAIT: Duration = Duration::from_secs(2);
-/// For the log to do without this node.
+/// Timeout for Raft to drop this node from its membership.
 const LET_GO_WAIT: Duration = Duration::from_secs(10);
 
 impl Realm {
-    /// Ends the membership of this node, which is the last thing that it signs; once the others can
-    /// do without it, the realm stops here. Returns the index of the entry that ended it, when that
-    /// could still be heard.
+    /// Ends this node's membership. The realm stops here once Raft no longer needs this node. Returns the index of the
+    /// entry that ended the membership, if the outcome still reached this node.
     ///
     /// # Errors
-    /// `conflict` when the realm could decide nothing without it; `unavailable` when nobody leads.
+    /// `conflict` when no quorum would answer without this node; `unavailable` when there is no leader.
     pub async fn leave(&self) -> Result<Option<u64>> {
         let core = &self.core;
         let identity = core.cluster.identity.as_ref();
@@ -31,7 +30,7 @@ impl Realm {
         })?;
         core.check_votes_without(&BTreeSet::from([core.cluster.me]))?;
         let standing = core.cluster.standing()?;
-        // Else nobody leads for the time of an election.
+        // Without a handover, the realm would have no leader until the next election.
         if standing.leads
             && standing.members.voters.len() > 1
             && let Err(error) = core.hand_over(None).await
@@ -41,7 +40,7 @@ impl Realm {
         let left = core.authors.enqueue(core, &identity.key, vec![sys::member_leave()]).await;
         let outcome = match left {
             Ok(mut outcomes) => outcomes.pop(),
-            // Who was removed is told nothing any more, that it has left neither.
+            // The others refuse a removed member, so it may never get the outcome.
             Err(_) if core.is_refused().await => {
                 core.end(0)?;
                 return Ok(None);
@@ -53,7 +52,7 @@ impl Realm {
             return Err(failure.into());
         }
         let mut ended = core.cluster.ended.subscribe();
-        // It has left in any case; when a quorum is slow to let it go, it takes part a little longer.
+        // The node has left even on timeout. It only takes part in Raft a little longer.
         let _ = timeout(LET_GO_WAIT, ended.wait_for(Option::is_some)).await;
         Ok(Some(outcome.index))
     }
@@ -65,7 +64,7 @@ impl Realm {
 }
 
 impl Core {
-    /// This node's membership was ended by entry `index`; 0 when that is not known.
+    /// Records that entry `index` ended this node's membership, and stops the realm. 0 stands for an unknown entry.
     fn end(&self, index: u64) -> Result<()> {
         if self.cluster.ended.borrow().is_some() {
             return Ok(());
@@ -76,8 +75,8 @@ impl Core {
         Ok(())
     }
 
-    /// Ends it if the state says so, once the log does without this node. Until then the others may
-    /// need it to decide that it goes.
+    /// Ends the membership if the state has removed this node and Raft no longer needs it. Until then, the others may
+    /// need its vote to commit the removal.
     pub(super) fn end_if_removed(&self) -> Result<()> {
         let Some(index) = self.cluster.links.book().removed_at(self.cluster.me) else {
             return Ok(());
@@ -88,8 +87,8 @@ impl Core {
         if is_needed { Ok(()) } else { self.end(index) }
     }
 
-    /// Whether another member says that this node was removed: nothing else is `denied` to a key. One
-    /// that does not know this node says `unavailable`, for it may be behind.
+    /// Whether another member answers `denied`, which only a removed key gets. A member that does not know this node
+    /// answers `unavailable`, because that member may be behind.
     async fn is_refused(&self) -> bool {
         let asked = self
             .cluster

@@ -1,5 +1,5 @@
-//! Nodes compare their chains: one that differs from the others finds out where that begins, and what
-//! a snapshot says of itself is confirmed by those who ran the same entries.
+//! Compares chains between nodes. A diverged node finds the first entry that differs, and the receiver of a snapshot
+//! has the other voters confirm the snapshot's chains.
 
 use super::kind;
 use crate::{
@@ -22,9 +22,9 @@ use std::{
 };
 use tokio::time::sleep;
 
-/// For a node to say its chains.
+/// Timeout for a node's answer with its chains.
 pub(crate) const ANSWER_WAIT: Duration = Duration::from_secs(2);
-/// Until the others are asked again where this node differs.
+/// Pause before the search for the first difference is repeated.
 const ASK_AGAIN: Duration = Duration::from_secs(5);
 
 /// A node's chains after an entry; empty when it does not know them.
@@ -34,7 +34,7 @@ pub(crate) struct Chains {
     entry: Vec<u8>,
     #[prost(bytes = "vec", tag = "2")]
     result: Vec<u8>,
-    /// It knows that it differs from what the voters vouch for.
+    /// The answering node knows that it has diverged.
     #[prost(bool, tag = "3")]
     is_wrong: bool,
 }
@@ -49,7 +49,7 @@ impl Chains {
     }
 }
 
-/// Answers what this node's chains are after an entry. One whose realm stopped answers too.
+/// Answers with this node's chains after an entry, also after the realm has stopped.
 pub(super) fn chains(core: &Core, body: &[u8]) -> Result<Bytes> {
     let index = super::number("question for chains", body)?;
     let known = core.fingerprint(index)?;
@@ -62,10 +62,10 @@ pub(super) fn chains(core: &Core, body: &[u8]) -> Result<Bytes> {
     Ok(chains.encode_to_vec().into())
 }
 
-/// What the chains after a snapshot's entry are worth, given what other nodes say theirs are there.
+/// Checks a snapshot's chains against the chains that other nodes have after the same entry.
 ///
 /// # Errors
-/// `conflict`, naming who differs, when the sender is not with most of those who know.
+/// `conflict`, naming both sides, unless most nodes that know the chains agree with the sender.
 pub(crate) fn judge(
     applied: &Applied,
     sender: u64,
@@ -97,7 +97,7 @@ pub(crate) fn judge(
     )))
 }
 
-/// Asks the voters but the sender whether they have the chains that a snapshot says.
+/// Checks a snapshot's chains with the other voters, except the sender.
 ///
 /// # Errors
 /// As [`judge`].
@@ -117,7 +117,7 @@ pub(crate) fn question(index: u64) -> Bytes {
     Bytes::copy_from_slice(&index.to_le_bytes())
 }
 
-/// The answer to it.
+/// Decodes the answer to [`question`].
 pub(crate) fn answer(bytes: &[u8]) -> Result<Chains> {
     decode("chains of a node", bytes)
 }
@@ -135,7 +135,7 @@ impl Core {
         answer(&asked.await?)
     }
 
-    /// Whom to ask where this node differs: those who vouched, then the other voters.
+    /// The members to compare chains with: the checkpoint's signers, then the other voters.
     fn witnesses(&self, found: &Divergence) -> Vec<u64> {
         let book = self.cluster.links.book();
         let key = |signer: &String| signer.parse::<PublicKey>().ok();
@@ -150,7 +150,7 @@ impl Core {
     /// the checkpoint.
     ///
     /// # Errors
-    /// When that node does not answer, is wrong itself, or one of both does not know.
+    /// When that member does not answer or has diverged itself, or either node lacks the chains.
     async fn compare_with(&self, id: u64, checkpoint: u64) -> Result<Option<Difference>> {
         let unknown = || Error::not_found(format!("entry {checkpoint}: its chains are not kept"));
         let chains = self.ask_chains(id, checkpoint).await?;
@@ -167,8 +167,8 @@ impl Core {
     }
 }
 
-/// When the realm stops because this node differs, finds out where that begins. Runs until that is
-/// known, it is aborted, or the realm is gone.
+/// Waits for a divergence, then searches for the first entry that differs. Runs until the search succeeds, the task is
+/// aborted, or the realm is gone.
 pub(crate) async fn run(realm: Weak<Realm>) {
     let Some(mut diverged) = realm.upgrade().map(|realm| realm.core.cluster.diverged.subscribe())
     else {
@@ -190,7 +190,7 @@ pub(crate) async fn run(realm: Weak<Realm>) {
     }
 }
 
-/// Whether another node could say.
+/// Compares chains with another member, and saves the result in the report. False if no comparison succeeded.
 async fn find(realm: &Arc<Realm>) -> Result<bool> {
     let core = &realm.core;
     let Some(found) = core.cluster.diverged.borrow().clone() else { return Ok(false) };
@@ -229,8 +229,8 @@ mod tests {
         Ok(Chains { entry: vec![1; 32], result: vec![n; 32], is_wrong })
     }
 
-    /// Member 1 sends a snapshot whose chain of results is 1. With these answers of others, it is
-    /// believed, or refused with these words.
+    /// Member 1 sends a snapshot whose result chain is 1. Each case: the answers of the others, and the expected
+    /// refusal, if any.
     #[test]
     fn a_snapshot_is_what_most_of_those_who_know_have() {
         let silent = || Err(Error::unavailable("member: not reached"));
@@ -240,7 +240,7 @@ mod tests {
             (vec![(2, silent()), (3, unknown())], None),
             (vec![(2, chains(1, false))], None),
             (vec![(2, chains(9, false))], Some("member 1 differ from the chains of member 2")),
-            // It knows that it is wrong.
+            // Member 2 knows that it has diverged.
             (vec![(2, chains(9, true))], None),
             (vec![(2, chains(1, false)), (3, chains(9, false))], None),
             (

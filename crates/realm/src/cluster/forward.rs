@@ -1,8 +1,8 @@
-//! Any node takes any request: what only the leader can do goes to it, from whichever node was asked.
+//! Any node takes any request, and forwards to the leader the work that only a leader can do.
 //!
-//! To send an envelope again is safe, author, session and sequence make it take effect once. So a
-//! node goes on trying for its caller while the leadership moves. What it says at the end holds for
-//! all tries: once one of them may have done something, nothing that a later one is told is a refusal.
+//! Resending an envelope is safe: author, session and sequence make it take effect once. So a node retries while the
+//! leadership moves. The final answer covers all tries: once a try may have taken effect, a later refusal is reported
+//! as `unavailable`.
 
 use super::{
     kind,
@@ -21,8 +21,8 @@ use tokio::time::{Instant, sleep, timeout_at};
 
 /// How long a caller's envelope is tried: several elections.
 const SUBMIT_WAIT: Duration = Duration::from_secs(10);
-/// How long the leader may take for one: it may have to compile an image. That it is lost, the
-/// connection tells sooner.
+/// Timeout for the leader's answer. The leader may have to compile an image. The connection reports a lost leader
+/// sooner.
 const ANSWER_WAIT: Duration = Duration::from_secs(120);
 /// How long a question to the leader is tried.
 const READ_WAIT: Duration = Duration::from_secs(5);
@@ -31,12 +31,12 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 /// While nobody leads, how often this node looks whether the voters answer.
 const LOOK_AGAIN: Duration = Duration::from_millis(500);
-/// So long it takes at most until a voter that has come back is heard.
+/// The longest time until a voter that has come back is heard.
 const AWAY_WAIT: Duration = Duration::from_millis(2_500);
 /// How long callers are asked to wait while too few voters answer, in milliseconds: a person must act.
 const AWAY_RETRY_MS: u64 = 30_000;
 
-/// Where to go with what only a leader does.
+/// Where the leader is.
 pub(super) enum Leader {
     Here,
     At(u64),
@@ -46,9 +46,9 @@ pub(super) enum Leader {
 /// Why a try gave no outcome.
 #[derive(Debug)]
 enum Failed {
-    /// Nothing was done, nor will be; another node may do it, or this one later.
+    /// The envelope was not proposed. Another node may take it, or this node later.
     NotBegun(Error),
-    /// What the door said. When it is `unavailable`, it may have been done.
+    /// An error of the door or the connection. After `unavailable`, the envelope may have taken effect.
     Said(Error),
 }
 
@@ -60,19 +60,19 @@ impl From<Failed> for Error {
     }
 }
 
-/// What comes next after a try.
+/// The step after a failed try.
 #[derive(Debug, PartialEq, Eq)]
 enum Next {
-    /// Another try; if there is no time for one, this is the answer.
+    /// Try again, or return this error if the time is up.
     Again(Error),
-    /// This is the answer.
+    /// Return this error.
     Give(Error),
 }
 
 /// The tries of one envelope.
 #[derive(Debug, Default)]
 struct Tries {
-    /// Whether one of them may have brought it into the log.
+    /// Whether a try may have brought the envelope into the log.
     may_be_done: bool,
 }
 
@@ -85,7 +85,7 @@ impl Tries {
                 self.may_be_done |= is_said;
                 Next::Again(error)
             }
-            // It would be in the way of the outcome only.
+            // A full queue only delays the outcome of the earlier try.
             Kind::Exhausted if self.may_be_done => Next::Again(unknown(error)),
             _ if self.may_be_done => Next::Give(unknown(error)),
             _ => Next::Give(error),
@@ -115,7 +115,7 @@ impl Core {
     /// Brings an envelope into the log, through whichever node leads, and waits for its outcomes.
     ///
     /// # Errors
-    /// What the leader's door refuses; `unavailable` when its outcome is not known.
+    /// The refusals of the leader's door; `unavailable` when the outcome is unknown.
     pub(crate) async fn route(
         self: &Arc<Self>,
         envelope: v1::Envelope,
@@ -157,8 +157,8 @@ impl Core {
         }
     }
 
-    /// Lets an envelope in where it can be proposed. What the door refuses it refuses by the state of
-    /// this node: that counts if this node still leads, or else a majority may have let it in by then.
+    /// Takes an envelope to this node's door. A refusal rests on this node's state, so it counts only if this node
+    /// still leads. Otherwise a newer state may allow the envelope.
     async fn enter_as_leader(
         self: &Arc<Self>,
         envelope: v1::Envelope,
@@ -183,7 +183,7 @@ impl Core {
         let body = Bytes::from(envelope.encode_to_vec());
         let answer = self.cluster.links.ask(id, kind::SUBMIT, body, ANSWER_WAIT).await;
         let answer = answer.map_err(|error| name_old_leader(id, error))?;
-        // That this node cannot read what was done is no refusal.
+        // An unreadable answer is no refusal: the envelope may have taken effect.
         decode("outcomes of the leader", &answer).map_err(internal)
     }
 
@@ -243,8 +243,8 @@ impl Core {
         index.map(u64::from_le_bytes).map_err(|_| Error::internal("read index: not 8 bytes"))
     }
 
-    /// What was asked of a leader can be asked of the next one as soon as there is one. It may hang on
-    /// one that stands still, whose connection looks alive for a while.
+    /// Runs `asking` until another leader than `id` is known, so that the caller can retry there. A frozen leader's
+    /// connection looks alive for a while, and the request would hang.
     async fn while_it_leads<T>(
         &self,
         id: u64,
@@ -271,8 +271,8 @@ impl Core {
         })
     }
 
-    /// What to tell whoever asks for what takes a majority of the voters, while half of them or more do
-    /// not answer. None for the first seconds after the question: they may have come back just now.
+    /// The error for a request that needs a majority, while half of the voters or more are silent. `None` for
+    /// `AWAY_WAIT` after `asked`, because the voters may have just come back.
     fn quorum_is_away(&self, asked: Instant) -> Option<Error> {
         if asked.elapsed() < AWAY_WAIT {
             return None;
@@ -322,7 +322,7 @@ impl Core {
         }
     }
 
-    /// Waits a little, and while nobody leads until somebody does, or it is time to look again.
+    /// Pauses, then waits for a leader, at most for `LOOK_AGAIN` or until `until`.
     async fn wait_for_leader(&self, until: Instant) {
         sleep(PAUSE).await;
         let Ok(log) = self.cluster.log() else { return };
@@ -333,7 +333,7 @@ impl Core {
                 now = watch.changed().await;
             }
         };
-        // Out of time: what was tried last says why.
+        // On timeout, the error of the last try gives the reason.
         let _ = timeout_at(until.min(Instant::now() + LOOK_AGAIN), led).await;
     }
 }
@@ -345,7 +345,7 @@ fn read(answer: Outcomes) -> Result<Vec<v1::Outcome>, Failed> {
     }
 }
 
-/// Whether another state may say something else.
+/// Whether the refusal may depend on the state.
 fn is_by_the_state(error: &Error) -> bool {
     matches!(error.kind, Kind::Denied | Kind::NotFound | Kind::Conflict | Kind::Invalid)
 }
@@ -375,7 +375,7 @@ mod tests {
     }
     use Then::{Again, Give};
 
-    /// After each of these failures comes that.
+    /// Each case: a series of failures, and the step after each.
     #[test]
     fn a_try_that_may_have_been_done_makes_no_later_refusal_certain() {
         let said = |kind| Failed::Said(Error::new(kind, "x"));
@@ -383,7 +383,7 @@ mod tests {
         let full = || Failed::Said(Error::exhausted("x").retry_after_ms(50));
         let cases: [(Vec<Failed>, Vec<Then>); 6] = [
             (vec![said(Kind::Denied)], vec![Give(Kind::Denied)]),
-            // Nobody has begun: the caller may try again, under another number too.
+            // Nothing was proposed: the caller may try again, also with another sequence number.
             (vec![full()], vec![Give(Kind::Exhausted)]),
             (
                 vec![not_begun(), not_begun(), full()],

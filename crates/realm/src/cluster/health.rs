@@ -1,11 +1,10 @@
-//! How the nodes are: asked every second by the one that leads, and by one that hears of no leader.
+//! Health checks. The leader polls the members every second, and so does a node that is unfit or hears no leader.
 //!
-//! To ask is also how a node that nobody can dial comes to be reached: over the connection that it
-//! made.
+//! Polling also makes a node without an address reachable: the others use the connection that it opened.
 //!
-//! A node that cannot lead well hands over, and does not stand for election until it can again: one
-//! whose clock the majority does not share, since the log's clock is the leader's; one whose apply
-//! waits for an image or a capsule; one without disk.
+//! An unfit node hands over the leadership, and does not stand for election until it is fit again. A node is unfit if
+//! its realm stopped, its disk is low, or its apply waits for an image or a capsule. It is also unfit if the majority
+//! has another clock, because entries get the leader's time.
 
 use super::{clock, kind};
 use crate::{door::now_us, realm::Core};
@@ -22,14 +21,14 @@ use tokio::time::{MissedTickBehavior, interval};
 
 /// How often the others are asked.
 const TICK: Duration = Duration::from_secs(1);
-/// How long they may take for the answer.
+/// Timeout for a member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(1);
-/// An answer is good for so long.
+/// How long an answer counts as fresh.
 const FRESH: Duration = Duration::from_secs(5);
-/// Between two complaints about the same thing.
+/// Pause before the same warning is logged again.
 const SAY_AGAIN: Duration = Duration::from_secs(60);
 
-/// What a node says of itself.
+/// A node's answer to a health check.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Health {
     /// Its clock, in microseconds since the Unix epoch.
@@ -49,7 +48,7 @@ pub(crate) struct Health {
     pub(crate) version: String,
 }
 
-/// What a node said, and when.
+/// A health report, and the time of its arrival.
 #[derive(Clone, Debug)]
 pub(crate) struct Heard {
     pub(crate) health: Health,
@@ -64,7 +63,7 @@ impl Heard {
     }
 }
 
-/// What was heard last of each node.
+/// The latest results of the health checks.
 #[derive(Debug, Default)]
 pub(crate) struct Pulse {
     heard: Mutex<BTreeMap<u64, Heard>>,
@@ -72,11 +71,11 @@ pub(crate) struct Pulse {
     asks_since: Mutex<Option<Instant>>,
     /// Since when no leader is in reach, while there is none.
     leaderless_since: Mutex<Option<Instant>>,
-    /// When the log of each spoke last to the one here.
+    /// When each member's last Raft call arrived.
     spoke: Mutex<BTreeMap<u64, Instant>>,
-    /// What keeps this node from leading beside what it can see by itself.
+    /// The complaint about this node's clock, if the majority has another.
     clock: Mutex<Option<String>>,
-    /// What another member says when it does not let this node in.
+    /// The message with which another member refuses this node.
     refusal: Mutex<Option<String>>,
 }
 
@@ -103,12 +102,12 @@ impl Pulse {
         ms_since(&self.leaderless_since)
     }
 
-    /// The log of member `id` speaks to the one here: a leader's does all the time.
+    /// Records a Raft call from member `id`. A leader sends them all the time.
     pub(super) fn speaks(&self, id: u64) {
         self.spoke.lock().unwrap_or_else(PoisonError::into_inner).insert(id, Instant::now());
     }
 
-    /// Whether it did lately.
+    /// Whether a Raft call from member `id` arrived within the last `wait`.
     pub(super) fn spoke_within(&self, id: u64, wait: Duration) -> bool {
         let spoke = self.spoke.lock().unwrap_or_else(PoisonError::into_inner);
         spoke.get(&id).is_some_and(|at| at.elapsed() <= wait)
@@ -136,7 +135,7 @@ impl Pulse {
     }
 }
 
-/// Keeps the time at which something became so, for as long as it is.
+/// Keeps in `since` the time at which `is_so` became true, and clears it when `is_so` is false.
 fn note_since(since: &Mutex<Option<Instant>>, is_so: bool) {
     let mut since = since.lock().unwrap_or_else(PoisonError::into_inner);
     *since = is_so.then(|| since.unwrap_or_else(Instant::now));
@@ -161,7 +160,6 @@ impl Core {
         waits.or_else(|| self.cluster.pulse.clock())
     }
 
-    /// What this node says of itself.
     pub(crate) fn health(&self) -> Health {
         Health {
             now_us: now_us(),
@@ -192,7 +190,7 @@ pub(crate) async fn run(core: Arc<Core>) {
             let verdict = clock::judge(&core, &standing.members.voters);
             core.cluster.pulse.clock_is(verdict);
         } else {
-            // Who hears of a leader is let in.
+            // A node that hears a leader is not refused.
             core.cluster.pulse.refusal_is(None);
         }
         let unfit = core.unfit();
@@ -221,7 +219,7 @@ async fn ask_all(core: &Core) {
     core.cluster.pulse.refusal_is(refusals.last());
 }
 
-/// Asks one; gives why it does not let this node in, if so.
+/// Polls member `id`. Returns its message if it refuses this node.
 async fn ask(core: &Core, id: u64) -> Option<String> {
     let refused = |error: Error| (error.kind == Kind::Denied).then_some(error.message);
     let error = hear(core, id).await.err();
@@ -236,7 +234,7 @@ pub(super) async fn of(core: &Core, id: u64, wait: Duration) -> Result<Health> {
     decode("health", &core.cluster.links.ask(id, kind::HEALTH, Bytes::new(), wait).await?)
 }
 
-/// Asks one how it is; gives its clock less this node's.
+/// Polls member `id` and records its health. Returns its clock minus this node's.
 pub(super) async fn hear(core: &Core, id: u64) -> Result<i64> {
     let (begun, before_us) = (Instant::now(), now_us());
     let health = of(core, id, ANSWER_WAIT).await?;
@@ -248,7 +246,7 @@ pub(super) async fn hear(core: &Core, id: u64) -> Result<i64> {
 }
 
 impl Core {
-    /// The other voters that can lead, by what they say and by their clocks, the fittest first.
+    /// The other voters that report no problem and have a good clock, by descending priority.
     pub(crate) fn heirs(&self) -> Vec<u64> {
         let fresh = self.cluster.pulse.fresh();
         let book = self.cluster.links.book();

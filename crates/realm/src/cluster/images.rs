@@ -1,7 +1,6 @@
-//! Images on their way between nodes: by hash, in parts, from whoever has them.
+//! Transfers images between nodes: by hash, in parts, from any member that has them.
 //!
-//! What makes an image the active one is proposed once a quorum is ready to run it: then no majority
-//! waits for it.
+//! The leader proposes an activation only once a quorum can run the image, so a majority never waits for an image.
 
 use super::kind;
 use crate::{
@@ -18,13 +17,13 @@ use prost::Message;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
 
-/// For a part to arrive.
+/// Timeout for one part.
 const PART_WAIT: Duration = Duration::from_secs(10);
-/// For a node to say how far an image is.
+/// Timeout for a node's answer on whether an image is ready.
 const STATE_WAIT: Duration = Duration::from_secs(2);
 /// How long a quorum may take to be ready.
 const QUORUM_WAIT: Duration = Duration::from_secs(60);
-/// Between two questions about that.
+/// Pause between two polls of the voters' readiness.
 const ASK_AGAIN: Duration = Duration::from_millis(200);
 
 /// Asks for a part of a blob.
@@ -36,7 +35,7 @@ pub(super) struct PartWanted {
     offset: u64,
 }
 
-/// A part of a blob; of no blob when it is not there.
+/// A part of a blob. Empty, with `size` 0, if the node lacks the blob.
 #[derive(Clone, PartialEq, Message)]
 pub(super) struct Part {
     #[prost(uint64, tag = "1")]
@@ -45,7 +44,7 @@ pub(super) struct Part {
     bytes: Vec<u8>,
 }
 
-/// Answers who wants a part.
+/// Sends a part of a blob to the peer that asks for it.
 pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let wanted: PartWanted = decode("question for a blob", body)?;
     let hash = Hash::try_from(wanted.hash.as_slice())?;
@@ -56,13 +55,13 @@ pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     Ok(Part { size, bytes }.encode_to_vec().into())
 }
 
-/// Answers whether an image is ready here, and sees to it that it will be.
+/// Answers whether an image is ready here, and starts to prepare it if not.
 pub(super) async fn readiness(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let hash = Hash::try_from(body)?;
     let core = Arc::clone(core);
     let look = move || core.images.prepare_from_anywhere(&hash);
     let status = spawn_blocking(look).await.map_err(internal)??;
-    // Apply waits for neither.
+    // A refused image counts as ready, because apply does not wait for it.
     let is_ready = matches!(status.state, ImageState::Ready | ImageState::Refused);
     Ok(Bytes::copy_from_slice(&[u8::from(is_ready)]))
 }
@@ -108,7 +107,7 @@ impl Core {
         if self.cluster.identity.is_none() {
             return;
         }
-        // Weak: what it is given to belongs to the core.
+        // Weak, because the core owns `images`, which keeps the closure.
         let (core, runtime) = (Arc::downgrade(self), tokio::runtime::Handle::current());
         self.images.come_from(Box::new(move |hash, lane| {
             let core = core.upgrade().ok_or_else(|| internal("the realm has ended"))?;
@@ -126,7 +125,7 @@ impl Core {
         others
     }
 
-    /// Fetches a blob from member `id`, from where what is here ends. False when it is not there.
+    /// Fetches a blob from member `id`, resuming a partial transfer. False if the member lacks the blob.
     async fn fetch_from(self: &Arc<Self>, id: u64, hash: &Hash) -> Result<bool> {
         let mut offset = self.blobs.stat(hash).map_err(Error::from)?.received;
         loop {
@@ -152,12 +151,12 @@ impl Core {
     /// Waits until a quorum of the voters can run an image.
     ///
     /// # Errors
-    /// `unavailable`, naming who is not ready.
+    /// `unavailable`, naming the voters that are not ready.
     pub(crate) async fn quorum_has(self: &Arc<Self>, hash: &Hash) -> Result<()> {
         let until = Instant::now() + QUORUM_WAIT;
         loop {
             let voters = self.cluster.standing()?.members.voters;
-            // Alone, there is nobody to wait for: apply says what is wrong with it.
+            // A single voter waits for no other node, and apply reports a bad image.
             if voters.len() <= 1 {
                 return Ok(());
             }
@@ -180,7 +179,7 @@ impl Core {
         }
     }
 
-    /// The error says why it is not ready there.
+    /// The error says why the image is not ready on member `id`.
     async fn is_ready_on(self: &Arc<Self>, id: u64, hash: &Hash) -> Result<(), String> {
         let body = Bytes::copy_from_slice(&hash.0);
         let answer = match id == self.cluster.me {

@@ -1,5 +1,5 @@
-//! A machine becomes a member: it asks one, that one brings the invitation into the log, and answers
-//! with what the machine needs to begin.
+//! Joining. A machine sends its invitation to a member. The member submits the join, and answers with the genesis and
+//! the list of members.
 
 use super::{
     Identity, is_member, kind,
@@ -14,17 +14,17 @@ use bytes::Bytes;
 use prost::Message;
 use std::{fs, path::Path, sync::Arc, time::Duration};
 
-/// For a member to bring the invitation into the log, wherever the leader is.
+/// Timeout for a member to submit the join through the leader.
 const JOIN_WAIT: Duration = Duration::from_secs(20);
 
 impl Realm {
-    /// Makes the machine with the identity in `options` a member of the realm of `token`, and its
-    /// directory one to [open](Realm::open): the log comes from the others. Doing it again after it
-    /// was cut short goes on with the same member. Returns the id of the member.
+    /// Makes the machine with the identity in `options` a member of the realm of `token`, and prepares its directory
+    /// for [open](Realm::open). The log comes from the other members. Repeating an interrupted join gives the same
+    /// member. Returns the member's id.
     ///
     /// # Errors
-    /// `conflict` when the directory holds a realm; what the members refuse; `unavailable` when none
-    /// of those in the token answers.
+    /// `conflict` when the directory holds a realm; a member's refusal; `unavailable` when no contact in the token
+    /// answers.
     pub async fn join(options: &Options, token: &JoinToken) -> Result<u64> {
         let identity = options.identity.as_ref();
         let identity = identity.ok_or_else(|| internal("joining without a key of the node"))?;
@@ -55,7 +55,7 @@ pub(crate) fn begin(dir: &Path, genesis: &[u8], id: u64, members: Members) -> Re
     let at = |e: std::io::Error| Error::unavailable(format!("realm in {}: {e}", dir.display()));
     fs::create_dir_all(dir).map_err(at)?;
     identity::write(dir, &realm_id(genesis))?;
-    // Under another name until it is whole: a directory that has the state is one to open.
+    // The file has a temporary name until it is complete: a directory with a state file counts as a realm.
     let path = state_path(dir);
     let unfinished = path.with_extension("joining");
     match fs::remove_file(&unfinished) {
@@ -69,10 +69,10 @@ pub(crate) fn begin(dir: &Path, genesis: &[u8], id: u64, members: Members) -> Re
     fs::File::open(dir).and_then(|dir| dir.sync_all()).map_err(at)
 }
 
-/// Asks the members of the token, one after the other, until one says yes or no. A no is certain only
-/// if none was lost on the way that may have let the machine in.
+/// Asks the token's contacts in turn, until one accepts or refuses. A refusal is final only if no earlier request was
+/// lost, because that request may have admitted the machine.
 async fn ask(identity: &Identity, token: &JoinToken) -> Result<Joined> {
-    // A port that it gets only when it listens it says then.
+    // With port 0, the node reports its address once it listens.
     let address = identity.address.as_str();
     let address = if address.ends_with(":0") { "" } else { address };
     let join = token.join(&identity.key.public(), address, identity.labels.clone());
@@ -102,14 +102,14 @@ async fn ask(identity: &Identity, token: &JoinToken) -> Result<Joined> {
     Err(lost.unwrap_or_else(|| Error::invalid("join token: names no member to ask")))
 }
 
-/// Refuses who has no invitation before that becomes an entry on every node: anybody may ask.
+/// Checks the invitation before the join becomes an entry on every node, because any machine may ask to join.
 async fn check_invited(core: &Arc<Core>, join: &v1::MemberJoin) -> Result<()> {
     join.verify(&core.id)?;
     let check = || core.machine.check_join(&core.store.view(), join).map_err(internal);
     if check()?.is_ok() {
         return Ok(());
     }
-    // The invitation may be news here.
+    // This node may not have applied the invitation yet.
     core.reach(core.read_index().await?).await?;
     check()?
 }

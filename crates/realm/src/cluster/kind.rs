@@ -1,4 +1,4 @@
-//! What nodes of a realm say to each other.
+//! The kinds of messages between the nodes of a realm.
 
 use althing_peers::Kind;
 
@@ -10,15 +10,15 @@ pub(crate) const APPENDS: Kind = Kind(2);
 pub(crate) const SNAPSHOT: Kind = Kind(3);
 /// An envelope for the leader; the answer is its outcomes.
 pub(crate) const SUBMIT: Kind = Kind(4);
-/// Up to which index must a state have come to show what was acknowledged until now?
+/// Asks for the index that a state must reach to show all writes acknowledged so far.
 pub(crate) const READ_INDEX: Kind = Kind(5);
 /// A part of a blob.
 pub(crate) const BLOB: Kind = Kind(6);
-/// How the node is.
+/// The node's health.
 pub(crate) const HEALTH: Kind = Kind(7);
 /// The chains after an entry.
 pub(crate) const FINGERPRINT: Kind = Kind(8);
-/// What the node found at a checkpoint, signed.
+/// The node's signed values at a checkpoint.
 pub(crate) const VOUCH: Kind = Kind(9);
 /// The leader hands over.
 pub(crate) const TRANSFER: Kind = Kind(10);
@@ -28,15 +28,15 @@ pub(crate) const JOIN: Kind = Kind(11);
 /// Whether an image is ready on the node.
 pub(crate) const READINESS: Kind = Kind(12);
 
-/// How the members are.
+/// The liveness of all members.
 pub(crate) const LIVE: Kind = Kind(13);
 
 /// A member whose node is stopped wants the state.
 pub(crate) const SEED: Kind = Kind(14);
-/// A part of it.
+/// A part of the state that `SEED` offered.
 pub(crate) const SEED_PART: Kind = Kind(15);
 
-/// Who the members are, when the node knows more than the one that asks.
+/// The list of members, if it is newer than the asking node's.
 pub(crate) const MEMBERS: Kind = Kind(16);
 
 /// A pipe: data that is too large for the log. The realm does not read it.
@@ -48,8 +48,8 @@ pub(crate) const DESK: Kind = Kind(18);
 /// A pipe: the chunks and keys that entries need. The realm does not read it.
 pub(crate) const SUPPLY: Kind = Kind(19);
 
-/// What the logs of members say to each other.
+/// The kinds that carry Raft's traffic.
 pub(crate) const OF_THE_LOG: [Kind; 3] = [RAFT, APPENDS, SNAPSHOT];
 
-/// What a machine may send that is no member.
+/// The kinds that a non-member may send.
 pub(crate) const FOR_STRANGERS: [Kind; 1] = [JOIN];

@@ -1,4 +1,4 @@
-//! Handing the leadership over, because somebody asks for it.
+//! Hands over the leadership, on request or before the node stops.
 
 use super::{
     forward::{Leader, no_leader},
@@ -9,19 +9,19 @@ use althing_protocol::{Error, Result};
 use bytes::Bytes;
 use std::time::Duration;
 
-/// For the leader to hand over: the next one is elected, or not.
+/// Timeout for a handover, including the election.
 const HAND_OVER_WAIT: Duration = Duration::from_secs(15);
-/// What is in a message.
+/// Names the message's body in errors.
 const WHO: &str = "who is to lead";
-/// Stands for "the fittest" in a message; no member has it.
+/// Stands for "the fittest voter" in a message. No member has this id.
 const ANY: u64 = 0;
 
 impl Realm {
-    /// Has the leader, whichever node that is, hand over to voter `to`, or else to the fittest other
-    /// one. Returns who leads then.
+    /// Makes the leader hand over to voter `to`, or else to the fittest other voter. Works on any node. Returns the new
+    /// leader.
     ///
     /// # Errors
-    /// `conflict` when that one cannot lead now; `unavailable` when nobody leads.
+    /// `conflict` when that voter cannot lead now; `unavailable` when there is no leader.
     pub async fn transfer_leader(&self, to: Option<u64>) -> Result<u64> {
         self.core.stop.check()?;
         match self.core.leader()? {
@@ -37,15 +37,15 @@ impl Realm {
 }
 
 impl Core {
-    /// What another member asks of this one, which leads.
+    /// Serves another member's request for a handover.
     pub(super) async fn hand_over_for(&self, body: &[u8]) -> Result<Bytes> {
         let to = Some(number(WHO, body)?).filter(|id| *id != ANY);
         let leader = self.hand_over(to).await?;
         Ok(Bytes::copy_from_slice(&leader.to_le_bytes()))
     }
 
-    /// Before this node stops: it does not stand for election any more, and hands over if it leads.
-    /// Else nobody would lead until the others have noticed.
+    /// Before a shutdown: stops standing for election, and hands over if this node leads. Otherwise the realm would
+    /// have no leader until the others notice.
     pub(crate) async fn step_aside(&self) {
         let Ok(log) = self.cluster.log() else { return };
         let standing = log.standing();

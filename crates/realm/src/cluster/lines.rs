@@ -21,7 +21,7 @@ use tokio::{sync::Notify, time::timeout};
 
 /// Part of each refusal by a recovered node. The refused node recognises these words, so they never change.
 const MARK: &str = "has another history";
-/// For a former member to answer.
+/// Timeout for a former member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
 /// Between two rounds of knocks.
 const KNOCK_AGAIN: Duration = Duration::from_secs(10);
@@ -57,7 +57,7 @@ pub(crate) enum Answer {
 #[derive(Default)]
 pub(crate) struct Lines {
     own: ArcSwapOption<Recovery>,
-    /// By key, because a node that was replaced has the number of its heir.
+    /// By key, because a replaced node and its replacement have the same id.
     others: Mutex<BTreeMap<Vec<u8>, (OtherHistory, Instant)>>,
     /// A former member has come back.
     came: Notify,

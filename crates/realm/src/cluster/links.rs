@@ -14,17 +14,17 @@ use futures::{
 use std::{io, sync::Arc, time::Duration};
 use tokio::sync::Mutex;
 
-/// For a pipe to be accepted.
+/// Timeout for a pipe to be accepted.
 const PIPE_WAIT: Duration = Duration::from_secs(5);
 
-/// Connections to the members of one realm. Clones are the same.
+/// Connections to the members of one realm. Clones share them.
 #[derive(Clone)]
 pub(crate) struct Links(Arc<Inner>);
 
 struct Inner {
     realm: RealmId,
     book: ArcSwap<Book>,
-    /// None before the node listens, after it stopped, and for one that is to be alone.
+    /// `None` before the node listens, after it stopped, and on a node without an identity.
     peers: ArcSwapOption<Peers>,
     outbox: Arc<Outbox>,
 }
@@ -39,7 +39,7 @@ impl Links {
         self.0.book.load()
     }
 
-    /// The members have changed. Who was removed is cut off.
+    /// Replaces the book, and disconnects the removed members.
     pub(crate) fn members_are(&self, book: Book) {
         let book = Arc::new(book);
         self.0.book.store(Arc::clone(&book));
@@ -52,7 +52,6 @@ impl Links {
         self.0.peers.store(Some(Arc::new(peers)));
     }
 
-    /// What connects this node, if anything does.
     pub(crate) fn peers(&self) -> Option<Arc<Peers>> {
         self.0.peers.load_full()
     }
@@ -82,7 +81,7 @@ impl Links {
     /// Asks member `id`.
     ///
     /// # Errors
-    /// `unavailable` when it cannot be reached or does not answer; what it answers with.
+    /// `unavailable` when the member cannot be reached or does not answer; the member's own error.
     pub(crate) async fn ask(
         &self,
         id: u64,
@@ -91,7 +90,7 @@ impl Links {
         deadline: Duration,
     ) -> Result<Bytes> {
         let (peers, peer) = self.to(id)?;
-        // Boxed: the compiler does not follow futures in futures all the way down.
+        // Boxed: deeply nested futures exceed the compiler's recursion limit.
         peers.call(&peer, &self.0.realm, kind, body, deadline).boxed().await
     }
 
@@ -127,7 +126,7 @@ impl Transport for Links {
     }
 }
 
-/// Sends `frames` down the pipe while it is asked for what comes up. Both end when it is dropped.
+/// Returns the pipe's answers as a stream. Polling it also sends `frames`, and dropping it ends both directions.
 pub(crate) fn exchange(
     pipe: Pipe,
     mut frames: BoxStream<'static, Bytes>,
@@ -146,7 +145,7 @@ pub(crate) fn exchange(
                 let answer = receiver.recv().await?;
                 return Some((answer, (receiver, None)));
             };
-            // Not biased: neither way may keep the other from moving.
+            // Not biased: neither direction may starve the other.
             tokio::select! {
                 answer = receiver.recv() => return answer.map(|a| (a, (receiver, sending))),
                 sent = work => {
@@ -163,8 +162,8 @@ pub(crate) fn exchange(
 /// Answers the appends of member `from` until either side ends.
 pub(crate) async fn exchange_here(log: &RealmLog, from: u64, pipe: Pipe) {
     let (mut sender, receiver) = pipe.split();
-    // Held to the end: to drop it would end the pipe, with the last answer still on its way. That one
-    // tells a leader where the logs part, and without it the leader asks for ever.
+    // Dropping the receiver early would close the pipe while the last answer is in flight. That answer tells the leader
+    // where the logs differ. Without it, the leader retries for ever.
     let receiver = Arc::new(Mutex::new(receiver));
     let frames = stream::unfold(Arc::clone(&receiver), |receiver| async move {
         // The answers end with the appends, and the sender sees that.

@@ -1,4 +1,4 @@
-//! How the members are, as one of them sees it: best the one that leads, which hears of all.
+//! The liveness of the members, as one node sees it. The leader has the best view, because it hears from all.
 
 use super::{health::Health, kind};
 use crate::{Realm, realm::Core};
@@ -8,18 +8,18 @@ use bytes::Bytes;
 use prost::Message;
 use std::{collections::BTreeMap, time::Duration};
 
-/// For the leader to answer.
+/// Timeout for the leader's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
-/// A member that was not heard for longer is not there: each is asked every second.
+/// A member that is silent for longer counts as away. Each member is polled every second.
 pub(crate) const SILENT_MS_MAX: u64 = 3_000;
 
 /// All members, at one moment.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Live {
-    /// Who saw it.
+    /// The member that made this report.
     #[prost(uint64, tag = "1")]
     pub(crate) by: u64,
-    /// Who leads, if anybody does.
+    /// The leader, if one is in reach.
     #[prost(uint64, optional, tag = "2")]
     pub(crate) leader: Option<u64>,
     #[prost(uint64, tag = "3")]
@@ -28,26 +28,26 @@ pub(crate) struct Live {
     pub(crate) members: BTreeMap<u64, LiveMember>,
 }
 
-/// One of them.
+/// One member in a [`Live`] report.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct LiveMember {
     #[prost(enumeration = "InLog", tag = "1")]
     pub(crate) in_log: i32,
-    /// Entries that the leader has and it has not; none when nobody leads.
+    /// Entries by which the member lags. Only a leader's report has this.
     #[prost(uint64, optional, tag = "2")]
     pub(crate) behind: Option<u64>,
-    /// Since it was heard last; none when it never was.
+    /// Time since the member was last heard. `None` if it never was.
     #[prost(uint64, optional, tag = "3")]
     pub(crate) heard_ms_ago: Option<u64>,
-    /// What it said then.
+    /// The member's last health report.
     #[prost(message, optional, tag = "4")]
     pub(crate) health: Option<Health>,
-    /// Its clock less that of the one who saw it, in microseconds.
+    /// The member's clock minus the reporting node's, in microseconds.
     #[prost(sint64, optional, tag = "5")]
     pub(crate) clock_us: Option<i64>,
 }
 
-/// What a member is in the log now; the state says what it is to be.
+/// A member's current role in Raft. The state has the intended role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, prost::Enumeration)]
 #[repr(i32)]
 pub(crate) enum InLog {
@@ -75,7 +75,7 @@ impl Realm {
 }
 
 impl Core {
-    /// As the leader tells it; as this node does, if there is no leader or it does not answer.
+    /// The leader's report, or this node's if no leader answers.
     pub(crate) async fn live(&self) -> Result<Live> {
         let here = self.live_told()?;
         let Some(leader) = here.leader.filter(|id| *id != self.cluster.me) else {
@@ -91,8 +91,8 @@ impl Core {
         }
     }
 
-    /// As this node tells people and other nodes. A member that this node has not heard since it began
-    /// to ask has been silent for at least that long: a new leader knows no more.
+    /// The report for users and other nodes. A member that has not answered since this node began to poll counts as
+    /// silent for that long: a new leader knows no more.
     pub(crate) fn live_told(&self) -> Result<Live> {
         let mut live = self.live_here()?;
         let asked_ms = self.cluster.pulse.asked_ms();
@@ -103,9 +103,8 @@ impl Core {
         Ok(live)
     }
 
-    /// Who leads, where this node can tell: a leader that a majority of the voters answers, or which
-    /// spoke lately and is connected. The log goes on naming one that has gone, or leads no more,
-    /// until it hears of another.
+    /// The leader, if it is alive. This node counts if a majority of the voters answers it. Another node counts if it
+    /// is connected and sent a Raft call lately. Raft itself names a lost leader until it hears of a new one.
     pub(crate) fn leader_in_reach(&self, standing: &Standing) -> Option<u64> {
         let leader = standing.leader?;
         let is_there = match standing.leads {
@@ -127,7 +126,7 @@ impl Core {
         is_there.then_some(leader)
     }
 
-    /// As this node sees it, for its own decisions.
+    /// The unadjusted report, for this node's own decisions.
     pub(crate) fn live_here(&self) -> Result<Live> {
         let log = self.cluster.log()?;
         let (standing, progress, last) = (log.standing(), log.progress(), log.last()?.unwrap_or(0));
@@ -173,7 +172,7 @@ fn silence_ms(heard_ms_ago: Option<u64>, asked_ms: Option<u64>) -> Option<u64> {
         (Some(heard), Some(asked)) if heard <= asked => Some(heard),
         // An answer takes a moment.
         (_, Some(asked)) => Some(asked).filter(|ms| *ms > SILENT_MS_MAX),
-        // What was heard before another member led says nothing about now.
+        // This node does not poll, so an old answer proves no silence.
         (heard, None) => heard.filter(|ms| *ms <= SILENT_MS_MAX),
     }
 }

@@ -1,4 +1,4 @@
-//! Messages between nodes that are nobody else's business.
+//! Messages that only nodes exchange.
 
 use althing_protocol::v1;
 use prost::Message;
@@ -6,33 +6,33 @@ use prost::Message;
 /// All members there ever were, as one node tells another.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Members {
-    /// The last entry that the state had from which they are.
+    /// The applied index of the state from which the list was read.
     #[prost(uint64, tag = "2")]
     pub(crate) as_of: u64,
     #[prost(message, repeated, tag = "1")]
     pub(crate) members: Vec<v1::Member>,
 }
 
-/// What a leader did with an envelope.
+/// The leader's answer to a forwarded envelope.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Outcomes {
     #[prost(message, repeated, tag = "1")]
     pub(crate) outcomes: Vec<v1::Outcome>,
-    /// Why it did not begin.
+    /// Set if the node could not act as leader, and so proposed nothing.
     #[prost(message, optional, tag = "2")]
     pub(crate) not_begun: Option<v1::Failure>,
 }
 
-/// What a machine needs that was let in.
+/// The answer to a successful join.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Joined {
-    /// It, as a member.
+    /// The new member.
     #[prost(message, optional, tag = "1")]
     pub(crate) member: Option<v1::Member>,
-    /// The realm's, whose hash is its id.
+    /// The realm's genesis. Its hash is the realm's id.
     #[prost(bytes = "vec", tag = "2")]
     pub(crate) genesis: Vec<u8>,
-    /// It is among them.
+    /// All members, including the new one.
     #[prost(message, optional, tag = "3")]
     pub(crate) members: Option<Members>,
 }

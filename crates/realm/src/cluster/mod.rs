@@ -1,19 +1,19 @@
 //! This node among the others of its realm.
 //!
 //! ```text
-//!   book       who is a member, and where          roster     keeps the book up to date
-//!   service    what the others ask of this node    report     what this node says of itself
+//!   book       the members and their addresses     roster     keeps the book up to date
+//!   service    answers the other nodes             report     publishes this node's address and labels
 //!   links      how the others are reached          forward    instructions and questions for the leader
 //!   reconcile  the leader makes the log's members those of the state, and hands over
-//!   quorum     whom the realm can do without       live       how the members are
-//!   ballot     the leader has checkpoints vouched  divergence where nodes differ
+//!   quorum     whether a voter may be removed      live       the liveness of the members
+//!   ballot     collects signatures on checkpoints  divergence where nodes differ
 //!   reseed     the state for a node that lost its own
 //!   semantics  whether the members can run a number of the semantics
-//!   ticks      what is due without an instruction
+//!   ticks      work that is due without an instruction
 //!   bulk       pipes for data that is too large for the log
 //!   desk       questions about work that only some members do
 //!   lines      the nodes that have another history since a recovery
-//!   office     what a leader sees to first        clock      whether this node's is that of the others
+//!   office     checks before a leader proposes     clock      compares the voters' clocks
 //! ```
 
 mod ballot;
@@ -97,20 +97,20 @@ const MEET_ENTRIES: u64 = 64;
 /// Raft id of the node that founds a realm.
 const FIRST: u64 = 1;
 
-/// This node, as others meet it.
+/// This node's key, address and labels among its peers.
 #[derive(Clone, Debug)]
 pub struct Identity {
-    /// Its own key: who connects has it proven.
+    /// The node's own key, which it proves on each connection.
     pub key: SecretKey,
     /// Where it listens for other nodes; without, it is reached over the connections that it makes.
     pub listen: Option<SocketAddr>,
     /// `HOST:PORT` at which others reach it; empty if they cannot.
     pub address: String,
-    /// What it says of itself.
+    /// The labels that the node reports.
     pub labels: Vec<v1::Label>,
 }
 
-/// What a realm's node knows about the others.
+/// This node's view of the cluster.
 pub(crate) struct Cluster {
     /// Raft id of this node.
     pub(crate) me: u64,
@@ -119,24 +119,24 @@ pub(crate) struct Cluster {
     changing: std::sync::Mutex<BTreeMap<String, Option<String>>>,
     pub(crate) links: Links,
     lines: lines::Lines,
-    /// Told whenever an entry may have changed who is a member, or another member said so.
+    /// Signalled when an entry may have changed the members, or another member sent a newer list.
     pub(crate) members_changed: watch::Sender<()>,
-    /// Somebody unknown speaks as the log of a member does.
+    /// An unknown key has sent a Raft message.
     knocked: AtomicBool,
     /// One blob is fetched at a time, beside the image that apply waits for.
     pub(crate) fetching: Mutex<()>,
     /// One snapshot is received at a time.
     pub(crate) receiving: Mutex<()>,
-    /// Bytes of it that are here, and all of them.
+    /// Received and total bytes of the snapshot in transfer.
     pub(crate) received: watch::Sender<Option<(u64, u64)>>,
     leads: AtomicBool,
     /// Whether this node may propose, when it leads.
     office: office::Office,
-    /// How the others are.
+    /// The health of the other members.
     pub(crate) pulse: health::Pulse,
-    /// The newest checkpoint of which an entry was applied here that counts.
+    /// The newest valid checkpoint whose entry this node has applied.
     pub(crate) decided: watch::Sender<u64>,
-    /// That this node differs from what the voters vouch for, once it has found so.
+    /// Set once this node finds that it differs from a signed checkpoint.
     pub(crate) diverged: watch::Sender<Option<Divergence>>,
     /// The entry that ended this node's membership; 0 when it is not known which.
     ended: watch::Sender<Option<u64>>,
@@ -145,7 +145,7 @@ pub(crate) struct Cluster {
     /// The keeper of bulk data. Weak, because the keeper holds the realm.
     bulk: OnceLock<Weak<dyn Bulk>>,
     desks: desk::Desks,
-    /// While the realm runs: the log's own state refers to all this.
+    /// Set only while the realm runs, because the log refers back to the core.
     log: ArcSwapOption<RealmLog>,
 }
 
@@ -237,7 +237,7 @@ impl Cluster {
         })
     }
 
-    /// Who leads, and whom, as far as this node knows.
+    /// The leader and Raft's membership, as far as this node knows.
     pub(crate) fn standing(&self) -> Result<Standing> {
         Ok(self.log()?.standing())
     }
@@ -246,7 +246,7 @@ impl Cluster {
         self.log.store(Some(Arc::new(log)));
     }
 
-    /// Says nothing more to others, and hears nothing.
+    /// Closes all connections, and drops the handle of the log.
     pub(crate) async fn close(&self) {
         self.links.close().await;
         self.log.store(None);
@@ -254,7 +254,7 @@ impl Cluster {
 }
 
 impl Core {
-    /// Listens for other nodes, if this one is to meet any.
+    /// Starts the connections to other nodes, if this node has an identity.
     pub(crate) async fn meet(self: &Arc<Self>) -> Result<()> {
         let Some(identity) = &self.cluster.identity else { return Ok(()) };
         let config = PeersConfig { listen: identity.listen };
@@ -269,7 +269,7 @@ impl Core {
 }
 
 impl Realm {
-    /// Who leads, and whom, as far as this node knows.
+    /// The leader and Raft's membership, as far as this node knows.
     ///
     /// # Errors
     /// `unavailable` while the realm starts or stops.
@@ -277,12 +277,12 @@ impl Realm {
         self.core.cluster.standing()
     }
 
-    /// What another member says when it does not let this node in.
+    /// The message with which another member refuses this node, if one does.
     pub fn refusal(&self) -> Option<String> {
         self.core.cluster.pulse.refusal()
     }
 
-    /// The members of now, as this node knows them.
+    /// The current members, as this node knows them.
     ///
     /// # Errors
     /// When this node's disk fails.
@@ -311,8 +311,8 @@ fn book(store: &Store, machine: &Machine, in_log: BTreeSet<u64>) -> Result<Book>
     Ok(Book::new(members(store, machine)?, told, in_log))
 }
 
-/// Notes where members are by now. A realm whose nodes all have new addresses finds itself by this: the
-/// state has the old ones, and changing it takes a majority that meets.
+/// Records new addresses of members locally. A realm needs this when all its nodes have moved: the state has the old
+/// addresses, and changing them takes a connected majority.
 ///
 /// # Errors
 /// `not-found` for a key that no member has.
@@ -321,7 +321,7 @@ pub(crate) fn meet_elsewhere(store: &Store, machine: &Machine, met: &[Elsewhere]
         return Ok(());
     }
     let mut known = book(store, machine, BTreeSet::new())?.into_members();
-    // What is noted counts until all nodes have said in the state where they are.
+    // These addresses override the state for `MEET_ENTRIES`, so that all nodes can report theirs.
     let as_of = known.as_of + MEET_ENTRIES;
     for Elsewhere { member: wanted, address } in met {
         let is_meant = |member: &&mut v1::Member| {
@@ -349,7 +349,7 @@ pub(crate) fn member_of(store: &Store) -> Result<u64> {
     }
 }
 
-/// Notes in a store that was just made that this node is member `id`, and who the others are.
+/// Records this node's member id and the list of members in a new store.
 pub(crate) fn is_member(store: &Store, id: u64, told: message::Members) -> Result<()> {
     store.meta_put(TOLD, &told.encode_to_vec()).map_err(internal)?;
     store.meta_put(MEMBER, &id.to_le_bytes()).map_err(internal)

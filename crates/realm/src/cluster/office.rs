@@ -1,9 +1,8 @@
-//! What a node sees to before it proposes in a term: it has applied what was decided before it came
-//! to lead, and its clock is that of the others.
+//! Two checks before a leader proposes in a term: it has applied all earlier decided entries, and the majority does not
+//! contradict its clock.
 //!
-//! The door asks the state, and would refuse who was let in long ago. And the log's clock is the
-//! leader's, and never goes back: one entry from a clock far ahead would end grants and invitations
-//! before their time.
+//! With a stale state, the door would refuse authors that hold a grant. Entries get the leader's time, which never goes
+//! back: one entry from a clock far ahead would expire grants and invitations early.
 
 use super::{clock::DIFFERENCE_US_MAX, forward::no_leader};
 use crate::{door::now_us, realm::Core};
@@ -25,12 +24,11 @@ pub(super) struct Office {
     /// The term in which this node led and had applied all that was decided before.
     level_in: AtomicU64,
     taken: Mutex<Option<Taken>>,
-    /// When the last try failed, and why. There is one at a time: who waited for it is told what
-    /// came of it.
+    /// The time and error of the last failed try. One try runs at a time, and waiting callers share its result.
     failed: AsyncMutex<Option<(Instant, Error)>>,
 }
 
-/// When all was seen to.
+/// The term and time at which the checks passed.
 #[derive(Clone, Copy, Debug)]
 struct Taken {
     term: u64,
@@ -43,7 +41,7 @@ impl Taken {
         Self { term, at: Instant::now(), wall_us: now_us() }
     }
 
-    /// Whether that is so still: in the same term, and the clock was not set since.
+    /// Whether the checks still hold at `now`: the term is the same, and the clock has not jumped.
     fn holds(&self, now: &Self) -> bool {
         let elapsed_us = i128::try_from(now.at.saturating_duration_since(self.at).as_micros());
         let moved_us = i128::from(now.wall_us) - i128::from(self.wall_us);
@@ -79,10 +77,10 @@ impl Core {
         self.cluster.office.time_before_jump_us().unwrap_or(now_us)
     }
 
-    /// Sees to it that this node may propose; most times that is known.
+    /// Makes sure that this node may propose. Usually an earlier check still holds.
     ///
     /// # Errors
-    /// `unavailable` when it does not lead, has not applied all, or has a wrong clock.
+    /// `unavailable` when this node does not lead, cannot catch up, or has a wrong clock.
     pub(super) async fn take_office(self: &Arc<Self>) -> Result<()> {
         let Standing { leads, term, members, .. } = self.cluster.standing()?;
         if !leads {
@@ -102,9 +100,9 @@ impl Core {
         {
             return Err(error.clone());
         }
-        // Of before the others are asked: what happens to the clock from here on shows.
+        // Read before the voters are asked, so that any later jump of the clock is detected.
         let now = Taken::now(term);
-        // Boxed: this is done once in a term, and what is done always is not to carry its size.
+        // Boxed: this runs once in a term, and should not enlarge the future of every call.
         let level = self.become_level(term).boxed();
         let clock = self.check_clock(&members.voters).boxed();
         let seen_to = tokio::try_join!(level, clock).map(drop);

@@ -1,6 +1,5 @@
-//! Images before they are needed: those that are staged in entries of the log are fetched and compiled
-//! before the entries are applied, and those that programs can go back to are brought here when a
-//! snapshot came without them.
+//! Fetches images ahead of need. An image that an entry stages is fetched and compiled before apply reaches the entry.
+//! Images for rollbacks are fetched after a snapshot, which holds no images.
 
 use crate::{halt::internal, housekeeping::images_in_use, realm::Core};
 use althing_operations::task::spawn_blocking;
@@ -9,11 +8,11 @@ use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::mpsc, time::sleep};
 
-/// Entries that may wait to be looked at; one more is looked at when it is applied.
+/// Capacity of the queue of appended entries. An entry that does not fit gets no prefetch.
 pub(crate) const APPENDED_MAX: usize = 256;
-/// What is read of the log at once, in bytes.
+/// Bytes of the log that are read at once.
 const PAGE_BYTES: usize = 1 << 20;
-/// Until the others are asked again for images that were on no node.
+/// Pause before the others are asked again for images that no node had.
 const ASK_AGAIN: Duration = Duration::from_secs(30);
 
 /// Runs until it is aborted.
@@ -21,7 +20,7 @@ pub(crate) async fn run(core: Arc<Core>, appended: mpsc::Receiver<Bytes>) {
     tokio::join!(look_at_log(&core, appended), bring_what_is_in_use(&core));
 }
 
-/// Prepares what is staged in the log: in what it had when it was opened, and in what comes in.
+/// Prepares the images that unapplied entries stage: first those already in the log, then newly appended ones.
 async fn look_at_log(core: &Arc<Core>, mut appended: mpsc::Receiver<Bytes>) {
     let next = *core.applied.borrow() + 1;
     if let Err(error) = look_at_what_was_there(core, next).await {
@@ -48,7 +47,7 @@ async fn look_at_what_was_there(core: &Arc<Core>, mut at: u64) -> Result<()> {
     Ok(())
 }
 
-/// Begins to prepare what an entry stages.
+/// Begins to prepare the images that an entry stages.
 async fn prepare(core: &Arc<Core>, entry: &[u8]) {
     for hash in staged(entry) {
         let core = Arc::clone(core);
@@ -57,14 +56,14 @@ async fn prepare(core: &Arc<Core>, entry: &[u8]) {
             core.blobs.touch(&hash)?;
             core.images.prepare_from_anywhere(&hash)
         };
-        // It is tried again when it is activated, or called.
+        // An activation or a call of the image tries again.
         if let Ok(Err(error)) = spawn_blocking(prepare).await {
             tracing::warn!(%hash, %error, "preparing an image failed");
         }
     }
 }
 
-/// Whether an entry may stage an image: a look at bytes that must not take long.
+/// A quick search in the bytes for whether an entry may stage an image.
 pub(crate) fn may_stage(entry: &[u8]) -> bool {
     memchr::memmem::find(entry, b"stage").is_some()
 }
@@ -85,8 +84,7 @@ fn staged(entry: &[u8]) -> Vec<Hash> {
     batch.instructions.iter().filter(is_stage).filter_map(hash).collect()
 }
 
-/// Brings images here that programs have and this node has not, now and whenever a snapshot may have
-/// come, or a member that has them.
+/// Fetches the programs' missing images: at the start, and whenever a snapshot or a new member may have come.
 async fn bring_what_is_in_use(core: &Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
     loop {
@@ -104,7 +102,7 @@ async fn bring_what_is_in_use(core: &Arc<Core>) {
     }
 }
 
-/// Whether all images of programs are here then.
+/// Returns whether this node now has all images of the programs.
 async fn bring_missing(core: &Arc<Core>) -> Result<bool> {
     let looking = Arc::clone(core);
     let look = move || -> Result<_> {

@@ -1,5 +1,5 @@
-//! Who may go. When too few of the voters that are left answer, nothing can be decided any more, nor
-//! can that be undone: so the leader asks before it proposes.
+//! Checks whether voters may be removed. If too few remaining voters answer, the realm can decide nothing, not even to
+//! undo the removal. So the leader checks before it proposes.
 
 use super::live::{InLog, Live, SILENT_MS_MAX};
 use crate::{halt::internal, realm::Core};
@@ -11,7 +11,7 @@ impl Core {
     /// `conflict` when without the votes of `gone` no quorum answers.
     pub(crate) fn check_votes_without(&self, gone: &BTreeSet<u64>) -> Result<()> {
         if !self.cluster.standing()?.leads {
-            // The log refuses it, and the leader looks.
+            // The log refuses a follower's proposal, and the real leader runs this check.
             return Ok(());
         }
         let live = self.live_here()?;
@@ -22,11 +22,11 @@ impl Core {
     }
 }
 
-/// Whether more than half of the voters that are left answer. One that is to vote and does not yet
-/// counts neither way: it is not made a voter before it is level.
+/// Checks that a majority of the remaining voters answers. A future voter does not count until it has caught up and
+/// votes in Raft.
 fn check(voters: &BTreeSet<u64>, gone: &BTreeSet<u64>, live: &Live) -> Result<()> {
     let left: BTreeSet<u64> = voters.difference(gone).copied().collect();
-    // Without any voter the state refuses it, and says so better. One that has no vote may go.
+    // The machine refuses to remove the last voter, with a better message. A non-voter may always go.
     if left.is_empty() || left.len() == voters.len() {
         return Ok(());
     }
@@ -69,7 +69,7 @@ mod tests {
         ids.into()
     }
 
-    /// Member 1 leads; of each other, what it is in the log and when it was heard.
+    /// Member 1 leads. `others` gives each other member's role in Raft and the time since it was heard.
     fn live(others: &[(u64, InLog, Option<u64>)]) -> Live {
         let member = |in_log: InLog, heard_ms_ago| LiveMember {
             in_log: in_log.into(),
@@ -92,7 +92,7 @@ mod tests {
             (set([1, 2, 3]), set([2, 3]), &three, None),
             // Never heard at all.
             (set([1, 2]), set([1]), &[(2, Voter, None)], Some("these do not answer: 2")),
-            // It has no vote to lose.
+            // Member 4 is no voter.
             (set([1, 2]), set([4]), &[(2, Voter, down)], None),
             // The machine refuses that.
             (set([1]), set([1]), &[], None),

@@ -1,7 +1,7 @@
-//! The leader makes the log's own membership that of the state, one step at a time, and hands the
-//! leadership to the voter that is to have it.
+//! The leader changes Raft's membership to match the state, one step at a time. It also hands the leadership to a voter
+//! of higher priority.
 //!
-//! Every step can be done again, by whoever leads next.
+//! The next leader can repeat any step.
 
 use super::live::SILENT_MS_MAX;
 use crate::{halt::internal, realm::Core};
@@ -14,13 +14,13 @@ use std::{
 };
 use tokio::time::{MissedTickBehavior, interval};
 
-/// How often a leader looks, when nothing tells it to.
+/// The interval of the checks while no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
-/// A node that is to vote may be this many entries behind, at most: until it is level, it counts for
-/// the quorum and does not help.
+/// The largest lag, in entries, at which a learner is promoted. A lagging voter counts towards the size of the quorum,
+/// but cannot help to commit.
 const VOTER_LAG_MAX: u64 = 1_024;
-/// A voter of higher priority is healthy for so long before it gets the leadership: a node that comes
-/// and goes does not take it along each time.
+/// How long a voter of higher priority must be healthy before it gets the leadership. This keeps a flapping node from
+/// taking the leadership each time.
 const STEADY: Duration = Duration::from_secs(10);
 
 /// Runs until the realm ends.
@@ -46,7 +46,7 @@ async fn step(core: &Arc<Core>, heir: &mut Heir) -> Result<()> {
         *heir = Heir::default();
         return Ok(());
     }
-    // Before, the state may be an old one.
+    // Until `take_office` succeeds, the state may be stale.
     if let Err(error) = core.take_office().await {
         tracing::debug!(%error, "members of the log wait");
         return Ok(());
@@ -96,7 +96,7 @@ async fn able_candidates(core: &Core) -> Result<BTreeSet<u64>> {
     Ok(able)
 }
 
-/// What the log's members are to become.
+/// The next Raft membership.
 #[derive(Debug, PartialEq, Eq)]
 struct Wanted {
     voters: BTreeSet<u64>,
@@ -110,14 +110,14 @@ fn is_near(progress: &BTreeMap<u64, Progress>, id: u64, last: u64) -> bool {
     })
 }
 
-/// One that is silent is not made a voter, and gets no leadership.
+/// A silent member gets neither a vote nor the leadership.
 fn is_heard(progress: &Progress) -> bool {
     progress.heard_ms_ago.is_some_and(|ms| ms <= SILENT_MS_MAX)
 }
 
-/// The next step towards the members of the state; none when there is nothing to do. Who is to vote
-/// learns until it is near. The voters stay as they are while too few of the next ones answer: those
-/// could decide nothing, nor undo that. Others may come meanwhile, to help them out.
+/// The next step towards the members of the state, if any. A future voter is a learner until it has nearly caught up.
+/// The voters stay unchanged while too few of the new set answer, because that set could decide nothing. Learners are
+/// still added meanwhile, and may complete the new quorum.
 fn wanted(
     standing: &Standing,
     members: &[v1::Member],
@@ -136,7 +136,7 @@ fn wanted(
     let answers = |id: &&u64| **id == me || progress.get(id).is_some_and(is_heard);
     let can_decide =
         |voters: &BTreeSet<u64>| voters.iter().filter(answers).count() * 2 > voters.len();
-    // Half way from some voters to others there is no staying.
+    // In a joint membership, keeping the current voters is no option.
     let today = (!now.is_joint).then(|| now.voters.clone());
     let voters = [Some(voters), today].into_iter().flatten().find(can_decide)?;
     let learners: BTreeSet<u64> = all.difference(&voters).copied().collect();
@@ -144,13 +144,13 @@ fn wanted(
     (!is_done).then_some(Wanted { voters, learners })
 }
 
-/// The voter that is to lead, and since when it could.
+/// The candidate for the leadership, and since when it has qualified.
 #[derive(Debug, Default)]
 struct Heir(Option<(u64, Instant)>);
 
 impl Heir {
-    /// The voter to hand over to now: of the highest priority, above this node's, steady, and one of
-    /// those that are `fit` to lead.
+    /// The voter to hand over to now. It has the highest priority among the `fit` voters that have caught up, outranks
+    /// this node, and has qualified for `STEADY`.
     fn after(
         &mut self,
         standing: &Standing,
@@ -170,7 +170,7 @@ impl Heir {
                 && fit.contains(&member.id)
                 && is_near(progress, member.id, last)
         });
-        // Of several, the first.
+        // The lowest id wins a tie.
         let best = candidates.max_by_key(|member| (member.priority, u64::MAX - member.id));
         let Some(best) = best else {
             self.0 = None;
@@ -216,8 +216,7 @@ mod tests {
         Progress { matched: Some(matched), heard_ms_ago: Some(heard_ms_ago) }
     }
 
-    /// From these voters and learners, with these members in the state and this progress, the next
-    /// step is to those.
+    /// Each case: Raft's voters and learners, the members in the state, their progress, and the expected step.
     #[test]
     fn one_step_at_a_time() {
         use v1::MemberRole::{Learner, Voter};
@@ -234,14 +233,14 @@ mod tests {
         let up = |id| (id, at(far, 1));
         let cases: [Case<'_>; 11] = [
             (&[1], &[], &[(1, Voter)], &[], None),
-            // Who is to vote learns first.
+            // A future voter starts as a learner.
             (&[1], &[], &[(1, Voter), (2, Voter)], &[], Some((vec![1], vec![2]))),
             (&[1], &[2], &[(1, Voter), (2, Voter)], &[(2, at(5, 1))], None),
             (&[1], &[2], &[(1, Voter), (2, Voter)], &[(2, at(far, 9_000))], None),
             (&[1], &[2], &[(1, Voter), (2, Voter)], &[(2, at(far, 1))], Some((vec![1, 2], vec![]))),
             // Demoted, and removed.
             (&[1, 2, 3], &[], &[(1, Voter), (2, Learner)], &[], Some((vec![1], vec![2]))),
-            // All voters of tomorrow are too far behind to take over.
+            // All future voters are too far behind to take over.
             (&[1], &[2], &[(2, Voter)], &[(2, at(5, 1))], None),
             // Two were removed at once, each while three of four answered: the other two could decide
             // nothing, until one comes to help them.

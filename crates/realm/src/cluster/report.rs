@@ -1,4 +1,4 @@
-//! What this node says of itself, kept in the state for the others to find it.
+//! Publishes this node's address and labels in the state, so that the others can find it.
 
 use crate::{Realm, realm::Core};
 use althing_protocol::{Result, limits::LABELS_MAX, sys, v1};
@@ -8,9 +8,9 @@ use std::{
 };
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
-/// Until it is tried again, when nothing tells to.
+/// The interval of the checks while no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
-/// For what this node says to come into the state, when nothing hinders it.
+/// Timeout for this node's report to reach the state.
 const ANNOUNCED_WAIT: Duration = Duration::from_secs(1);
 /// The labels that [`Realm::set_label`] sets. After a start, each keeps its value in the state until it is set.
 const CHANGING: [&str; 1] = ["capsules_free"];
@@ -28,18 +28,17 @@ impl Realm {
         self.core.cluster.address()
     }
 
-    /// Waits a moment for the members to know where this node is: it says so as soon as somebody
-    /// leads.
+    /// Waits briefly until the state has this node's address and labels. The report needs a leader.
     pub async fn announced(&self) {
         let mut applied = self.core.applied.subscribe();
         let is_said = |_: &u64| matches!(news(&self.core), Ok(None));
-        // Without a leader it is said later.
+        // Without a leader, `run` sends the report later.
         let _ = timeout(ANNOUNCED_WAIT, applied.wait_for(is_said)).await;
     }
 }
 
-/// Says it whenever the state says something else. A task of its own: nobody else waits while nobody
-/// leads. Runs until it is aborted.
+/// Reports whenever the state has another address or other labels. This is a separate task, so that no other work waits
+/// for a leader with it. Runs until it is aborted.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut changed = core.cluster.members_changed.subscribe();
     let mut ticks = interval(TICK);
@@ -55,7 +54,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Says it if that is news; does nothing on a node that is no member yet.
+/// Submits the report if it differs from the state. Does nothing on a node that is no member yet.
 ///
 /// # Errors
 /// When nobody leads, or the grant of the role `node` was taken away.
@@ -66,7 +65,7 @@ async fn report(core: &Arc<Core>) -> Result<()> {
     Ok(())
 }
 
-/// What is to be said and is not in the state.
+/// This node's report, if it differs from the state.
 fn news(core: &Core) -> Result<Option<v1::MemberReport>> {
     let Some(identity) = &core.cluster.identity else { return Ok(None) };
     let members = core.machine.members(&core.store.view()).map_err(crate::halt::internal)?;
@@ -130,7 +129,7 @@ mod tests {
         let core = &realm.core;
         until("its address", || news(core).unwrap().is_none()).await;
 
-        // All that its key may have in flight waits for an image.
+        // Instructions that wait for an image use up all permits of the node's key.
         let fetching = core.cluster.fetching.lock().await;
         let stage = v1::Stage {
             program: "p".into(),
@@ -147,7 +146,7 @@ mod tests {
             .collect();
         let is_full = || core.queue.waiting() >= waiting.len();
         until("a full queue", is_full).await;
-        // It is to be reached elsewhere.
+        // Closing the links changes the address that the node must report.
         core.cluster.links.close().await;
         assert!(news(core).unwrap().is_some());
         for id in 7..10_u8 {

@@ -1,5 +1,4 @@
-//! The state for a member whose node is stopped, because its own is damaged or differs: it asks for
-//! it, and fetches it in parts.
+//! Serves the state, in parts, to a stopped member whose own state is damaged or has diverged.
 
 use crate::{halt::internal, realm::Core, transfer::CHUNK_BYTES_MAX};
 use althing_operations::task::spawn_blocking;
@@ -8,10 +7,10 @@ use bytes::Bytes;
 use prost::Message;
 use std::sync::Arc;
 
-/// What a node says of the state that it gives.
+/// Describes the offered state.
 #[derive(Clone, PartialEq, Message)]
 pub(crate) struct Seed {
-    /// The realm's, whose hash is its id.
+    /// The realm's genesis. Its hash is the realm's id.
     #[prost(bytes = "vec", tag = "1")]
     pub(crate) genesis: Vec<u8>,
     /// The file, as an encoded offer.
@@ -32,7 +31,7 @@ pub(crate) struct SeedPart {
     pub(crate) offset: u64,
 }
 
-/// Offers the state of now, or one of a moment ago.
+/// Offers a snapshot of the current state, or a recent one.
 pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
     core.stop.check()?;
     let members = core.machine.members(&core.store.view()).map_err(internal)?;
@@ -41,7 +40,7 @@ pub(super) async fn seed(core: &Arc<Core>) -> Result<Bytes> {
     Ok(Seed { genesis, offer, members }.encode_to_vec().into())
 }
 
-/// Gives a part of what was offered.
+/// Sends a part of the offered snapshot.
 pub(super) async fn part(core: &Arc<Core>, body: &[u8]) -> Result<Bytes> {
     let SeedPart { file, offset } = decode("question for a part of the state", body)?;
     let hash = Hash::try_from(file.as_slice())?;

@@ -1,8 +1,8 @@
-//! Keeps the book: as the state and the log say, and as other members tell.
+//! Updates the book from the state, Raft's membership, and the lists of other members.
 //!
-//! A node that was away, or has just come, may not know the member that leads, and so does not let in
-//! what would teach it. It asks those that it knows: while it hears of no leader, and after somebody
-//! unknown has spoken to it as the log of a member does.
+//! A node that was away, or has just joined, may not know the leader's key. It then refuses the entries that would
+//! introduce that key. So it asks the known members for their lists while it hears no leader, and after an unknown key
+//! has sent a Raft message.
 
 use super::{book, kind, members, message::Members, number};
 use crate::{halt::internal, realm::Core};
@@ -20,11 +20,11 @@ use std::{
 };
 use tokio::time::{MissedTickBehavior, interval};
 
-/// How often the book is compared with the log, when nothing tells to.
+/// How often the book is compared with the log while no change is signalled.
 const TICK: Duration = Duration::from_millis(500);
-/// Between two questions to those that are known.
+/// Pause between two requests for the list of members.
 const ASK_AGAIN: Duration = Duration::from_secs(1);
-/// For a member to answer.
+/// Timeout for a member's answer.
 const ANSWER_WAIT: Duration = Duration::from_secs(2);
 
 /// Has the book follow the state and the log. Runs until the log ends.
@@ -63,7 +63,7 @@ pub(crate) async fn learn(core: Arc<Core>) {
         ticks.tick().await;
         let Ok(standing) = core.cluster.standing() else { continue };
         let has_knocked = core.cluster.knocked.swap(false, Ordering::Relaxed);
-        // One that leads knows the most.
+        // A leader has the newest list.
         let is_lost = core.leader_in_reach(&standing).is_none() || (has_knocked && !standing.leads);
         if is_lost {
             core.ask_for_members().await;
@@ -71,7 +71,7 @@ pub(crate) async fn learn(core: Arc<Core>) {
     }
 }
 
-/// Answers who the members are; nothing when the one that asks knows as much.
+/// Answers with the list of members, or with no bytes if the asking node's list is at least as new.
 pub(super) fn tell(core: &Core, body: &[u8]) -> Result<Bytes> {
     let known = number("question for members", body)?;
     let here = core.members_here()?;
@@ -79,7 +79,7 @@ pub(super) fn tell(core: &Core, body: &[u8]) -> Result<Bytes> {
     Ok(if is_news { here.encode_to_vec().into() } else { Bytes::new() })
 }
 
-/// Whoever is in the log.
+/// Raft's voters and learners.
 fn all(standing: &Standing) -> BTreeSet<u64> {
     let members = &standing.members;
     members.voters.union(&members.learners).copied().collect()
@@ -91,7 +91,7 @@ impl Core {
         members(&self.store, &self.machine)
     }
 
-    /// Reads again who is a member.
+    /// Rebuilds the book, and rereads the last recovery.
     fn look_up_members(&self, in_log: BTreeSet<u64>) -> Result<()> {
         self.cluster.lines.own_is(Recovery::of(&self.store.view()).map_err(internal)?);
         self.cluster.links.members_are(book(&self.store, &self.machine, in_log)?);
@@ -121,7 +121,7 @@ impl Core {
         }
     }
 
-    /// Keeps what another member told, if that is news: after a restart it may be all that leads to
+    /// Saves another member's list if it is newer and differs. After a restart, the list may be the only way to reach
     /// the others.
     pub(super) async fn hear_of_members(self: &Arc<Self>, told: Members) -> Result<()> {
         if told.members.len() > MEMBERS_MAX {

@@ -1,4 +1,4 @@
-//! What other nodes ask of this one.
+//! Dispatches the requests of other nodes.
 
 use super::{
     ballot, bulk, desk, divergence, images, join,
@@ -38,8 +38,7 @@ impl Handler for Service {
         match self.standing(from)? {
             Standing::Member => Ok(()),
             Standing::Stranger if FOR_STRANGERS.contains(&kind) => Ok(()),
-            // It may be a member that came while this node was away. So it is not refused for good:
-            // only who was removed is.
+            // The key may be a member that joined while this node was away. Only removed members are refused for good.
             Standing::Stranger => {
                 if OF_THE_LOG.contains(&kind) {
                     self.0.cluster.knocked.store(true, Ordering::Relaxed);
@@ -140,7 +139,7 @@ mod tests {
     use crate::testing::{Follower, key, realm, run};
     use althing_protocol::{JoinToken, Kind as ErrorKind, sys, v1};
 
-    /// What a node says to one that it does not know may end nothing: it may know less than that one.
+    /// An unknown key must not get a final refusal, because the refusing node may be behind.
     #[tokio::test(flavor = "multi_thread")]
     async fn only_who_was_removed_is_denied() {
         let dir = tempfile::tempdir().unwrap();

@@ -1,10 +1,10 @@
 //! A snapshot on its way between two nodes. Frames of the pipe, in this order:
 //!
 //! ```text
-//!   sender    what the log offers; what the file is
-//!   receiver  how much of the file it has
-//!   sender    the rest, in chunks; then it says that it has finished
-//!   receiver  what its log answers
+//!   sender    the log's offer; the file's `Offer`
+//!   receiver  the number of bytes that it already has
+//!   sender    the rest, in chunks; then the end of the stream
+//!   receiver  the answer of its log
 //! ```
 
 use super::divergence;
@@ -23,11 +23,11 @@ use futures::{Stream, StreamExt, stream};
 use std::{sync::Arc, time::Duration};
 use tokio::{sync::watch, time::timeout};
 
-/// For the next frame of the other side; an installation writes the whole state.
+/// Timeouts for the peer's next frame, and for the installation, which writes the whole state.
 const FRAME_WAIT: Duration = Duration::from_secs(30);
 const INSTALL_WAIT: Duration = Duration::from_secs(600);
 
-/// Sends `outgoing` behind `offer`, from where the receiver already has it. Gives its answer.
+/// Sends `offer`, then the part of `outgoing` that the receiver lacks. Returns the receiver's answer.
 pub(crate) async fn send(mut pipe: Pipe, offer: Bytes, outgoing: &Arc<Outgoing>) -> Result<Bytes> {
     pipe.send(offer).await?;
     pipe.send(outgoing.offer().encode().into()).await?;
@@ -43,7 +43,7 @@ pub(crate) async fn send(mut pipe: Pipe, offer: Bytes, outgoing: &Arc<Outgoing>)
             return Err(malformed("a place behind the end of the file"));
         }
         at += chunk.len() as u64;
-        // One that takes nothing, though its connection lives, must not hold up the log for ever.
+        // A receiver that stays connected but stops reading must not hold up the log for ever.
         let sent = timeout(FRAME_WAIT, pipe.send(chunk)).await;
         sent.map_err(|_| stalled(&pipe))??;
     }
@@ -51,7 +51,7 @@ pub(crate) async fn send(mut pipe: Pipe, offer: Bytes, outgoing: &Arc<Outgoing>)
     next(&mut pipe, INSTALL_WAIT).await
 }
 
-/// Receives what member `from` sends, and installs it.
+/// Receives a snapshot from member `from`, and installs it.
 pub(crate) async fn receive(core: &Arc<Core>, log: &RealmLog, from: u64, mut pipe: Pipe) {
     let received = receive_file(core, log, from, &mut pipe).await;
     let answered = match received {
@@ -74,7 +74,7 @@ async fn receive_file(
 ) -> Result<Bytes> {
     let of_log = next(pipe, FRAME_WAIT).await?;
     let offer = Offer::decode(&next(pipe, FRAME_WAIT).await?)?;
-    // What the log would not take is not worth its bytes.
+    // Ask the log first, to avoid the transfer of a snapshot that it would refuse.
     if log.offered(from, of_log.clone())? != offer.position() {
         return Err(malformed("another position than its log offers"));
     }
@@ -99,7 +99,7 @@ async fn receive_file(
     divergence::confirm(core, from, &applied).await?;
     let path = file.path.clone();
     let answer = log.handle_snapshot(from, of_log, file).await?;
-    // Where this node had moved beyond it, nothing was installed, and nothing ever will be of it.
+    // If this node was already past the snapshot, the file was not installed and is useless.
     if let Some(path) = path.filter(|path| path.exists()) {
         discard(&path);
     }
@@ -107,8 +107,7 @@ async fn receive_file(
     Ok(answer)
 }
 
-/// Says how much of a snapshot is here, for as long as it is received: when its sender has gone, the
-/// log may go on by entries.
+/// Clears the progress of a transfer on drop. If the sender has gone, the node may catch up by entries instead.
 struct Progress<'a>(&'a watch::Sender<Option<(u64, u64)>>);
 
 impl Drop for Progress<'_> {
@@ -117,7 +116,7 @@ impl Drop for Progress<'_> {
     }
 }
 
-/// Receives what is still to come of a file of so many bytes.
+/// Receives the missing part of a file whose length is `bytes`.
 async fn the_rest(
     mut receiver: Receiver,
     bytes: u64,

@@ -1,8 +1,8 @@
-//! Ticks: entries in which the machine does what is due without an instruction. The node that leads
-//! proposes one when there is something, and the next when that one is applied.
+//! Ticks: entries in which the machine does due work without an instruction. The leader proposes a tick when work is
+//! due, and the next one after that tick is applied.
 //!
-//! What is due stands in the state. So nothing is remembered here: whoever leads next goes on, and a tick
-//! that is lost, or comes twice, does no harm.
+//! The state lists the due work, so this module remembers nothing. The next leader goes on, and a lost or repeated tick
+//! does no harm.
 
 use crate::{
     halt::{internal, stopped},
@@ -17,13 +17,13 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// For a tick to be applied. After that it may be lost, and another one is proposed.
+/// Timeout for a tick to be applied. The tick may be lost, so another one is proposed.
 const APPLY_WAIT: Duration = Duration::from_secs(10);
-/// After a failure: the disk is low, the clock is wrong, the log takes nothing.
+/// Pause after a failure, such as a low disk, a wrong clock or a refusal by the log.
 const PAUSE: Duration = Duration::from_millis(500);
-/// While entries keep coming, one look covers those of this time. A look for each entry would slow each write.
+/// Under load, one check covers all entries of this interval. A check for each entry would slow each write.
 const BETWEEN_LOOKS: Duration = Duration::from_millis(5);
-/// A timer that is further away is looked at again: the clock may have been set.
+/// The longest sleep before a timer is checked again, because the clock may have been set.
 const SLEEP_MAX: Duration = Duration::from_secs(5);
 
 /// Runs until it is aborted, or the log ends.
@@ -32,7 +32,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut standing = log.watch();
     let mut applied = core.applied.subscribe();
     loop {
-        // Before the look: what is applied during it is looked at again.
+        // Marked first, so that an entry applied during the check causes another check.
         applied.mark_unchanged();
         let wait = match standing.now().leads {
             true => core.do_what_is_due().await,
@@ -77,7 +77,7 @@ impl Core {
         }
     }
 
-    /// What is due may have to be read from the disk.
+    /// Runs on a blocking thread, because the machine may read the disk.
     async fn due(self: &Arc<Self>) -> Result<Due> {
         let core = Arc::clone(self);
         let read = move || core.machine.due(&core.store.view(), core.clock.now_us());

@@ -7,7 +7,7 @@ use crate::{
 use althing_protocol::sys;
 use std::{fs, fs::File, sync::OnceLock, time::SystemTime};
 
-/// Makes every blob old, and waits until the state on disk is that of now.
+/// Makes every blob old, and waits until the current state is on disk.
 async fn age(realm: &Realm) {
     let long_ago = SystemTime::now() - 2 * BLOB_AGE;
     for (hash, _) in realm.core.blobs.list().unwrap() {
@@ -41,7 +41,7 @@ async fn an_image_stays_while_a_program_or_an_entry_of_the_log_needs_it() {
         activate("p", &kept),
         stage("p", &active),
         activate("p", &active),
-        // It comes and goes before anybody looks.
+        // This image is staged and replaced before housekeeping runs.
         stage("p", &passing),
         stage("p", &staged),
     ];
@@ -49,7 +49,7 @@ async fn an_image_stays_while_a_program_or_an_entry_of_the_log_needs_it() {
     let all = BTreeSet::from([kept, active, staged, passing]);
     assert_eq!(left(&realm, realm.log.first_kept().unwrap()).await, all);
 
-    // No program has any; the entries that asked for them are in the log.
+    // No program needs the images now, but the entries that loaded them are in the log.
     realm.submit_as(&key(1), vec![sys::disable("p"), sys::remove("p")]).await.unwrap();
     assert_eq!(left(&realm, realm.log.first_kept().unwrap()).await, all);
     realm.shutdown().await.unwrap();

@@ -15,7 +15,7 @@ use std::{
 impl NodeImages {
     /// Compiles the images of the queue, until the realm ends.
     pub(super) fn compile_all(&self) {
-        // The compiler's own threads are made by this one, and are as patient as it.
+        // The compiler's worker threads inherit this thread's low priority.
         crate::queries::yield_to_others();
         let next = |shelf: &mut Shelf| {
             let hash = shelf.queue.pop_front()?;

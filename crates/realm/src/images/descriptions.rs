@@ -21,7 +21,7 @@ impl NodeImages {
     /// # Errors
     /// `unavailable` while the image is on other nodes only.
     pub(crate) fn description(&self, hash: &Hash) -> Result<Option<Arc<str>>> {
-        // One image at a time is in memory, however many ask.
+        // The lock is held during the read, so only one component is in memory at a time.
         let mut kept = self.descriptions.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(description) = kept.get(hash) {
             return Ok(description.clone());

@@ -1,10 +1,10 @@
-//! Which images stay on this node: those that programs of the state need, and those that entries of
-//! the log need. Another node may have to run these entries again: one that joins, or was away.
+//! Tracks the images that must stay on this node: those that programs of the state need, and those that entries of the
+//! log need. A node that joins or was away may still have to run these entries.
 //!
-//! Apply notes the image that an entry asks for. Once in a while [`look`](KeptImages::look) finds what no
-//! program needs any more: then no entry to come asks for it, and it goes once the log begins behind
-//! all those that may have. The table is on disk before the state that the entries lead to, so a crash
-//! forgets none of them: the others are applied again.
+//! Apply notes each image that an entry loads. Periodically, [`look`](KeptImages::look) finds the images that no
+//! program needs. No later entry can load such an image, so it is released once the log is cut behind all entries that
+//! may have loaded it. The table is saved before the state, and entries behind that state run again after a crash. So a
+//! crash forgets no image.
 
 use althing_protocol::{Hash, Result, decode};
 use althing_state::{StateError, Store};
@@ -25,27 +25,27 @@ pub(crate) struct KeptImages {
     /// The entry that apply runs.
     entry: AtomicU64,
     needs: Mutex<Needs>,
-    /// Held while the table is written: one that is older never comes after a newer one.
+    /// Held while the table is written, so that an older table never overwrites a newer one.
     saving: Mutex<()>,
 }
 
 #[derive(Default)]
 struct Needs {
     of: BTreeMap<Hash, Need>,
-    /// The table on disk says something else.
+    /// The table on disk is out of date.
     is_unsaved: bool,
 }
 
-/// Who needs an image.
+/// Why an image is kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Need {
-    /// A program, or an entry that was just run: the last one that is known to have asked.
+    /// A program or a recent entry needs the image. Holds the last entry known to need it.
     Since(u64),
-    /// Entries up to this one, at most.
+    /// Only entries up to this one may need the image.
     Until(u64),
 }
 
-/// What is on disk of it.
+/// The stored form of [`Needs`].
 #[derive(Clone, PartialEq, Message)]
 struct Table {
     #[prost(message, repeated, tag = "1")]
@@ -56,16 +56,16 @@ struct Table {
 struct Row {
     #[prost(bytes = "vec", tag = "1")]
     image: Vec<u8>,
-    /// The last entry that may need it; none while programs do.
+    /// The last entry that may need the image. `None` while a program needs it.
     #[prost(uint64, optional, tag = "2")]
     until: Option<u64>,
 }
 
 impl KeptImages {
-    /// Those that an earlier process kept.
+    /// Loads the table from `store`.
     ///
     /// # Errors
-    /// What the disk says.
+    /// When the table cannot be read.
     pub(crate) fn open(store: &Store) -> Result<Self> {
         let table = store.meta_get(KEPT).map_err(crate::halt::internal)?.unwrap_or_default();
         let table: Table = decode("images kept", &table)?;
@@ -78,12 +78,12 @@ impl KeptImages {
         Ok(Self { entry: AtomicU64::new(0), needs, saving: Mutex::default() })
     }
 
-    /// From now on it is entry `index` that asks.
+    /// Attributes the following calls of `note` to entry `index`.
     pub(crate) fn applies(&self, index: u64) {
         self.entry.store(index, Ordering::Relaxed);
     }
 
-    /// The entry that is applied asks for an image.
+    /// Records that the running entry loads an image.
     pub(super) fn note(&self, hash: &Hash) {
         let need = Need::Since(self.entry.load(Ordering::Relaxed));
         let mut needs = self.needs();
@@ -92,8 +92,8 @@ impl KeptImages {
         }
     }
 
-    /// Takes notice that after entry `index` programs need these images and no others. Of those before
-    /// `first_kept` no entry is run again by anybody.
+    /// Records that the programs need exactly `in_use` after entry `index`. Releases the images that only entries
+    /// before `first_kept` need, because no node runs those again.
     pub(crate) fn look(&self, index: u64, in_use: &BTreeSet<Hash>, first_kept: u64) {
         let mut needs = self.needs();
         let before = needs.of.clone();
@@ -105,7 +105,7 @@ impl KeptImages {
         }
         needs.of.retain(|hash, need| {
             match *need {
-                // A later entry may have asked for it, which the caller has not seen applied.
+                // If `at > index`, an entry newer than the caller's view has loaded the image.
                 Need::Since(at) if at <= index && !in_use.contains(hash) => {
                     *need = Need::Until(index);
                 }

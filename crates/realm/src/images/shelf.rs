@@ -1,4 +1,4 @@
-//! What is known of images in memory: those that are compiled, that failed, or are on their way.
+//! The images in memory: compiled, failed, or queued.
 
 use super::Loaded;
 use althing_machine::Halt;
@@ -19,13 +19,13 @@ pub(super) struct Shelf {
     pub(super) ready: HashMap<Hash, Arc<Image>>,
     /// Why the last attempt failed. A refusal stays, a failure of this node may be tried again.
     pub(super) failures: BTreeMap<Hash, Failure>,
-    /// What waits or is being compiled.
+    /// The jobs that are queued or running.
     pub(super) jobs: HashMap<Hash, Arc<Job>>,
     /// Jobs that wait for the compiler.
     pub(super) queue: VecDeque<Hash>,
     /// Jobs that wait for their bytes. A job stays here during its transfer.
     pub(super) absent: VecDeque<Hash>,
-    /// Images that the realm ran when it was opened, and that nobody has tried yet.
+    /// Images that programs ran when the realm was opened, until their first job ends.
     pub(super) first: BTreeSet<Hash>,
     pub(super) is_closed: bool,
     /// The image that apply needs and that is not ready.

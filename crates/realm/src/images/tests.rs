@@ -15,7 +15,7 @@ use tempfile::TempDir;
 /// No component: it is refused at once.
 const BYTES: &[u8] = b"no component";
 
-/// The images of a node that gets those it has not from `source`.
+/// The images of a node that fetches missing ones from `source`.
 async fn images(
     dir: &TempDir,
     source: impl Fn(&NodeImages, &Hash) -> Result<()> + Send + Sync + 'static,
@@ -37,7 +37,7 @@ async fn apply_that_joins_a_try_as_it_fails_gets_the_next_one() {
     let tries = AtomicU32::new(0);
     let images = images(&dir, move |images, hash| {
         if tries.fetch_add(1, Ordering::Relaxed) == 0 {
-            // The try is for nobody who must have it; apply joins it, and has not begun to wait.
+            // Apply joins this background fetch, and has not begun to wait yet.
             images.enqueue(hash, true).unwrap();
             return nowhere();
         }
@@ -56,7 +56,7 @@ async fn only_apply_waits_for_an_image_that_is_nowhere() {
     let dir = TempDir::new().unwrap();
     let images = images(&dir, |_, _| nowhere()).await;
     let hash = Hash::of(BYTES);
-    // As a query asks: an answer is better than none, and the node can lead all the same.
+    // A query gets an error instead of waiting, and the node stays fit to lead.
     let halt = images.image(&hash).map(|_| ()).unwrap_err();
     assert!(halt.to_string().contains("it is nowhere"), "{halt}");
     assert_eq!(images.waits_for(), None);
@@ -80,7 +80,7 @@ async fn a_node_whose_apply_waits_for_an_image_can_be_stopped() {
     run(&realm, activate("p", &image)).await;
     realm.shutdown().await.unwrap();
     drop(realm);
-    // One that others could have: it waits instead of stopping.
+    // With an identity, the node may get the image from a peer, so it waits instead of stopping.
     let identity =
         Identity { key: key(200), listen: None, address: String::new(), labels: Vec::new() };
     let options = Options { identity: Some(identity), ..options(dir.path()) };

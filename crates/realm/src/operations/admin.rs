@@ -1,4 +1,4 @@
-//! Grants, roles, sessions, and how the realm is.
+//! Operations for grants, roles, sessions, status, genesis and snapshots.
 
 use super::{Nothing, blocking, need_sys, on_sys};
 use crate::{Realm, RestoredSnapshot, Status, halt::internal};
@@ -210,7 +210,7 @@ pub struct Saved {
 async fn save(realm: Arc<Realm>, input: SaveInput) -> Result<Saved> {
     let index = realm.core.store.view().applied().index;
     let name = input.name.unwrap_or_else(|| format!("at-{index}"));
-    // A caller chooses a name, never a place.
+    // The caller gives a name, never a path.
     althing_protocol::ProgramId::new(name.as_str()).map_err(|_| {
         althing_protocol::Error::invalid(format!(
             "name {name:?}: use 1 to 64 characters of a-z 0-9 - _, a letter first"

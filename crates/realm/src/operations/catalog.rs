@@ -1,4 +1,4 @@
-//! Which programs there are: what runs, what could run, who manages it.
+//! Lists the programs with their images and managers.
 
 use super::{Nothing, blocking, need_sys, on_sys};
 use crate::{Realm, halt::internal};
@@ -107,7 +107,7 @@ pub struct Disabled {
     pub removing: bool,
 }
 
-/// What an image is, in a word.
+/// The name of an image's kind.
 pub(super) fn kind(info: &v1::ImageInfo) -> &'static str {
     match info.kind() {
         v1::image_info::Kind::Contract => "contract",

@@ -1,4 +1,4 @@
-//! Images on this node: prepared before they are staged, and how far that is.
+//! Prepares images on this node before they are staged, and reports the progress.
 
 use super::{blocking, need_sys, on_sys};
 use crate::{Realm, images::ImageStatus};

@@ -1,4 +1,4 @@
-//! The log: entries with their outcomes, and whether it agrees with itself.
+//! Operations that list, verify and explain the entries of the log.
 
 use super::{Nothing, need_sys, on_sys, page_limit};
 use crate::{LogEntry, Realm, ShownEntry, ShownExplanation, Verified, show::is_upkeep, show_entry};
@@ -11,9 +11,9 @@ use std::sync::Arc;
 
 /// Entries of one page, in bytes.
 const PAGE_BYTES: usize = 4 << 20;
-/// Entries that are read at once, on the way back.
+/// Entries that a backward search reads at once.
 const WINDOW: u64 = 250;
-/// Entries that one question looks at, on the way back.
+/// Entries that one backward search looks at.
 const LOOKED_MAX: u64 = 10_000;
 
 pub(super) fn operations(realm: &Arc<Realm>) -> Vec<Operation> {

@@ -1,4 +1,4 @@
-//! Which members the realm is to have, how they are, and who is invited.
+//! Lists the members, their liveness and the invitations, and transfers the leadership.
 
 use super::{blocking, need_sys, on_sys};
 use crate::{
@@ -163,8 +163,8 @@ async fn list(realm: Arc<Realm>, context: Context, input: ListInput) -> Result<M
 }
 
 impl Realm {
-    /// The members by the state of this node, and how they are. It waits for no leader, and a realm
-    /// that stopped tells them as well.
+    /// The members in this node's state, with their liveness. Waits for no election, and works after the realm has
+    /// stopped.
     ///
     /// # Errors
     /// `internal` when the state cannot be read.
@@ -200,8 +200,8 @@ impl Realm {
     }
 }
 
-/// Without a leader nothing is linearizable, and that is when people want to see the members: then it
-/// is what this node has, and why.
+/// A view as fresh as `read`, or else the local view and the reason. A linearizable read needs a leader, and people
+/// most want to see the members when there is none.
 pub(super) async fn view(realm: &Realm, read: Freshness) -> Result<(View, Option<String>)> {
     match realm.view(read).await {
         Ok(view) => Ok((view, None)),
@@ -235,7 +235,7 @@ fn now(live: &Live, id: u64) -> Option<MemberNow> {
     };
     let health = health.as_ref();
     let silent_ms = heard_ms_ago.filter(|ms| *ms > SILENT_MS_MAX);
-    // A member without a word of its own was never heard: the time is that of being asked.
+    // A silent member without a health report was never heard. Its time counts from the first poll.
     let was_heard = health.is_some() || silent_ms.is_none();
     Some(MemberNow {
         is: is.to_owned(),

@@ -1,4 +1,4 @@
-//! What a realm can do, as operations: JSON in, JSON out, each with the grant it needs.
+//! The operations of a realm: JSON in, JSON out, each with the grant it needs.
 //!
 //! Queries of `sys`'s own tables need grants on `sys`; those of a program, on the program. Queries
 //! are methods too: `sys/get` and `sys/list` at the key, `counter/value` for a contract's query.
@@ -30,7 +30,7 @@ use serde::Deserialize;
 use std::sync::Arc;
 
 impl Realm {
-    /// Everything a realm can do.
+    /// All operations of a realm.
     pub fn operations(self: &Arc<Self>) -> Vec<Operation> {
         let mut all = althing_operations::actions();
         all.extend(actors::operations(self));
@@ -82,7 +82,7 @@ pub async fn blocking_with<S: Send + Sync + 'static, T: Send + 'static>(
     blocking(move || run(&shared)).await
 }
 
-/// Runs what reads the disk or a guest, off the reactor.
+/// Runs work that reads the disk or calls a guest, off the reactor.
 pub async fn blocking<T: Send + 'static>(
     run: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {

@@ -1,4 +1,4 @@
-//! Programs: what they take, what they answer, what they logged.
+//! The descriptions, queries and logs of programs.
 
 use super::{actors, blocking, catalog, need_sys, on_sys, page_limit};
 use crate::{LoggedLine, Realm, halt::internal};

@@ -49,7 +49,7 @@ pub struct Stuck {
     pub first: u64,
     /// The last entry.
     pub last: u64,
-    /// The thing that the first entry waits for.
+    /// Names the image or chunk that the first entry waits for.
     pub why: String,
 }
 

@@ -1,4 +1,4 @@
-//! The state, from another member.
+//! Fetches the state from another member.
 
 use super::own::Own;
 use crate::{
@@ -18,17 +18,16 @@ use bytes::Bytes;
 use prost::Message;
 use std::{collections::BTreeSet, time::Duration};
 
-/// For a member to offer its state, which it may have to write first.
+/// Timeout for a member's offer. The member may have to write the snapshot first.
 const OFFER_WAIT: Duration = Duration::from_secs(600);
-/// For a part of it to arrive.
+/// Timeout for one part of the snapshot.
 const PART_WAIT: Duration = Duration::from_secs(30);
 
-/// A member that offers a state which this node's log can go on behind.
+/// A member that offers a state from which this node's log can continue.
 pub(super) struct Source<'a> {
     peers: &'a Peers,
     own: &'a Own,
     peer: Peer,
-    /// Its id.
     pub(super) member: u64,
     pub(super) genesis: Vec<u8>,
     pub(super) offer: Offer,
@@ -36,7 +35,7 @@ pub(super) struct Source<'a> {
 }
 
 impl<'a> Source<'a> {
-    /// The first member that has what this node needs.
+    /// The first member that offers a usable state.
     pub(super) async fn find(
         peers: &'a Peers,
         own: &'a Own,
@@ -83,7 +82,7 @@ impl<'a> Source<'a> {
                 own.key, own.log.node
             ))
         })?;
-        // The log must go on where it ends, and it must know this member.
+        // The state must reach the beginning of this node's log, and must include this member's join.
         let first = own.log.first.max(me.joined + 1);
         if offer.applied.index + 1 < first {
             return Err(Error::conflict(format!(
@@ -96,7 +95,7 @@ impl<'a> Source<'a> {
         Ok(Self { peers, own, peer, member, genesis, offer, members })
     }
 
-    /// The voters beside it and this node.
+    /// The voters other than the source and this node.
     fn witnesses(&self) -> impl Iterator<Item = &v1::Member> {
         let others = move |member: &&v1::Member| {
             member.is_voter() && member.id != self.member && member.id != self.own.log.node
@@ -107,7 +106,7 @@ impl<'a> Source<'a> {
     /// Asks the other voters whether they have the chains that the state comes with.
     ///
     /// # Errors
-    /// `conflict` when most of those who know have others.
+    /// `conflict` unless most nodes that know the chains agree with the source.
     pub(super) async fn confirm(&self) -> Result<()> {
         let asked = self.witnesses().map(|voter| async move {
             let answer = self.chains_of(voter).await;
@@ -153,7 +152,7 @@ impl<'a> Source<'a> {
     }
 }
 
-/// Whom to ask: those that were named, or those that are known, first who is known to be right.
+/// The peers to ask: `contacts` if given, or else the known members, with the checkpoint's signers first.
 fn candidates(own: &Own, contacts: &[Contact]) -> Vec<Peer> {
     if !contacts.is_empty() {
         let peer = |contact: &Contact| Peer { key: contact.key, address: contact.address.clone() };

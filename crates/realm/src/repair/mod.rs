@@ -1,33 +1,31 @@
-//! Bringing back a node whose state differs from the others', or is damaged: its state is thrown away
-//! for one that another member gives, and its own log goes on behind that.
+//! Repairs a node whose state has diverged or is damaged. Another member's state replaces it, and the node's own log
+//! continues from there.
 //!
 //! # Which files are replaced
 //! | in the realm's directory | |
 //! |---|---|
 //! | `state.redb` | replaced; the old one moves to `REALM.before-repair-N` beside the directory |
-//! | `divergence.json` | copied there, then removed: last of all, since a node does not open with it |
-//! | `log/` | stays; without what [`althing_log::fit`] says cannot be the realm's |
+//! | `divergence.json` | copied there, and removed last, because it keeps the node from starting |
+//! | `log/` | stays; [`althing_log::fit`] drops the entries that contradict the new state |
 //! | `id`, `blobs/`, `cache/`, `snapshots/` | stay: named or checked by hashes |
 //!
 //! # Why nothing is lost
-//! What a member owes the others lies in its log: its vote, and the entries that it said it has. A
-//! quorum that counted on it finds both unchanged. The state is a cache of entries that are decided,
-//! and the state of any other member is that of a longer or a shorter part of the same entries:
+//! The log holds a member's promises: its vote, and the entries that it acknowledged. A repair keeps both promises. The
+//! state is only a cache of decided entries, and another member's state covers a longer or shorter prefix of the same
+//! entries. The new state's last entry falls into one of four cases:
 //!
-//! - It may stand at an entry that the log holds: the entries behind it are run again.
-//! - It may stand behind the log's end: the log begins there anew, and what it had is in the state.
-//! - It may stand at an entry for which the log has another one. That was never decided, nor was
-//!   anything behind it, so it goes, as it would when a leader sends its entries; what is before it
-//!   is in the state.
-//! - It may stand before the log begins: such a state is refused, and the next member is asked.
+//! - The log holds that entry. The later entries run again.
+//! - The entry lies beyond the log's end. The log begins anew there, and the state covers its decided entries.
+//! - The log has another entry at that index. That entry and all later ones were never decided, so they are dropped,
+//!   as a leader's append would drop them. The state covers the earlier entries.
+//! - A gap lies between the entry and the log's beginning. The state is refused, and the next member is asked.
 //!
-//! A crash leaves the old state, with which the node does not open, or the state of the other member,
-//! whole. The first entry after which the new state differs from the others' is found as ever: the
-//! next checkpoint compares it.
+//! A crash leaves either the old state, with which the node does not open, or the complete new state. If the new state
+//! differs from the others', the next checkpoint detects that as usual.
 //!
-//! A node whose *log* is lost or damaged has forgotten what it owes. Under its old name it could vote
-//! twice in a term, or take part in a quorum for which the entries that it had acknowledged do not
-//! exist. Its membership ends; the machine joins anew, under another id and with another key.
+//! A node whose *log* is lost or damaged has forgotten its promises. Under its old id it could vote twice in a term, or
+//! join a quorum that lacks entries which it had acknowledged. So its membership must end, and the machine joins anew
+//! with another id and key.
 
 mod fetch;
 mod own;
@@ -50,18 +48,18 @@ use std::{
     sync::Arc,
 };
 
-/// What a repair did, or would do.
+/// The result of a repair or of a dry run.
 #[derive(Clone, Debug)]
 pub struct Repaired {
     /// The realm.
     pub realm: RealmId,
-    /// This node, as a member.
+    /// This node's member id.
     pub member: u64,
-    /// What is wrong with its state.
+    /// The fault of the old state.
     pub why: String,
     /// The member that the state comes from.
     pub from: u64,
-    /// The last entry in it.
+    /// The last entry of the new state.
     pub index: u64,
     /// Hash of the state.
     pub state_hash: String,
@@ -74,13 +72,13 @@ pub struct Repaired {
 }
 
 impl Realm {
-    /// Replaces the state of a node that is stopped by that of another member: of one of `contacts`,
-    /// or of those that its own state knows. Its log, and with it its membership, stays. A dry run
-    /// asks all that and changes nothing. `progress` is told how many bytes are here, of how many.
+    /// Replaces the state of a stopped node with that of another member: one of `contacts`, or else a member that the
+    /// old state lists. The node keeps its log and its membership. A dry run finds and confirms a source, and changes
+    /// nothing. `progress` gets the received and the total bytes.
     ///
     /// # Errors
-    /// `conflict` when the log is damaged or lost: then the machine must join anew; `unavailable`
-    /// when no other member gives its state; what the disk says.
+    /// `conflict` when the log is damaged or lost: then the machine must join anew; `unavailable` when no other member
+    /// gives its state; the errors of the disk.
     pub async fn repair(
         options: &Options,
         contacts: &[Contact],
@@ -128,7 +126,7 @@ impl Own {
         }
     }
 
-    /// Puts the state in `file` in the place of its own. Gives where that is now.
+    /// Replaces this node's state with the one in `file`. Returns the directory that holds the old state.
     fn replace(&self, file: &SnapshotFile, genesis: &[u8], offer: &Offer) -> Result<PathBuf> {
         let building = self.dir.join("state.repairing");
         self.build(&building, file, genesis, offer)?;
@@ -141,7 +139,7 @@ impl Own {
         Ok(previous)
     }
 
-    /// Makes a store of the file, which says that it is this member's.
+    /// Restores `file` into a store at `path`, and marks the store as this member's.
     fn build(
         &self,
         path: &Path,
@@ -167,10 +165,9 @@ impl Own {
         Ok(store)
     }
 
-    /// Gives the new state the old one's name in one step, and keeps the old one with what is known
-    /// about it. The old one gets its other name before it loses this one, so that at every moment a
-    /// whole state has the name and the old one has one: file systems that cannot exchange two names
-    /// can do that.
+    /// Moves the new state into place atomically, and keeps the old state with its divergence report. The old file is
+    /// hard-linked before the rename. So the path always names a whole state, and the old state is never lost, also on
+    /// file systems that cannot exchange two names.
     fn put_aside(&self, building: &Path) -> Result<PathBuf> {
         let at = |e: std::io::Error| Error::unavailable(format!("{}: {e}", self.dir.display()));
         let previous = self.free_name()?;

@@ -1,4 +1,4 @@
-//! What a node that is stopped has.
+//! Inspects the files of a stopped node.
 
 use crate::{cluster, divergence::Divergence, identity, realm::state_path};
 use althing_log::Kept;
@@ -17,11 +17,11 @@ pub(super) struct Own {
     pub(super) realm: RealmId,
     pub(super) key: PublicKey,
     pub(super) log: Kept,
-    /// What is wrong with its state.
+    /// The fault of the node's state.
     pub(super) why: String,
     /// The members as its state knows them; none when that cannot be read.
     pub(super) members: Vec<v1::Member>,
-    /// Keys of voters that are right, when that is known.
+    /// Keys of the voters that signed the checkpoint from which this node diverged, if it did.
     pub(super) signers: Vec<String>,
 }
 
@@ -54,7 +54,7 @@ impl Own {
     }
 }
 
-/// What the state file says.
+/// The facts read from the state file.
 #[derive(Default)]
 struct State {
     member: Option<u64>,
@@ -90,7 +90,7 @@ impl State {
     }
 }
 
-/// One that reads the state, and runs nothing.
+/// A machine that reads the state and runs no image.
 pub(crate) fn machine(realm: RealmId) -> Machine {
     struct None;
     impl Images for None {
@@ -101,7 +101,7 @@ pub(crate) fn machine(realm: RealmId) -> Machine {
     Machine::new(realm, Arc::new(None), Vec::new())
 }
 
-/// What to do when the log is not what it was. Trouble of the moment stays what it is.
+/// Adds the remedy to the error for a lost or damaged log. Other errors pass unchanged.
 fn lost(error: Error, member: Option<u64>) -> Error {
     if !matches!(error.kind, Kind::NotFound | Kind::Internal) {
         return error;

@@ -16,14 +16,14 @@ fn applied(realm: &Realm) -> u64 {
     *realm.core.applied.borrow()
 }
 
-/// Brings so many entries before all that do nothing, through the one that leads.
+/// Proposes `count` empty ticks on `realm`, which must lead.
 async fn tick(realm: &Realm, count: u64) {
     for _ in 0..count {
         realm.core.propose(v1::entry::Kind::Tick(v1::Tick {}), None).await.unwrap();
     }
 }
 
-/// Has the entries of the log come to `index`, whoever leads.
+/// Fills the log up to `index`, through the current leader.
 async fn fill(nodes: &[&Arc<Realm>], index: u64) {
     until("a log so long", async || {
         let leads = nodes.iter().find(|node| node.standing().is_ok_and(|now| now.leads));
@@ -32,7 +32,7 @@ async fn fill(nodes: &[&Arc<Realm>], index: u64) {
         let count = index.saturating_sub(from).min(4_096);
         tick(leads, count).await;
         let mut applied = leads.core.applied.subscribe();
-        // One that leads no more has taken none of them.
+        // A node that lost the leadership has taken none of the ticks.
         let there = applied.wait_for(|now| *now >= from + count);
         let there = tokio::time::timeout(Duration::from_secs(2), there).await.is_ok();
         there && from + count >= index
@@ -48,7 +48,7 @@ async fn same(realm: &Realm, other: &Realm) {
     assert_eq!(view.state_hash().unwrap(), others.state_hash().unwrap());
 }
 
-/// Changes what the state on disk has under `path`, as no entry did.
+/// Changes the value of `path` in the state on disk, without an entry.
 fn tamper(options: &Options, path: &str) {
     let store = Store::open(&state_path(&options.dir)).unwrap();
     let mut tip = store.tip();
@@ -58,7 +58,7 @@ fn tamper(options: &Options, path: &str) {
     *value.last_mut().unwrap() ^= 1;
     scope.put(key, value).unwrap();
     tip.merge(scope.into_writes());
-    // A position that is new is flushed.
+    // The store flushes only a new position.
     let was = tip.applied().clone();
     tip.set_applied(Applied { timestamp_us: was.timestamp_us + 1, ..was });
     assert!(tip.freeze());
@@ -98,7 +98,7 @@ async fn a_node_that_differs_says_where_and_comes_back_equal() {
     let first = format!("first at entry {parts_at}");
     until("its beginning", async || third.stopped().unwrap().contains(&first)).await;
 
-    // The others vouched for it, and go on.
+    // The other two signed the checkpoint, and go on.
     let found = third.divergence().unwrap().unwrap();
     assert_eq!(found.checkpoint, CHECKPOINT_INTERVAL);
     let signers: Vec<_> = [101, 102].map(|n| key(n).public().to_string()).into();
@@ -113,7 +113,7 @@ async fn a_node_that_differs_says_where_and_comes_back_equal() {
         assert_eq!(*node.core.cluster.decided.borrow(), CHECKPOINT_INTERVAL);
     }
 
-    // It serves nobody, now and when it is started again.
+    // The diverged node refuses requests, and does not start again.
     assert_eq!(third.view(Freshness::Local).await.unwrap_err().kind, Kind::Unavailable);
     let refused = third.submit_as(&key(1), vec![sys::put("/x", "y")]).await;
     assert_eq!(refused.unwrap_err().kind, Kind::Unavailable);
@@ -127,7 +127,7 @@ async fn a_node_that_differs_says_where_and_comes_back_equal() {
     assert!(Divergence::read(&options.dir).unwrap().is_some());
     let done = repair(&options, &[], false).await.unwrap();
     assert_eq!((done.member, done.index >= votes.last), (3, true));
-    // What its log had is in the state.
+    // The new state covers all entries of the old log.
     let kept = Kept::read(&options.dir.join("log")).unwrap();
     assert_eq!((kept.node, kept.last), (votes.node, done.index));
     let previous = done.previous.unwrap();
@@ -154,7 +154,7 @@ async fn a_damaged_state_beside_a_log_that_the_others_overruled() {
     })
     .await;
     put(&three.first, "before", 3).await;
-    // What it takes in from now on nobody else has.
+    // From here on, the third node's entries reach no other node.
     let decided = applied(&three.third);
     three.third.core.cluster.links.close().await;
     tick(&three.third, 200).await;
@@ -180,7 +180,7 @@ async fn a_damaged_state_beside_a_log_that_the_others_overruled() {
     let third = Realm::open(options).await.unwrap();
     put(&three.first, "again", 3).await;
     same(&third, &three.first).await;
-    // Alone with the second, its vote counts.
+    // Without the first node, the quorum needs the repaired node's vote.
     end(three.first).await;
     third.view(Freshness::Linearizable).await.unwrap();
     put(&third, "as before", 3).await;
@@ -216,14 +216,14 @@ async fn a_node_that_runs_and_a_member_that_is_none() {
     assert_eq!(running.kind, Kind::Unavailable, "{running}");
     let Three { dir: _dir, first, third, .. } = three;
     end(third).await;
-    // Nobody gives it to another key than its own.
+    // No member sends its state to an unknown key.
     let mut stranger = options.clone();
     stranger.identity.as_mut().unwrap().key = key(77);
     let refused = repair(&stranger, &[], true).await.unwrap_err();
     assert!(refused.message.contains("belongs to no member"), "{refused}");
     run(&first, sys::member_remove(3)).await;
     let refused = repair(&options, &[], true).await.unwrap_err();
-    // The words depend on the member that answers first, and on what its log still has.
+    // The message depends on the member that answers first, and on its Raft membership.
     let words = ["no member any more", "was member 3 until", "or that membership has ended"];
     assert!(words.iter().any(|words| refused.message.contains(words)), "{refused}");
     end(first).await;

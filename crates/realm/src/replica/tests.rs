@@ -54,7 +54,7 @@ async fn a_snapshot_takes_the_place_of_the_state_and_entries_follow_it() {
     let (first, second) = parted(&dir).await;
     let follower = Follower::open(&second);
     let core = &follower.core;
-    // Some of what the snapshot holds is applied here, and not on disk.
+    // Some entries that the snapshot covers are applied here, but not flushed.
     let next = follower.replica.applied().index + 1;
     let mut missed = entries(&first, next).await;
     missed.truncate(4);
@@ -232,7 +232,7 @@ async fn a_node_that_differs_stops_keeps_evidence_and_stops_again() {
     follower.core.store.checkpoint_put(&own).unwrap();
     follower.apply(vec![checkpoint(&follower, &own)]).await;
     assert_eq!(Divergence::read(&second).unwrap(), None);
-    // Nobody vouches for it: only voters count.
+    // A checkpoint that a non-voter signed is ignored.
     let mut stranger = vouched.with(Vec::new());
     stranger.signatures.push(vouched.sign(&follower.core.id, &key(7)));
     let kind = v1::entry::Kind::Checkpoint(stranger);

@@ -24,8 +24,8 @@ pub struct ChangedKey {
 /// A key and its new value; none if the key is deleted.
 type Write = (Vec<u8>, Option<Vec<u8>>);
 
-/// The keys of `sys` that an entry changed, in order, each with what was done to it last. Instructions that
-/// failed changed nothing. Programs write keys of their own only.
+/// The keys of `sys` that an entry changed, in order, each with its last write. Instructions that failed changed
+/// nothing. Programs write keys of their own only.
 ///
 /// # Errors
 /// `not-found` when the entry's result is no longer kept; `internal` when this node's log is malformed.

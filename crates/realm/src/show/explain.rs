@@ -185,7 +185,7 @@ fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 
-/// What running `item` again gave; nothing, for an entry of the consensus engine's own.
+/// Turns the replay of `item` into an explanation. The consensus engine's own entries give an empty one.
 pub(crate) fn show_explanation(
     item: &LogEntry,
     replayed_from: u64,
@@ -267,7 +267,7 @@ fn instruction(told: InstructionExplained) -> InstructionShown {
     }
 }
 
-/// Programs nest at most as deep as the machine lets them.
+/// The machine's limit on nested calls bounds this recursion.
 fn call(call: HostCall) -> CallShown {
     let args = call.observed.args.into_iter().map(|(name, value)| (name.to_owned(), value));
     let (granted_to, calls) = match call.callee {

@@ -294,7 +294,7 @@ fn show_args(instruction: &v1::Instruction) -> (Option<Value>, Option<String>) {
     shown.map_or_else(|| json_or_base64(args), |args| (Some(args), None))
 }
 
-/// What `instruction` gave, likewise.
+/// As `show_args`, for the output of `instruction`.
 fn show_output(instruction: &v1::Instruction, output: &[u8]) -> (Option<Value>, Option<String>) {
     let method = &instruction.method;
     let shown = match instruction.program_id.as_str() {

@@ -222,7 +222,7 @@ fn program_rules(rules: v1::ProgramRules) -> Value {
     shown.done()
 }
 
-/// What of a program its management changes; its images are named, their manifests were staged.
+/// The fields of a program that its managers change. Images show only as hashes: `stage` shows the manifest.
 fn program(info: v1::ProgramInfo) -> Value {
     let image = |info: &v1::ImageInfo| HEXLOWER.encode(&info.image);
     let mut shown = fields().with("program", info.program);

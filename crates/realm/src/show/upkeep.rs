@@ -4,8 +4,8 @@ use crate::LogEntry;
 use althing_protocol::{Batch, SYS, v1};
 use prost::Message;
 
-/// Machines write what they measure below these, every few seconds. Readings have lists and charts of their
-/// own. The sizes of transformed capsules and the progress of extensions stand in their lists.
+/// Machines write measurements below these prefixes every few seconds. Readings have lists and charts of their own. The
+/// sizes of transformed capsules and the progress of extensions stand in their lists.
 const MEASURED: [&[u8]; 4] = [
     b"/readings/",
     b"/readings-history/",
@@ -13,8 +13,8 @@ const MEASURED: [&[u8]; 4] = [
     b"/.althing/nodes/extensions/",
 ];
 
-/// Whether an entry only keeps the realm going: ticks, checkpoints, sessions, reports of members and
-/// workers, renewals, and readings. What cannot be read is for a person to see.
+/// Whether an entry only keeps the realm going: ticks, checkpoints, sessions, reports of members and workers, renewals,
+/// and readings. An unreadable entry is no upkeep, so that a person sees it.
 pub(crate) fn is_upkeep(item: &LogEntry) -> bool {
     let Some(entry) = item.entry.clone().map(v1::Entry::decode) else { return true };
     let Ok(v1::Entry { kind: Some(kind), .. }) = entry else { return false };

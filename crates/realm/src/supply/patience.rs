@@ -25,7 +25,7 @@ pub(crate) struct Waits {
     runtime: Option<Handle>,
     wait_max: Duration,
     is_closed: watch::Sender<bool>,
-    /// The thing that apply waits for.
+    /// The reason why apply waits.
     awaited: Mutex<Option<String>>,
     /// The refusal that ended a wait of apply.
     refusal: OnceLock<Error>,

@@ -31,7 +31,7 @@ pub(crate) async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     }
 }
 
-/// Three voters of one realm; the founder's key is the first.
+/// Three voters of one realm. The founder is `key(1)`.
 pub(crate) struct Three {
     pub(crate) dir: TempDir,
     pub(crate) first: Arc<Realm>,
@@ -57,14 +57,14 @@ impl Three {
         options(self.dir.path(), 3)
     }
 
-    /// As members say to a machine that knows nobody.
+    /// The address and key of the first node.
     pub(crate) fn contact(&self) -> Contact {
         let address = self.first.core.cluster.address();
         Contact { address, key: key(101).public() }
     }
 }
 
-/// The first node of a realm; the founder's key is the first.
+/// Founds a realm on node 1. The founder is `key(1)`.
 pub(crate) async fn found(dir: &Path) -> Arc<Realm> {
     let founding = Founding {
         name: "test".into(),

@@ -1,4 +1,4 @@
-//! The state on its way from one node to another, in pieces that know no network.
+//! Transfers the state from one node to another, in chunks. The caller provides the network.
 //!
 //! ```text
 //!   Outbox ── a view ──> Outgoing: a file, its Offer          Receiver: a part of a file
@@ -6,11 +6,10 @@
 //!                                                                  finish ──> SnapshotFile
 //! ```
 //!
-//! The file is what `althing snapshot save` writes. It is named by the hash of all its bytes: a
-//! receiver that has a part of it goes on where that ends, whoever sends the rest, and after a
-//! restart. Before anything is replaced the whole file is read: hash, realm, position, and the state
-//! hash, added up from the pairs. That these are the realm's own values, the next checkpoint says
-//! that this node applies: a state that differs stops there.
+//! The file has the format of `althing snapshot save`, and is named by the hash of its bytes. So a receiver can resume
+//! a partial file from any sender, also after a restart. Before the state is replaced, the whole file is checked: its
+//! hash, realm and position, and the state hash, recomputed from the pairs. The next checkpoint shows whether these
+//! values are the realm's: a node with another state stops there.
 
 mod outbox;
 mod receiver;
@@ -31,16 +30,16 @@ use std::path::{Path, PathBuf};
 /// A chunk of a file, at most, in bytes.
 pub const CHUNK_BYTES_MAX: usize = limits::CHUNK_BYTES_MAX;
 
-/// What a sender says of a file.
+/// A sender's description of a snapshot file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Offer {
-    /// Position and chains of the state in it.
+    /// Position and chains of the state in the file.
     pub applied: Applied,
     /// Hash of that state.
     pub state_hash: Hash,
     /// BLAKE3 of the file.
     pub file_hash: Hash,
-    /// Its length.
+    /// The length of the file.
     pub bytes: u64,
 }
 
@@ -69,7 +68,7 @@ struct OfferMessage {
 }
 
 impl Offer {
-    /// As a message.
+    /// Encodes the offer as a protobuf message.
     pub fn encode(&self) -> Vec<u8> {
         let applied = &self.applied;
         OfferMessage {
@@ -88,7 +87,7 @@ impl Offer {
     }
 
     /// # Errors
-    /// `invalid` when it is not what [`encode`](Self::encode) makes.
+    /// `invalid` when `bytes` is not an output of [`encode`](Self::encode).
     pub fn decode(bytes: &[u8]) -> Result<Self> {
         let message: OfferMessage = decode("offer of a snapshot", bytes)?;
         Ok(Self {
@@ -107,7 +106,7 @@ impl Offer {
         })
     }
 
-    /// As the log names it.
+    /// The state's position in the log.
     pub fn position(&self) -> Position {
         crate::replica::position(&self.applied)
     }

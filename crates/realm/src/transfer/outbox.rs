@@ -18,37 +18,37 @@ use std::{
 
 /// Files at a time: one that is being sent for long, and a newer one.
 const FILES_MAX: usize = 2;
-/// A file that nobody has read from for so long goes.
+/// A file is withdrawn after this long without a read.
 const LINGER: Duration = Duration::from_secs(600);
 /// A file that is older is not offered again: the log is kept from its position on.
 const OFFERED_MAX: Duration = Duration::from_secs(6 * 3_600);
-/// What a sender whose files are all in use asks, in milliseconds.
+/// The retry delay for callers when all files are in use, in milliseconds.
 const BUSY_RETRY_MS: u64 = 5_000;
 
-/// Snapshots in files for other nodes: few, each for all who want one, gone when nobody does.
+/// A few snapshot files for other nodes. Receivers share a file, and an unused file is removed.
 ///
-/// A file serves while the log goes on behind it. So this node's log is kept from the oldest file's
-/// position on, for as long as that file is offered.
+/// A file is useful only while the log continues from its position. So this node keeps its log from the position of the
+/// oldest offered file.
 pub struct Outbox {
     dir: PathBuf,
     files: Mutex<Vec<Arc<Outgoing>>>,
-    /// Held by whoever makes a file: the others want the same one.
+    /// Held while a file is written, so that concurrent callers get the same file.
     making: tokio::sync::Mutex<()>,
 }
 
-/// A snapshot in a file that goes when nobody holds this any more.
+/// A snapshot file that is removed on drop.
 pub struct Outgoing {
     path: PathBuf,
     file: File,
     offer: Offer,
     made: Instant,
-    /// It is offered until then, if nobody reads from it.
+    /// The end of the offer. Each read extends it, up to `OFFERED_MAX`.
     until: Mutex<Instant>,
 }
 
 impl Outbox {
-    /// Of the realm in `dir`. What an earlier process left is removed; but what it had received of a
-    /// snapshot stays a while.
+    /// Opens the outbox of the realm in `dir`. Removes the outgoing files of an earlier process. A partly received
+    /// snapshot stays until it is old.
     pub(crate) fn open(dir: &Path) -> Result<Self> {
         discard_old(dir)?;
         let dir = outgoing_dir(dir);
@@ -59,11 +59,10 @@ impl Outbox {
         Ok(Self { dir, files: Mutex::default(), making: tokio::sync::Mutex::default() })
     }
 
-    /// A file with the state: the newest one there is, or one of now.
+    /// The newest offered file, or else a new snapshot of the current state.
     ///
     /// # Errors
-    /// `exhausted` when the disk is low, or when all files are in use and too old; what the disk
-    /// says.
+    /// `exhausted` when the disk is low, or when all files are in use and too old; the errors of the disk.
     pub(crate) async fn offer(&self, core: &Arc<Core>) -> Result<Arc<Outgoing>> {
         let _one_at_a_time = self.making.lock().await;
         if let Ok(log) = core.cluster.log() {
@@ -154,22 +153,22 @@ impl Outgoing {
         let (file_hash, bytes) = out.end();
         let offer =
             Offer { applied: header.applied, state_hash: header.state_hash, file_hash, bytes };
-        // It need not outlive this process: nothing is synced.
+        // The file need not outlive this process, so it is not synced.
         let (file, path) = temp.keep().map_err(|error| at(&path)(error.error))?;
         let now = Instant::now();
         Ok(Self { path, file, offer, made: now, until: Mutex::new(now + LINGER) })
     }
 
-    /// What is said of it.
+    /// The description of the file.
     pub fn offer(&self) -> &Offer {
         &self.offer
     }
 
-    /// The bytes from `offset` on: `bytes_max` of them, or up to the end, and never more than
-    /// [`CHUNK_BYTES_MAX`]. None at the end.
+    /// The bytes from `offset` on: `bytes_max` of them, or up to the end, and never more than [`CHUNK_BYTES_MAX`].
+    /// Empty at the end.
     ///
     /// # Errors
-    /// `invalid` when `offset` is behind the end, or what the disk says.
+    /// `invalid` when `offset` is behind the end; the errors of the disk.
     pub fn chunk(&self, offset: u64, bytes_max: usize) -> Result<Bytes> {
         let Some(left) = self.offer.bytes.checked_sub(offset) else {
             return Err(Error::invalid(format!(
@@ -184,7 +183,6 @@ impl Outgoing {
         Ok(chunk.into())
     }
 
-    /// As the log names it.
     pub(crate) fn as_file(&self) -> SnapshotFile {
         SnapshotFile { position: self.offer.position(), path: Some(self.path.clone()) }
     }
@@ -215,7 +213,7 @@ impl Drop for Outgoing {
     }
 }
 
-/// Hashes and counts what passes.
+/// Hashes and counts the written bytes.
 struct Tally<W> {
     inner: W,
     hasher: blake3::Hasher,

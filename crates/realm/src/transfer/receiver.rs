@@ -1,4 +1,4 @@
-//! A snapshot on its way here.
+//! Receives a snapshot file.
 
 use super::{CHUNK_BYTES_MAX, Offer, at, incoming_dir};
 use althing_log::SnapshotFile;
@@ -12,10 +12,10 @@ use std::{
     time::Duration,
 };
 
-/// A file that nothing was added to for so long goes.
+/// A partial file is removed after this long without a write.
 const PART_AGE_MAX: Duration = Duration::from_secs(24 * 3_600);
 
-/// A file that arrives. What of it is here stays here when this is dropped, and after a restart.
+/// An incoming snapshot file. The received bytes survive a drop and a restart.
 #[derive(Debug)]
 pub struct Receiver {
     path: PathBuf,
@@ -26,12 +26,11 @@ pub struct Receiver {
 }
 
 impl Receiver {
-    /// Receives what `offer` says into the realm directory `dir`, from where an earlier attempt
-    /// ended. A realm receives one file at a time: what is left of another one is removed.
-    /// `free_bytes` is what the disk has to spare.
+    /// Begins or resumes receiving the file of `offer` in the realm directory `dir`. A realm receives one file at a
+    /// time, so other partial files are removed. `free_bytes` is the spare space on the disk.
     ///
     /// # Errors
-    /// `exhausted` when that is too little, or what the disk says.
+    /// `exhausted` when the missing bytes exceed `free_bytes`; the errors of the disk.
     pub fn open(dir: &Path, genesis: &[u8], offer: Offer, free_bytes: u64) -> Result<Self> {
         let dir = incoming_dir(dir);
         fs::create_dir_all(&dir).map_err(at(&dir))?;
@@ -69,12 +68,11 @@ impl Receiver {
         self.have == self.offer.bytes
     }
 
-    /// Takes a chunk; says how many bytes are here then. What is here already is skipped, so a
-    /// chunk may come twice.
+    /// Writes a chunk, and returns the number of bytes received so far. Known bytes are skipped, so a chunk may come
+    /// twice.
     ///
     /// # Errors
-    /// `invalid` for a chunk that leaves a gap, goes beyond the end or is too large; what the disk
-    /// says.
+    /// `invalid` for a chunk that leaves a gap, goes beyond the end or is too large; the errors of the disk.
     pub fn put(&mut self, offset: u64, chunk: &[u8]) -> Result<u64> {
         let end = offset.checked_add(chunk.len() as u64);
         let fits = chunk.len() <= CHUNK_BYTES_MAX && offset <= self.have;
@@ -96,11 +94,11 @@ impl Receiver {
         Ok(self.have)
     }
 
-    /// Reads the whole file once more and gives it away, ready to be installed. A file that is not
-    /// what was offered is removed, and the next attempt begins anew.
+    /// Verifies the whole file, and returns it for installation. A file that differs from the offer is removed, and the
+    /// next attempt begins anew.
     ///
     /// # Errors
-    /// `conflict` when some of it is still to come; `invalid`, saying what is wrong with it.
+    /// `conflict` when bytes are missing; `invalid`, with the reason, when the file fails the check.
     pub fn finish(self) -> Result<SnapshotFile> {
         if !self.is_complete() {
             return Err(Error::conflict(format!(
@@ -134,7 +132,7 @@ impl Receiver {
             Err(SnapshotError::Io(error)) => return Err(at(&self.path)(error)),
             Err(error) => return refused(error.to_string()),
         };
-        // The check of a snapshot reads up to the end, and there is nothing behind it.
+        // `snapshot::check` has read to the end of the file, so the hash covers every byte.
         let file_hash = Hash(*input.hasher.finalize().as_bytes());
         if file_hash != self.offer.file_hash {
             return refused(format!(
@@ -163,7 +161,7 @@ pub(crate) fn discard(path: &Path) {
     }
 }
 
-/// Removes from the realm directory `dir` what nobody went on sending for long.
+/// Removes the partial files in the realm directory `dir` that had no write for `PART_AGE_MAX`.
 pub(crate) fn discard_old(dir: &Path) -> Result<()> {
     let dir = incoming_dir(dir);
     let files = match fs::read_dir(&dir) {
@@ -181,7 +179,7 @@ pub(crate) fn discard_old(dir: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Hashes what is read.
+/// Hashes the bytes that are read.
 struct Hashing<R> {
     inner: R,
     hasher: blake3::Hasher,

@@ -199,7 +199,7 @@ fn another_realms_snapshot_is_refused() {
     assert_eq!(transfer.kept(), 0);
 }
 
-/// A file that is whole, and whose header promises another state than its pairs are.
+/// A complete file whose header has a state hash that does not match its pairs.
 #[test]
 fn a_state_hash_that_is_not_the_pairs_is_refused() {
     let transfer = Transfer::new();
@@ -241,7 +241,7 @@ fn a_disk_without_room_is_said_before_anything_is_sent() {
     assert_eq!(error.kind, Kind::Exhausted, "{error}");
     let mut receiver = open(offer.bytes).unwrap();
     receiver.put(0, &transfer.bytes()[..100]).unwrap();
-    // What is here already needs no room.
+    // The received bytes need no more room.
     assert_eq!(open(offer.bytes - 100).unwrap().have(), 100);
     assert_eq!(open(offer.bytes - 101).unwrap_err().kind, Kind::Exhausted);
 }
@@ -261,7 +261,7 @@ async fn files_are_shared_found_and_gone_with_their_last_reader() {
     assert_eq!(found.offer(), first.offer());
     assert_eq!(outbox.needed_from().unwrap(), first.offer().position());
 
-    // Too old to be sent anew, it serves who reads it; a newer one takes its place.
+    // An expired file still serves its readers, but new requests get a newer file.
     first.age();
     let second = outbox.offer(&realm.core).await.unwrap();
     assert!(second.offer().applied.index > first.offer().applied.index);

@@ -5,7 +5,7 @@ use crate::nodes::{found, join, join_as, options, run, until, value};
 use althing_protocol::{sys, v1};
 use althing_realm::{Freshness, Identity, Options, Realm};
 
-/// Has node `to` lead, whoever does; it is refused while the members are being changed.
+/// Makes node `to` the leader. Retries, because a transfer is refused during a change of members.
 async fn lead(realm: &Realm, to: u64) {
     until("another leader", async || {
         let _ = realm.transfer_leader(Some(to)).await;
@@ -14,7 +14,7 @@ async fn lead(realm: &Realm, to: u64) {
     .await;
 }
 
-/// A third member, which has heard the first one lead, is away while a fourth comes that leads now.
+/// The third member follows the first and goes away. It returns after a fourth has joined and become leader.
 async fn comes_back(role: v1::MemberRole) {
     let dir = tempfile::tempdir().unwrap();
     let first = found(dir.path()).await;
@@ -33,7 +33,7 @@ async fn comes_back(role: v1::MemberRole) {
     lead(&first, 4).await;
     run(&fourth, sys::put(b"/late", b"1")).await;
 
-    // It knows the first two, which do not lead, and the one that leads is a stranger to it.
+    // The third node knows only the first two, and not the leader.
     let third = Realm::open(options(dir.path(), 3)).await.unwrap();
     until("what the leader sends", async || {
         value(&third, "/late", Freshness::Local).await.is_some()
@@ -41,7 +41,7 @@ async fn comes_back(role: v1::MemberRole) {
     .await;
     assert_eq!(third.members().unwrap().len(), 4);
     if votes(role) {
-        // It counts again.
+        // Without the first node, the quorum needs the third node's vote.
         first.shutdown().await.unwrap();
     }
     run(&second, sys::put(b"/after", b"1")).await;
@@ -60,7 +60,7 @@ async fn a_voter_that_was_away_follows_a_leader_that_it_does_not_know() {
     comes_back(v1::MemberRole::Voter).await;
 }
 
-/// It never stands for election, so its log goes on naming the leader of before.
+/// A learner never stands for election, so its log still names the old leader.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_learner_that_was_away_follows_a_leader_that_it_does_not_know() {
     comes_back(v1::MemberRole::Learner).await;
@@ -82,7 +82,7 @@ async fn a_learner_that_only_dials_is_made_a_voter_and_leads() {
     run(&first, set(3, v1::MemberRole::Voter)).await;
     until("three voters", async || first.standing().unwrap().members.voters.len() == 3).await;
     lead(&first, 3).await;
-    // What it was told when it joined, that it learns, is not what it leads by.
+    // The third node joined as a learner. As leader, it must use the roles in the state.
     run(&first, set(2, v1::MemberRole::Learner)).await;
     until("two voters", async || {
         let members = first.standing().unwrap().members;

@@ -45,7 +45,7 @@ async fn an_image_is_on_every_node_before_it_is_called() {
     let dir = tempfile::tempdir().unwrap();
     let [first, second, third] = three(dir.path()).await;
     let component = althing_testing::component("guests/counter");
-    // Uploaded to one that does not lead: the others get it from there.
+    // Uploaded to a follower, from which the others fetch the image.
     let hash = third.blobs().put(&component).unwrap();
     let stage = v1::Stage {
         program: "counter".into(),
@@ -77,7 +77,7 @@ async fn two_voters_become_one() {
     let first = found(dir.path()).await;
     let second = join(&first, dir.path(), 2).await;
     until("two voters", async || first.standing().unwrap().members.voters.len() == 2).await;
-    // The vote of the one that goes is needed to let it go.
+    // The removal needs the vote of the removed member.
     run(&first, sys::member_remove(2)).await;
     until("one voter", async || first.standing().unwrap().members.voters.len() == 1).await;
     second.shutdown().await.unwrap();

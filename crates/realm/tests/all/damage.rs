@@ -1,4 +1,4 @@
-//! Data directories that are not as they should be: found, named, not served.
+//! A damaged data directory is detected, reported, and not served.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{self, World, options, output};
@@ -75,7 +75,7 @@ async fn a_state_that_is_older_than_the_log_is_replayed_and_newer_is_refused() {
     assert_eq!(verified.result_chain, before.result_chain, "the same outcomes again");
     realm.shutdown().await.unwrap();
     drop(realm);
-    // A log that lost what was acknowledged must not be believed.
+    // A log that lost acknowledged entries must be refused.
     fs::remove_dir_all(&log).unwrap();
     copy(&old.path().join("log"), &log);
     refused(&dir, &["log", "snapshot"]).await;

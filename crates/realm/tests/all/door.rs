@@ -1,4 +1,4 @@
-//! What the door refuses, and what it costs.
+//! The door's refusals, and their cost.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, key, options, output};
@@ -57,7 +57,7 @@ async fn bad_envelopes_are_refused_and_leave_no_entry() {
 async fn who_may_not_stage_makes_nobody_fetch_or_compile() {
     let world = World::new().await;
     let session = world.session(&world.founder, 1).await;
-    // To look at it is to find that it is no component.
+    // Any attempt to compile this blob fails with "not WebAssembly".
     let image = world.realm.blobs().put(b"no component").unwrap().0.to_vec();
     let manifest = Some(v1::Manifest::default());
     let stage = v1::Stage { program: "p".into(), image, manifest, signature: None };
@@ -138,7 +138,7 @@ async fn a_disk_below_its_low_water_mark_takes_no_writes() {
 async fn a_caller_whose_instructions_are_refused_goes_on() {
     let world = World::new().await;
     output(&world.run(sys::put("/a", "0")).await);
-    // One that nobody waits for any more is refused as well: its number comes back, too.
+    // An abandoned call is refused too, and its sequence number becomes free again.
     let unknown = v1::Instruction::new("nobody", "x", Vec::new());
     let mut left = Box::pin(world.realm.submit_as(&world.founder, vec![unknown]));
     assert!(futures::poll!(left.as_mut()).is_pending(), "it is on its way");

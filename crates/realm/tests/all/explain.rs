@@ -53,7 +53,7 @@ async fn what_a_contract_did_is_told() {
     let base64 = |bytes: &Option<BytesShown>| bytes.clone().unwrap().base64.unwrap();
     assert_eq!((&*base64(&write.old), &*base64(&write.new)), ("AgAAAAAAAAA=", "BQAAAAAAAAA="));
     assert_eq!(instruction.instruction.outcome.as_ref().unwrap().fuel, outcome.fuel);
-    // Nothing of the realm has changed by that.
+    // The explanation changed nothing in the realm.
     assert_eq!(explain(&world, outcome.index).await, told);
     assert!(!common::options(&world.dir).dir.join("explain").exists());
     output(&world.run(increment(1)).await);
@@ -73,14 +73,14 @@ async fn every_entry_can_be_explained() {
         let told = explain(&world, index).await;
         assert_ne!(told.agrees, Some(false), "entry {index}: {told:?}");
     }
-    // Of `sys`, the value is shown without what is stored before it.
+    // A value of `sys` is shown without its stored revisions.
     let told = explain(&world, last - 1).await;
     let write = &told.instructions[0].writes[0];
     let text = |bytes: &BytesShown| bytes.text.clone().unwrap();
     assert_eq!(text(&write.key), "/a");
     assert_eq!(write.old.as_ref().map(text), Some("one".into()));
     assert_eq!(write.new.as_ref().map(text), Some("two".into()));
-    // What fails has changed nothing.
+    // A failed instruction writes nothing.
     let told = explain(&world, outcome.index).await;
     assert!(told.instructions[0].ran && told.instructions[0].writes.is_empty());
 }

@@ -1,4 +1,4 @@
-//! Images are compiled off every thread that somebody waits for, once, and before they are needed.
+//! Images are compiled once, in the background, and before they are needed.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{DONE, World, contract, options};
@@ -13,7 +13,7 @@ async fn status(world: &World, image: &Hash) -> Value {
     world.call("query:image.status.v1", input).await.unwrap()
 }
 
-/// Prepares `component` and waits until it is known what became of it.
+/// Prepares `component`, and waits until the compilation has ended.
 async fn prepared(world: &World, component: &[u8]) -> (Hash, Value) {
     let image = world.realm.blobs().put(component).unwrap();
     assert_eq!(status(world, &image).await["state"], "present");
@@ -41,7 +41,7 @@ async fn preparing_ends_with_an_image_or_a_reason() {
     let (image, refused) = prepared(&world, b"no component").await;
     assert_eq!(refused["state"], "refused");
     assert!(refused["reason"].as_str().unwrap().contains("WebAssembly"), "{refused}");
-    // It stays refused: nothing is tried twice.
+    // The refusal is remembered, so the image is not compiled again.
     let input = json!({"image": image.to_string()});
     let again = world.call("action:image.prepare.v1", input).await.unwrap();
     assert_eq!(again["state"], "refused");
@@ -88,7 +88,7 @@ async fn what_runs_is_ready_soon_after_a_start() {
         while world.realm.images_unprepared() > 0 {
             tokio::task::yield_now().await;
         }
-        // Nobody has called it yet.
+        // The image is ready before its first call.
         assert_eq!(world.realm.status().unwrap().guests.images_ready, 1);
         assert_eq!(compiled(&world).len(), 1);
         world.realm.shutdown().await.unwrap();

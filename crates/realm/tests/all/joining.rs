@@ -1,4 +1,4 @@
-//! Who asks to join without an invitation that holds.
+//! Attempts to join without a valid invitation.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, key, output};
@@ -6,7 +6,7 @@ use althing_protocol::{Contact, JoinToken, Kind, SecretKey, sys, v1};
 use althing_realm::{Identity, Options, Realm};
 use std::path::Path;
 
-/// Invites whoever has `secret`.
+/// Invites the holder of `secret`.
 async fn invite(world: &World, secret: &SecretKey) {
     let invite = v1::MemberInvite {
         invite: secret.public().0.to_vec(),
@@ -73,7 +73,7 @@ async fn who_was_not_invited_leaves_no_entry() {
 async fn a_refusal_is_not_certain_once_a_member_was_lost() {
     let (world, dir) = (world().await, tempfile::tempdir().unwrap());
     let nobody = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    // It may have let the machine in, and the other one may not know yet.
+    // The lost contact may have admitted the machine, and the other contact may not know yet.
     let lost = Contact { address: nobody.to_string(), key: key(201).public() };
     let contacts = vec![lost, contact(&world)];
     let joined = join_at(&world, dir.path(), 2, key(60), contacts.clone()).await;

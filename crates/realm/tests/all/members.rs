@@ -1,4 +1,4 @@
-//! What a realm says of its members.
+//! The list of a realm's members and invitations.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{World, key, output};
@@ -42,7 +42,7 @@ async fn members_and_invitations_are_listed() {
 
     let label = v1::Label { name: "gpu".into(), value: "yes".into() };
     let join = token.join(&key(2).public(), "pi:4100", vec![label]);
-    // The first node signs with its own key, which holds nothing but what nodes hold.
+    // The first node signs with its own key, which has only the grants of the role `node`.
     let joined = world.run_as(&key(200), sys::member_join(&join)).await;
     output(&joined);
     let given = json!({"id": 2, "given": {"gpu": "no", "rack": "2"}});
@@ -53,7 +53,7 @@ async fn members_and_invitations_are_listed() {
     });
     let mut listed = list(&world, false).await;
     let live = listed["members"][1].as_object_mut().unwrap().remove("live").unwrap();
-    // Nobody is there; the leader may have made it a learner by now.
+    // No node runs at that address. The leader may have added the member as a learner by now.
     assert!(live.get("heard_ms_ago").is_none() && live["is"] != "voter", "{live}");
     assert_eq!((&listed["members"][1], &listed["invites"]), (&second, &json!([])));
 

@@ -1,4 +1,4 @@
-//! Programs over the life of a realm: what a snapshot brings back, what operations show.
+//! Programs over the life of a realm: after a restore, and in the outputs of operations.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{DONE, World, contract, key, output};
@@ -30,7 +30,7 @@ async fn deploy(world: &World, n: u8, publisher: Option<&SecretKey>) -> Hash {
     image
 }
 
-/// Whoever asks may.
+/// An authority that allows everything.
 struct Anybody;
 
 impl Authority for Anybody {
@@ -122,7 +122,7 @@ async fn a_program_is_shown_with_who_manages_it() {
     world.realm.shutdown().await.unwrap();
 }
 
-/// A contract that says `json` of itself.
+/// A contract with the description `json`.
 fn described(json: &str) -> Vec<u8> {
     let mut section = vec![u8::try_from(DESCRIPTION_SECTION.len()).unwrap()];
     section.extend(DESCRIPTION_SECTION.bytes().chain(json.bytes()));

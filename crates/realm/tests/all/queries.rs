@@ -1,4 +1,4 @@
-//! Queries of guests do not take what apply needs.
+//! Queries of guests leave apply its instances and its time.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::common::{DONE, FOREVER, World, contract, options, output};
@@ -49,7 +49,7 @@ async fn slow_queries_delay_no_write() {
     let waiting = world.realm.status().unwrap().guests.queries_waiting;
     assert!(waiting > 0, "all were answered before {WRITES} writes were");
     for asked in asked {
-        // All its fuel, or its turn did not come in time.
+        // The query ran out of fuel, or waited too long for a thread.
         assert_eq!(asked.await.unwrap().unwrap_err().kind, Kind::Exhausted);
     }
     assert_eq!(world.realm.stopped(), None);

@@ -12,7 +12,7 @@ async fn the_only_voter_goes_back_whichever_member_it_is() {
     let second = join(&first, dir.path(), 2).await;
     until("two voters", async || first.standing().unwrap().members.voters.len() == 2).await;
     let shared = dir.path().join("shared");
-    // What the log knows of its voters comes into the state when it is applied.
+    // Raft's membership reaches the state only when its entry is applied.
     run(&second, sys::put(b"/shared", b"1")).await;
     second.view(Freshness::Linearizable).await.unwrap();
     second.save_snapshot(&shared).await.unwrap();

@@ -17,7 +17,7 @@ use tempfile::TempDir;
 
 /// Takes an image from a node, as if its state had come in a snapshot.
 fn lose(node: &Realm, hash: &Hash) {
-    // Whatever is compiled is compiled again.
+    // Empty the cache, so that the image must be compiled again.
     let cache = node.core.options.dir.join("cache");
     fs::remove_dir_all(&cache).unwrap();
     fs::create_dir(&cache).unwrap();
@@ -54,7 +54,7 @@ async fn deployed() -> (Three, Vec<u8>, Hash) {
 async fn what_programs_can_go_back_to_comes_after_a_snapshot() {
     let (three, _, old) = deployed().await;
     lose(&three.third, &old);
-    // As when one is installed: no entry names the image, and nobody asks for it.
+    // As after a snapshot: no entry names the image, and no call needs it.
     three.third.core.cluster.members_changed.send_replace(());
     until("the image", async || has(&three.third, &old)).await;
     for node in [three.first, three.second, three.third] {
@@ -73,7 +73,7 @@ async fn a_rollback_to_an_image_that_is_nowhere_holds_nobody_up() {
     assert_eq!(refused.kind, Kind::NotFound, "{refused}");
     put(&three.second, "after", 1).await;
 
-    // One has it: it is on a quorum before it is gone back to.
+    // Once one node has the image, it reaches a quorum before the rollback.
     three.third.core.blobs.put(&bytes).unwrap();
     run(&three.first, rollback()).await;
     let ready = |node: &&Arc<Realm>| node.core.images.status(&old).state == ImageState::Ready;

@@ -27,7 +27,7 @@ async fn a_transfer_that_was_cut_is_shown_no_more() {
     let error = the_rest(receiver(), bytes, &received, chunks).await.unwrap_err();
     assert_eq!((error.message.as_str(), look()), ("the sender has gone", None));
 
-    // One that is given up in between, as when the connection ends.
+    // A transfer that is dropped half way, as when the connection ends.
     let mut left = Box::pin(the_rest(receiver(), bytes, &received, stream::pending()));
     assert!(futures::poll!(&mut left).is_pending());
     drop(left);

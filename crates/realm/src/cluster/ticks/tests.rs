@@ -1,5 +1,4 @@
-//! Ticks come when something is due, and only then: after a restart too, beside other entries, and from
-//! whoever leads.
+//! Ticks come exactly when work is due: also after a restart, under load, and after a change of leader.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::{
@@ -90,7 +89,7 @@ fn active(realm: &Realm) -> Vec<u8> {
     program.unwrap().active.unwrap().image
 }
 
-/// Ticks in the log of a node, and the topics of what they emitted.
+/// The number of ticks in a node's log, and the topics of their events.
 async fn ticks(realm: &Realm) -> (usize, Vec<String>) {
     let entries = realm.entries(1, 10_000, usize::MAX).await.unwrap();
     let shown: Vec<_> = entries.iter().map(|entry| show_entry(entry).unwrap()).collect();
@@ -108,7 +107,7 @@ async fn a_tick_comes_when_something_is_due_and_no_other() {
     let dir = TempDir::new().unwrap();
     let realm = realm(dir.path()).await;
     spawn(&realm).await;
-    // What an entry can deliver itself needs none.
+    // A message that its own entry delivers needs no tick.
     run(&realm, actor::send("a", "1")).await;
     assert_eq!(state(&realm), "1");
     run(&realm, at(u64::MAX, "2")).await;

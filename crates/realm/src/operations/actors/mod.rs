@@ -1,4 +1,4 @@
-//! Actors: their states, their history, and what waits for them.
+//! The queries of actors: states, history, dead letters, timers and subscriptions.
 
 pub(crate) mod history;
 pub(crate) mod programs;

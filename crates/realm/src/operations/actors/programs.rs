@@ -86,7 +86,7 @@ async fn describe(realm: Arc<Realm>, context: Context, input: ProgramInput) -> R
     Ok(Description { description: description(realm, view, input.program).await?, index })
 }
 
-/// What the active version of `program` says of its actors' messages and states.
+/// The description of messages and states that the active version of `program` gives.
 pub(in crate::operations) async fn description(
     realm: Arc<Realm>,
     view: View,

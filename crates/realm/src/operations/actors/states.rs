@@ -148,13 +148,13 @@ fn page(machine: &Machine, view: &View, input: &ListInput) -> Result<(Vec<v1::Ac
     after.map(ActorId::new).transpose()?;
     let (mut actors, mut below) = (Vec::new(), String::new());
     if let Some(under) = &input.under {
-        // The one of exactly this id comes first, then those below it.
+        // The actor with exactly this id comes first, then the actors below it.
         below = format!("{under}/");
         let own = machine.actor_list(view, program, under, None, 1).map_err(outcome)?.items;
         let is_own = |info: &v1::ActorInfo| info.actor == *under && after.is_none();
         actors.extend(own.into_iter().filter(is_own));
     }
-    // Those below come behind it in the order of ids, too.
+    // A cursor before the prefix `below` skips none of these actors.
     let after = after.filter(|after| *after >= below.as_str());
     let rest = limit - actors.len();
     let page = machine.actor_list(view, program, &below, after, rest.max(1)).map_err(outcome)?;

@@ -1,5 +1,5 @@
-//! What waits for an actor, and what could not be delivered: `query:actor.letters.v1`,
-//! `query:actor.timers.v1`, `query:actor.subscriptions.v1`.
+//! Dead letters, timers and subscriptions: `query:actor.letters.v1`, `query:actor.timers.v1`,
+//! `query:actor.subscriptions.v1`.
 
 use super::{PAGE_MAX, internal, need, on_actor, outcome, page_limit, read, read_list};
 use crate::{

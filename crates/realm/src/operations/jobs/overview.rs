@@ -94,7 +94,7 @@ pub(super) fn schedules(queue: &Queue, _: Nothing) -> Result<JobSchedules, Fault
     Ok(JobSchedules { schedules })
 }
 
-/// The things about jobs that need a person.
+/// The problems with jobs that need a person.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct JobTroubles {
     /// Dead letters.
@@ -132,7 +132,7 @@ fn oldest_stuck(queue: &Queue) -> Result<Option<(u64, u64)>, Halt> {
 
 /// These reads check no grant.
 impl Realm {
-    /// The things about jobs that need a person, as this node knows them.
+    /// The problems with jobs that need a person, as this node knows them.
     pub async fn job_troubles(&self) -> Result<JobTroubles> {
         Queue::of(self, self.view(Freshness::Local).await?)?.read(troubles).await
     }

@@ -1,4 +1,4 @@
-//! The things that the polls of one node share, so that many idle workers cost as little as one.
+//! The state that the polls of one node share, so that many idle workers cost as little as one.
 
 use super::Queue;
 use althing_operations::jobs::JobCounts;

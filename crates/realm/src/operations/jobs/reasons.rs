@@ -21,7 +21,7 @@ fn passing(reason: &str, text: &str, remedy: Option<&str>) -> JobWait {
     JobWait {
         reason: reason.into(),
         text: on_one_line(text, TEXT_CHARS_MAX),
-        // Such a command would not do what it seems to say.
+        // Control characters could disguise the command.
         remedy: remedy.filter(|command| !command.contains(steers)).map(Into::into),
         is_stuck: false,
     }

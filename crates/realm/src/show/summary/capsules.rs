@@ -86,7 +86,7 @@ fn of_one(write: Write, key: &str) -> Option<Deed> {
     })
 }
 
-/// The thing that a reserved key holds.
+/// Describes the content of a reserved key.
 fn reserved(key: &str) -> Option<String> {
     if let Some(prefix) = key.strip_prefix(POLICIES) {
         return Some(format!("the policy of {}", named(prefix)));

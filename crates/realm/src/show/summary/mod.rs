@@ -12,12 +12,12 @@ use althing_protocol::{
 };
 use serde_json::Value;
 
-/// Characters of one thing that is named.
+/// The longest name in a summary, in characters.
 const NAME_CHARS_MAX: usize = 80;
-/// Different things that are told; the others are counted.
+/// Runs that a summary spells out. The others are counted.
 const RUNS_MAX: usize = 3;
 
-/// One thing that was done.
+/// One action in a summary.
 #[derive(Debug, PartialEq)]
 struct Deed {
     /// The verb, as in "deleted".
@@ -108,7 +108,7 @@ impl Run {
     }
 }
 
-/// A tick has no author: the realm does what is due.
+/// Summarises a tick by its events, because a tick has no instructions.
 fn tick(entry: &ShownEntry) -> String {
     let events = entry.outcome.iter().flat_map(|outcome| &outcome.events);
     let deeds = events.filter(|event| event.program == SYS).filter_map(|event| {
@@ -267,7 +267,7 @@ fn of_actors(method: &str, args: &Value) -> Option<Deed> {
     })
 }
 
-/// A text of the args. What is in base64 there is no text that people read.
+/// A text field of the args. A field in base64 is unreadable, and gets a placeholder.
 fn text(args: &Value, field: &str) -> String {
     match args.get(field).and_then(Value::as_str) {
         Some(text) => named(text),

@@ -80,7 +80,7 @@ impl World {
     }
 }
 
-/// The founder, at an operation.
+/// The authority of an operation, which signs with the given key.
 struct Founder(Arc<Realm>, SecretKey);
 
 impl Authority for Founder {
@@ -161,7 +161,7 @@ pub fn contract(apply: &str, query: &str) -> Vec<u8> {
     wat::parse_str(text).unwrap()
 }
 
-/// What returns at once, and what never does.
+/// Bodies for `contract`: one returns at once, the other never.
 pub const DONE: &str = "(global.get $done)";
 pub const FOREVER: &str = "(loop $again (br $again)) (unreachable)";
 

@@ -53,7 +53,7 @@ pub async fn run(realm: &Realm, instruction: v1::Instruction) -> v1::Outcome {
     realm.submit_as(&founder(), vec![instruction]).await.unwrap().remove(0)
 }
 
-/// Waits until `is_so`, which must come to pass.
+/// Waits until `is_so` holds. Panics after a minute.
 pub async fn until(what: &str, mut is_so: impl AsyncFnMut() -> bool) {
     let begun = Instant::now();
     while !is_so().await {

@@ -1,4 +1,4 @@
-//! What another node has acknowledged to this one, while this one leads.
+//! Tracks the entries that a follower has acknowledged to this leader.
 
 use crate::types::{Ballot, LogId, Types};
 use crate::wire::Sent;
@@ -6,31 +6,31 @@ use openraft::AsyncRuntime;
 use openraft::raft::{StreamAppendError, StreamAppendResult};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-/// How far a node has the leader's entries on its disk, by its own word. It cannot lose them but with
-/// its disk. The engine counts on that; told of the contrary it would ask the same again, for ever.
+/// The last entry that a follower has reported as durable. The engine assumes that a follower never loses such entries.
+/// If it saw a conflict among them, it would repeat the same request for ever.
 #[derive(Debug, Default)]
 pub(crate) struct Acknowledged(Mutex<Word>);
 
 #[derive(Debug, Default)]
 struct Word {
-    /// To whom.
+    /// The leader's vote under which `upto` was acknowledged.
     vote: Option<Ballot>,
     upto: Option<LogId>,
-    /// Whether it was said that it went back.
+    /// Whether the loss of acknowledged entries was logged.
     is_told: bool,
 }
 
 impl Acknowledged {
-    /// How far, by all that has been heard: to be asked before something is sent.
+    /// The last entry acknowledged under `vote`. Call this before sending an append.
     pub(crate) fn upto(&self, vote: &Ballot) -> Option<LogId> {
         let word = self.word();
         word.upto.filter(|_| word.vote == Some(*vote))
     }
 
-    /// Hears an answer to what was sent when `known` was acknowledged.
+    /// Records the answer to an append. `known` is the result of `upto` at the time of sending.
     ///
     /// # Errors
-    /// When it takes back what was acknowledged.
+    /// When the follower lacks an entry that it had acknowledged.
     pub(crate) fn hear<A: Send + Sync + 'static, T: AsyncRuntime>(
         &self,
         node: u64,
@@ -96,17 +96,17 @@ mod tests {
         let hear = |term, known, answer: Answer| node.hear(2, &sent(term), known, &answer);
         let missing = |index| Err(StreamAppendError::Conflict(id(index)));
         let upto = |term| node.upto(&sent(term).vote).map(|id| id.index);
-        // Before anything is known the leader looks for what they share.
+        // Before the first acknowledgement, a conflict is normal: the leader searches for the last common entry.
         hear(1, None, missing(9)).unwrap();
         hear(1, None, Ok(Some(id(5)))).unwrap();
         hear(1, None, Ok(Some(id(3)))).unwrap();
         assert_eq!(upto(1), Some(5));
-        // An answer to what was sent before.
+        // A late answer to an append that was sent before the acknowledgement.
         hear(1, None, missing(4)).unwrap();
         hear(1, Some(id(5)), missing(6)).unwrap();
         let error = hear(1, Some(id(5)), missing(5)).unwrap_err();
         assert!(error.contains("all entries up to 5, and now entry 5 is missing"), "{error}");
-        // To another leader it said nothing.
+        // Acknowledgements do not carry over to another term.
         assert_eq!(upto(2), None);
         hear(2, None, missing(5)).unwrap();
         assert_eq!(upto(1), None);

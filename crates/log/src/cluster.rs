@@ -1,4 +1,4 @@
-//! The log as one of several nodes: who they are, who leads, how far each is.
+//! Membership, leadership and the progress of replication.
 
 use crate::Log;
 use crate::NODE_MAX;
@@ -22,25 +22,25 @@ use std::time::Duration;
 
 /// How long one step of a change of members may take to be decided.
 const CHANGE_WAIT: Duration = Duration::from_secs(10);
-/// A node that is further behind does not get the leadership: nobody writes while it catches up.
+/// The largest lag of a node that takes over leadership, in entries. Writes stall while it catches up.
 const TRANSFER_LAG_MAX: u64 = 4_096;
 
 type Config<R, T> = Types<<R as Replica>::Response, T>;
 
-/// Who the nodes of a realm are.
+/// The voters and learners of a realm.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Members {
-    /// Those who decide. While they change, those of before and after.
+    /// The nodes that vote. During a change, both the old and the new voters.
     pub voters: BTreeSet<u64>,
-    /// Those who follow.
+    /// The nodes that receive entries but do not vote.
     pub learners: BTreeSet<u64>,
     /// Whether the voters are being changed.
     pub is_joint: bool,
-    /// Whether a quorum has it.
+    /// Whether this membership is committed.
     pub is_decided: bool,
 }
 
-/// Who leads, and whom.
+/// The term, the leader and the members, as this node knows them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Standing {
     /// Current term.
@@ -53,16 +53,16 @@ pub struct Standing {
     pub members: Members,
 }
 
-/// How far another node is, as its leader sees it.
+/// The replication progress of a follower, as its leader sees it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Progress {
-    /// The last entry that is durable there for certain.
+    /// The last entry known to be durable on the follower.
     pub matched: Option<u64>,
-    /// Since it last answered, in milliseconds.
+    /// The time since the follower last answered, in milliseconds.
     pub heard_ms_ago: Option<u64>,
 }
 
-/// Tells when the standing changes.
+/// Reports changes of the term, the leader or the members.
 pub struct Watch<R: Replica, T: AsyncRuntime> {
     seen: Standing,
     fault: Fault,
@@ -70,13 +70,13 @@ pub struct Watch<R: Replica, T: AsyncRuntime> {
 }
 
 impl<R: Replica, T: AsyncRuntime> Watch<R, T> {
-    /// As it is now.
+    /// Returns the current value, and marks it as seen.
     pub fn now(&mut self) -> Standing {
         self.seen = standing(&self.metrics.borrow_watched(), &self.fault);
         self.seen.clone()
     }
 
-    /// Waits until it is another than the last one told; none when the log has stopped.
+    /// Waits until the value differs from the last one seen. Returns `None` when the log has stopped.
     pub async fn changed(&mut self) -> Option<Standing> {
         loop {
             let before = self.seen.clone();
@@ -89,26 +89,25 @@ impl<R: Replica, T: AsyncRuntime> Watch<R, T> {
 }
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
-    /// Who the nodes are, by the last entry that says so, decided or not.
+    /// The newest membership in the log, committed or not.
     pub fn membership(&self) -> Members {
         self.standing().members
     }
 
-    /// Who leads, and whom. Once the log has stopped, nobody: what was known last grows old.
+    /// The term, the leader and the members. After a fault it names no leader, because the last one known may be stale.
     pub fn standing(&self) -> Standing {
         standing(&self.engine.server_metrics().borrow_watched(), &self.fault)
     }
 
-    /// Tells changes from now on.
+    /// Watches for changes from now on.
     pub fn watch(&self) -> Watch<R, T> {
         let metrics = self.engine.server_metrics();
         let seen = standing(&metrics.borrow_watched(), &self.fault);
         Watch { seen, fault: self.fault.clone(), metrics }
     }
 
-    /// Makes these the members, of whatever is the case: who is new is added, then the voters are
-    /// exchanged, then who is left over goes. On the leader. Doing it again does nothing. It does
-    /// not wait for anybody to catch up: make somebody a voter who is close behind.
+    /// Sets the membership: adds the new nodes, replaces the voters, then removes the other nodes. Works only on the
+    /// leader, and is idempotent. It waits for no node to catch up, so promote only a learner that is close behind.
     pub async fn change_members(
         &self,
         voters: BTreeSet<u64>,
@@ -164,8 +163,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         })
     }
 
-    /// Hands the leadership to another voter, and waits until it leads. It is refused while that
-    /// one cannot take over at once.
+    /// Hands the leadership to the voter `to`, and waits until `to` leads. Fails if `to` cannot take over at once.
     pub async fn transfer_leader(&self, to: u64) -> Result<(), Refusal> {
         self.check_leads()?;
         if to == self.config.node {
@@ -184,7 +182,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             }
             None
         };
-        // Should the message be lost, an election follows: twice its longest.
+        // If the message is lost, an election follows. Wait twice as long as the slowest election takes.
         let wait = self.config.lease() * 4;
         match T::timeout(wait, done).await {
             Ok(Some(leader)) if leader == to => Ok(()),
@@ -222,7 +220,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         if behind > TRANSFER_LAG_MAX {
             return refuse(format!("it is {behind} entries behind"));
         }
-        // A leader that hands over to one who does not want it would lead no more, and nobody else.
+        // Ask first: a transfer to an unwilling node would leave the cluster without a leader.
         let wait = Duration::from_millis(self.config.election_ms);
         match (self.call)(to, Ask::<R::Response, T>::Willing.encode(), wait).await {
             Ok(_) => Ok(()),
@@ -230,22 +228,22 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         }
     }
 
-    /// Whether this node stands for election when it hears of no leader, and takes over when it is
-    /// asked to. It does from the start. A leader goes on leading: hand the leadership over.
+    /// Sets whether this node stands for election and accepts a transfer of leadership. The default is on. Turning it
+    /// off does not make a leader step down: transfer the leadership for that.
     pub fn set_campaigns(&self, on: bool) {
         self.campaigns.store(on, Ordering::Relaxed);
         self.engine.runtime_config().elect(on);
     }
 
-    /// The index up to which a state must have come to show everything that was acknowledged
-    /// before this call. On the leader: it waits until a quorum says, after the question was asked,
-    /// that it still leads, and not for the state here. No clock is trusted.
+    /// The index that a state must reach to show every write acknowledged before this call. Works only on the leader.
+    /// Waits until a quorum confirms the leadership after the call began, so it trusts no clock. It does not wait for
+    /// the local state.
     pub async fn read_index(&self) -> Result<u64, Refusal> {
         let read = self.engine.get_read_linearizer(ReadPolicy::ReadIndex).await;
         read.map(|read| read.read_log_id().index()).map_err(|error| self.read_refusal(error))
     }
 
-    /// The other members, as the leader sees them; empty elsewhere.
+    /// The progress of the other members. Empty unless this node leads.
     pub fn progress(&self) -> BTreeMap<u64, Progress> {
         let seen = self.raft_metrics();
         let (Some(replication), Some(heartbeat)) = (seen.replication, seen.heartbeat) else {

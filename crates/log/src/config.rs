@@ -1,17 +1,17 @@
-//! What can be chosen about a log.
+//! The settings of a log.
 
 use althing_protocol::Error;
 use openraft::{SnapshotPolicy, StepDownPolicy};
 use std::path::PathBuf;
 use std::sync::Arc;
 
-/// The largest raft id of a node: an entry's name on disk has 20 bits for it.
+/// The largest raft id of a node. An entry's id on disk has 20 bits for the node.
 pub const NODE_MAX: u64 = (1 << 20) - 1;
 
-/// Entries of one append to a follower.
+/// The most entries in one append to a follower.
 pub(crate) const APPEND_ENTRIES_MAX: u64 = 1_024;
 
-/// Options of a log. `LogConfig::new` gives all but the two without a default.
+/// Options of a log. `LogConfig::new` has defaults for all but `dir` and `node`.
 #[derive(Clone, Debug)]
 pub struct LogConfig {
     /// The log's directory; it belongs to the log alone.
@@ -26,21 +26,20 @@ pub struct LogConfig {
     pub segment_bytes_max: usize,
     /// The newest entries that are kept in memory, in bytes; older ones are read from disk.
     pub cache_bytes_max: usize,
-    /// Between two heartbeats of a leader, in milliseconds. A heartbeat counts when it is answered
-    /// within this time: more than the round trip to most of the nodes.
+    /// The interval of a leader's heartbeats, in milliseconds. A heartbeat counts only if it is answered within this
+    /// time, so the value must exceed the round trip to a majority of the nodes.
     pub heartbeat_ms: u64,
-    /// Of elections, in milliseconds; more than two heartbeats. One and a half of it is the
-    /// leader's lease. A voter that has heard nothing for the lease stands for election after one
-    /// to one and a half of it: so a leader that is gone has a successor after about 2.75 of it. A
-    /// candidate that meets a longer log than its own waits up to three of it more.
+    /// The election timeout, in milliseconds; more than two heartbeats. The leader's lease lasts 1.5 timeouts. A voter
+    /// that has heard nothing for a whole lease stands for election after 1 to 1.5 more timeouts. So a lost leader has
+    /// a successor after about 2.75 timeouts. A candidate that meets a longer log than its own waits up to 3 more.
     pub election_ms: u64,
     /// How long opening a log whose only voter is this node waits until it leads, in milliseconds.
     /// Replaying entries is not bounded.
     pub leader_wait_ms: u64,
-    /// How long a proposal waits to be decided and applied, in milliseconds. It may take effect
-    /// later all the same.
+    /// How long a proposal waits to be decided and applied, in milliseconds. A proposal that times out may still take
+    /// effect.
     pub decide_wait_ms: u64,
-    /// No follower gets this entry or an earlier one, but a snapshot. This node can still read them.
+    /// Followers get a snapshot in place of the entries up to this index. This node can still read those entries.
     pub withheld_upto: Option<u64>,
 }
 
@@ -66,8 +65,8 @@ impl LogConfig {
         self.election_ms.saturating_mul(3) / 2
     }
 
-    /// The consensus engine's own configuration, once ours is checked. It never snapshots or purges by itself:
-    /// compaction is the realm's decision, which alone knows what the state has on disk.
+    /// Checks the options, and builds the engine's configuration. The engine never snapshots or purges by itself. The
+    /// realm decides on compaction, because only the realm knows how much of the state is durable.
     pub(crate) fn engine(&self) -> Result<Arc<openraft::Config>, Error> {
         if self.node > NODE_MAX {
             return Err(Error::invalid(format!(
@@ -80,16 +79,16 @@ impl LogConfig {
             heartbeat_interval: self.heartbeat_ms,
             election_timeout_min: self.election_ms,
             election_timeout_max: self.election_max_ms(),
-            // A node that was away disturbs nobody with its term.
+            // With pre-vote, a node that returns does not depose the leader with a higher term.
             enable_pre_vote: Some(true),
-            // A leader that comes back is elected again: what it had known to be committed, and so
-            // what its state shows, may lie before what it had answered.
+            // A restarted leader must be elected again. Its saved commit index, and so its state, may lack writes that
+            // it had acknowledged.
             enable_leader_restore: Some(false),
-            // Bytes are what bounds an append; the store gives no more than a piece of them.
+            // The store also bounds an append in bytes: see `limited_get_log_entries`.
             max_payload_entries: APPEND_ENTRIES_MAX,
-            // Between attempts to reach a node that is lost.
+            // The pauses between attempts to reach a lost node.
             backoff: "50ms 100ms 200ms ...1s".into(),
-            // Long enough to tell the others about the change that removed it.
+            // A removed leader stays long enough to tell the others of its removal.
             removed_leader_step_down: StepDownPolicy::After(self.election_ms),
             snapshot_policy: SnapshotPolicy::Never,
             max_in_snapshot_log_to_keep: u64::MAX,

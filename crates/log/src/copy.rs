@@ -1,4 +1,4 @@
-//! A log that is made of the decided entries of another log, for a backup that comes back.
+//! Builds a log from the decided entries of another log, to restore a backup.
 
 use crate::Log;
 use crate::config::LogConfig;

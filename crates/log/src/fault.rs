@@ -9,11 +9,11 @@ use openraft::{RaftMetrics, RaftTypeConfig};
 use std::fmt::Display;
 use std::sync::{Arc, OnceLock};
 
-/// For a log that cannot be opened as it is.
+/// The advice in errors about a log that cannot be opened.
 pub(crate) const REMEDY: &str = "restore the node from a snapshot or a backup; if the realm has other \
                                  members, `althing repair` says how the node comes back";
 
-/// Set once, by the first failure; everything after it is a consequence.
+/// The first failure of the log. Later failures are consequences, and are not kept.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Fault(Arc<OnceLock<String>>);
 
@@ -29,7 +29,7 @@ impl Fault {
         self.0.get().map(String::as_str)
     }
 
-    /// What a caller is told when the engine is gone: the first failure, or else `consequence`.
+    /// The error for a caller after the engine has stopped. It names the first failure, or else `consequence`.
     pub(crate) fn error(&self, consequence: impl Display) -> Error {
         match self.get() {
             Some(reason) => Error::unavailable(format!(
@@ -42,8 +42,8 @@ impl Fault {
     }
 }
 
-/// Follows the engine until it ends. One that fails leaves the last of what it said to be seen, as if
-/// it went on: a leader would lead for ever.
+/// Waits until the engine ends, and records a failure as the fault. A failed engine leaves its last metrics in place,
+/// so without a fault a leader would seem to lead for ever.
 pub(crate) async fn follow<C: RaftTypeConfig>(
     mut seldom: WatchReceiverOf<C, RaftServerMetrics<C>>,
     metrics: WatchReceiverOf<C, RaftMetrics<C>>,

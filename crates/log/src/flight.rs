@@ -1,4 +1,4 @@
-//! Requests on their way: how many may be, and when they stop coming.
+//! Flow control for pipelined requests.
 
 use futures::{Stream, StreamExt};
 use std::collections::VecDeque;
@@ -6,24 +6,24 @@ use std::ops::Deref;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
-/// Requests that are on their way to one node, or being answered by this one, at most.
+/// The most unanswered requests in one exchange, on the sending and on the receiving side.
 pub(crate) const REQUESTS_MAX: usize = 64;
-/// And the sum of their bytes, before another is taken: one large one may go beyond.
+/// No request is taken while the unanswered ones have this many bytes. The last one taken may exceed the limit.
 pub(crate) const BYTES_MAX: usize = 8 << 20;
 
-/// What a source yields, held back while too much of it waits for answers. Shared by the side that
-/// takes requests and the side that sees the answers, which may be different tasks.
+/// A source of requests that pauses while too many are unanswered. The side that takes requests and the side that reads
+/// answers share it, and may be different tasks.
 pub(crate) struct Flight<S, V>(Mutex<State<S, V>>);
 
 struct State<S, V> {
-    /// None when it has ended, or was cut off.
+    /// `None` after the source has ended or was cut off.
     source: Option<S>,
-    /// Bytes of each request without an answer, and what is remembered of it.
+    /// The size and the caller's value of each unanswered request.
     open: VecDeque<(usize, V)>,
     bytes: usize,
-    /// Whether no request is taken for now.
+    /// Whether taking requests is paused.
     is_held: bool,
-    /// Who wants the next request.
+    /// Wakes the task that waits for the next request.
     waker: Option<Waker>,
 }
 
@@ -38,14 +38,14 @@ impl<S, V> Flight<S, V> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The oldest request is answered: gives what was remembered of it.
+    /// Marks the oldest request as answered, and returns its value.
     pub(crate) fn land(&self) -> Option<V> {
         let value = self.land_and_hold();
         self.release();
         value
     }
 
-    /// The same; and no other request is taken until [`release`](Self::release).
+    /// Like `land`, but takes no further request until [`release`](Self::release).
     pub(crate) fn land_and_hold(&self) -> Option<V> {
         let mut state = self.state();
         state.is_held = true;
@@ -54,7 +54,7 @@ impl<S, V> Flight<S, V> {
         Some(value)
     }
 
-    /// Requests are taken again.
+    /// Resumes taking requests.
     pub(crate) fn release(&self) {
         let mut state = self.state();
         state.is_held = false;
@@ -74,7 +74,7 @@ impl<S, V> Flight<S, V> {
         state.source.is_none() && state.open.is_empty()
     }
 
-    /// Drops the source at once, wherever the stream of requests is and whoever holds it.
+    /// Drops the source at once, even if another task holds the stream of requests.
     fn cut(&self) {
         let mut state = self.state();
         let source = state.source.take();
@@ -88,8 +88,8 @@ impl<S, V> Flight<S, V> {
 }
 
 impl<S: Stream + Unpin, V> Flight<S, V> {
-    /// The next request, when there is room for one. `launch` gives what goes out, its size, and
-    /// what is remembered until the answer; when it gives nothing, no more requests come.
+    /// Polls for the next request, if there is room. `launch` returns the output, its size, and a value to keep until
+    /// the answer. If `launch` returns `None`, the stream ends.
     pub(crate) fn poll_next<O>(
         &self,
         cx: &mut Context<'_>,
@@ -98,7 +98,7 @@ impl<S: Stream + Unpin, V> Flight<S, V> {
         let mut state = self.state();
         let State { source, open, bytes, is_held, waker } = &mut *state;
         let Some(taken) = source else { return Poll::Ready(None) };
-        // Whatever is waited for: a cut must wake, too.
+        // Store the waker also while waiting for the source, because `cut` must wake this task.
         *waker = Some(cx.waker().clone());
         if *is_held || open.len() >= REQUESTS_MAX || *bytes >= BYTES_MAX {
             return Poll::Pending;

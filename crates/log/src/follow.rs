@@ -14,7 +14,7 @@ use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse};
 use std::ops::Range;
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
-    /// Entries as they lie in the log, with the nodes that proposed them: those that [`read`](Self::read) gives.
+    /// Like [`read`](Self::read), but returns the entries in their stored form.
     pub async fn records(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Record>> {
         // The engine hands entries to the replica before it reports them as committed. A reader that has seen an
         // entry applied must find it.
@@ -68,10 +68,10 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         }
     }
 
-    /// Puts a state that is decided elsewhere in the place of this one, and begins the log behind it.
+    /// Replaces the state with a snapshot that is decided elsewhere. The log continues after the snapshot.
     ///
     /// # Errors
-    /// `invalid` when its position is malformed.
+    /// `invalid` when the snapshot's position is malformed.
     pub async fn take_state(&self, file: SnapshotFile) -> Result<()> {
         let malformed = |error| Error::invalid(format!("state: {error}"));
         let (last_log_id, last_membership) = parts(&file.position).map_err(malformed)?;
@@ -82,7 +82,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         taken.map(drop).map_err(|fatal| self.fault.error(fatal))
     }
 
-    /// As the leader that proposed the entry would sign its messages; never of an earlier one than before.
+    /// The vote of the leader that proposed `id`, or this node's current vote if that is higher.
     fn ballot_of(&self, id: &LogId) -> Ballot {
         let leaders = Ballot { leader_id: id.leader_id, committed: true };
         let seen = self.raft_metrics().vote;

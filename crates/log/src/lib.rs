@@ -1,7 +1,7 @@
-//! The replicated log of a realm: openraft decides, segments keep, a [`Transport`] carries to the
-//! other nodes, a [`Replica`] applies.
+//! The replicated log of a realm. openraft orders the entries, segment files store them, a [`Transport`] carries them
+//! to the other nodes, and a [`Replica`] applies them.
 //!
-//! One voter is a cluster of one: there is one code path. What is proposed is opaque bytes here.
+//! A single voter is a cluster of one, and uses the same code. Proposals are opaque bytes here.
 //!
 //! ```text
 //!  propose ──> openraft ──> Storage (segments, checksums, one fdatasync per merged batch)
@@ -12,14 +12,12 @@
 //! ```
 //!
 //! # Between nodes
-//! Votes and heartbeats are calls. Entries go through an exchange: appends that do not wait for the
-//! answers to those before, up to a number and a sum of bytes on their way, answered in order. A
-//! follower whose next entry is purged gets a snapshot. What does not answer in time is left and
-//! tried again, more and more seldom; no node waits for another one's silence. What arrives is
-//! refused unless it is what a correct node says (`wire.rs`).
+//! Votes and heartbeats are calls. Entries go through an exchange: a pipeline of appends, bounded in number and in
+//! bytes, and answered in order. A follower whose next entry is purged gets a snapshot. A request that times out is
+//! retried with backoff, and a silent node delays no other. `wire.rs` refuses messages that no correct node would send.
 //!
 //! # The directory
-//! | name      | what it holds                                                                    |
+//! | name      | contents                                                                         |
 //! |-----------|----------------------------------------------------------------------------------|
 //! | `format`  | version, raft id of the node, a random salt; text                                |
 //! | `lock`    | locked by the process that has the log open                                      |
@@ -27,12 +25,11 @@
 //! | `wal/`    | `r-OFFSET.wal`: records with a CRC-32 each; the name is the first byte's offset    |
 //!
 //! # Why a crash loses nothing that was acknowledged
-//! A proposal is acknowledged after the `fdatasync` that covers its record; a file's name is
-//! flushed before its first record; a vote is flushed before it counts. So what power loss tears
-//! lies behind the last flush, and nobody was told about it. Such a tail is dropped. Damage
-//! anywhere else (known by the offset in `durable`, or by a later record that says "what you
-//! damaged had been flushed when I was written") is never dropped: opening fails and names it.
-//! Any failed write or flush stops the log for good, and so does an entry that the engine cannot read.
+//! A proposal is acknowledged after the `fdatasync` that covers its record. A file's name is flushed before its first
+//! record. A vote is flushed before it counts. So power loss can tear only the bytes after the last flush, which were
+//! never acknowledged. Opening drops such a tail. Damage to flushed bytes makes opening fail, and the error names the
+//! place. Bytes count as flushed if they lie before the offset in `durable`, or before the durable offset that a later
+//! record carries. Any failed write or flush stops the log for good, and so does an entry that the engine cannot read.
 
 mod acknowledged;
 mod cluster;
@@ -59,7 +56,7 @@ mod transport;
 mod types;
 mod wire;
 
-// The toy of the integration tests names this crate as they do.
+// `suite.rs` includes the toy replica of the integration tests, which imports `althing_log`.
 #[cfg(test)]
 extern crate self as althing_log;
 #[cfg(test)]
@@ -80,5 +77,5 @@ pub use store::{Body, Done, FlushStats, Id, Later, Record, State, Storage, Vote}
 pub use transport::{Alone, Transport};
 pub use types::{Command, Types};
 
-/// An entry, in bytes, as proposed: the largest envelope and what wraps it.
+/// The size limit of a proposed entry, in bytes: the largest envelope plus its wrapping.
 pub const ENTRY_BYTES_MAX: usize = althing_protocol::limits::ENVELOPE_BYTES_MAX + (64 << 10);

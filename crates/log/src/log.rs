@@ -25,11 +25,11 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-/// A fresh leader refuses writes until its lease is live; it is asked again after this.
+/// The pause between retries while a new leader has no lease yet, and so refuses writes.
 pub(crate) const LEASE_RETRY: Duration = Duration::from_millis(5);
-/// How often: two seconds in all.
+/// The retries take two seconds in all.
 pub(crate) const LEASE_RETRIES: u32 = 400;
-/// One page of entries that are read back.
+/// The size limit of one page of entries that are read back.
 const READ_BYTES_MAX: usize = 4 << 20;
 /// How long a compaction waits for one step of the engine.
 const COMPACT_WAIT: Duration = Duration::from_secs(10);
@@ -45,7 +45,7 @@ pub struct Log<R: Replica, T: AsyncRuntime = TokioRuntime> {
     pub(crate) config: Arc<LogConfig>,
     /// Held by the compaction that runs.
     pub(crate) compacting: Arc<Mutex<()>>,
-    /// Held by the read that runs: readers cost one thread, however many they are.
+    /// Serializes reads, so that any number of readers use one thread.
     pub(crate) reading: Arc<Mutex<()>>,
     /// Whether this node stands for election.
     pub(crate) campaigns: Arc<AtomicBool>,
@@ -75,9 +75,9 @@ pub struct Item {
     pub index: u64,
     /// Term of the leader that proposed it.
     pub term: u64,
-    /// That leader.
+    /// Raft id of the leader that proposed it.
     pub node: u64,
-    /// What was proposed; none for the engine's own entries.
+    /// The proposed bytes; `None` for the engine's own entries.
     pub bytes: Option<Bytes>,
 }
 
@@ -93,8 +93,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         answers.pop().unwrap_or_else(|| Err(undecided(&self.config).into()))
     }
 
-    /// Proposes entries that come to lie in the log in this order, as one message to the engine:
-    /// the cheapest way for many at once. Each has its own result.
+    /// Proposes entries as one message to the engine, which is the cheapest way for many. They enter the log in this
+    /// order. Each has its own result.
     pub async fn propose_all(
         &self,
         entries: Vec<Bytes>,
@@ -130,9 +130,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Err(no_lease().into())
     }
 
-    /// Entries of a range, in order: those that are kept and committed, and after the first only
-    /// as many as keep the sum of their bytes within `bytes_max`, which is cut to 4 MiB. None are
-    /// left out in between. Those who read take turns.
+    /// Reads the kept and committed entries of a range, in order and without gaps. The page has at most `bytes_max`
+    /// bytes, capped at 4 MiB, but its first entry may be larger. Reads run one at a time.
     pub async fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Item>> {
         Ok(self.records(range, bytes_max).await?.into_iter().map(item).collect())
     }
@@ -150,7 +149,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let store = self.store.clone();
         let bytes_max = bytes_max.min(READ_BYTES_MAX);
         let _turn = self.reading.lock().await;
-        // Old entries come from disk, which is not for a thread of the reactor.
+        // Old entries come from disk, and a thread of the reactor must not block.
         let records = T::spawn_blocking(move || store.read_page(range, bytes_max)).await;
         records.and_then(|records| records).map_err(|error| {
             Error::internal(format!(
@@ -159,7 +158,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         })
     }
 
-    /// The first entry that is not purged; the next one to come where none is.
+    /// The index of the first entry that is not purged. If no entry is kept, the next index.
     pub fn first_kept(&self) -> Result<u64> {
         let state = self.state()?;
         Ok(state.purged.map_or(0, |id| id.index + 1))
@@ -170,8 +169,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Ok(self.state()?.last.map(|id| id.index))
     }
 
-    /// Purges entries up to `upto`, but never past what the replica says it has on disk. Returns the
-    /// first entry kept.
+    /// Purges entries up to `upto`, but never past the replica's durable position. Returns the first index kept.
     pub async fn compact(&self, upto: u64) -> Result<u64> {
         let _one_at_a_time = self.compacting.lock().await;
         let on_disk =
@@ -191,13 +189,13 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.first_kept()
     }
 
-    /// The first entry of the newest segments that have so many bytes together; the next entry to
-    /// come where the newest alone has more.
+    /// The first index of the newest segments that fit into `bytes_max` together. See
+    /// [`Storage::first_within`](crate::Storage::first_within).
     pub fn first_within(&self, bytes_max: u64) -> Result<u64> {
         self.store.first_within(bytes_max).map_err(|error| self.fault.error(error))
     }
 
-    /// What there is to see of the log now.
+    /// The current metrics of the log.
     pub fn metrics(&self) -> Metrics {
         let seen = self.raft_metrics();
         let Standing { leader, leads, .. } = self.standing();
@@ -222,9 +220,9 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         self.fault.get().map(str::to_owned)
     }
 
-    /// Stops the engine, flushes, and lets go of the directory. Later calls find the log closed.
+    /// Stops the engine, flushes, and unlocks the directory. Later calls find the log closed.
     pub async fn shutdown(&self) -> Result<()> {
-        // An engine that stopped by itself has said why; its files are still to be closed.
+        // If the engine has failed, the fault has the reason. The files must still be closed.
         if let Err(error) = self.engine.shutdown().await {
             tracing::warn!(%error, "the consensus engine did not stop cleanly");
         }
@@ -268,8 +266,8 @@ fn check_size(bytes: &Bytes) -> Result<()> {
     Ok(())
 }
 
-/// What the engine refused, told to the caller; none when the leader's lease was not live, so that
-/// nothing was written.
+/// Converts the engine's error. Returns `None` if the leader had no lease: nothing was written, so the caller may
+/// retry.
 pub(crate) fn refusal<A: Send + Sync + 'static, T: AsyncRuntime>(
     error: ClientWriteError<Types<A, T>>,
 ) -> Option<Refusal> {

@@ -1,4 +1,4 @@
-//! A [`Replica`] as the engine wants it.
+//! Adapts a [`Replica`] to the engine's state machine traits.
 
 use crate::fault::Fault;
 use crate::membership;
@@ -13,7 +13,7 @@ use openraft::{AsyncRuntime, OptionalSend, RaftSnapshotBuilder};
 use std::io;
 use std::sync::Arc;
 
-/// Entries, and bytes, that the replica gets at once, at most. Answers go out after each batch.
+/// A batch for the replica ends at this many entries, or bytes. Answers go out after each batch.
 const BATCH_ENTRIES_MAX: usize = 256;
 const BATCH_BYTES_MAX: usize = 8 << 20;
 
@@ -28,7 +28,7 @@ impl<R> Clone for Machine<R> {
     }
 }
 
-/// Entries on their way to the replica, with who waits for each.
+/// The next batch for the replica, with the responder of each entry.
 struct Pending<A: Send + Sync + 'static, T: AsyncRuntime> {
     entries: Vec<Committed>,
     waiting: Vec<Waiting<A, T>>,
@@ -36,7 +36,7 @@ struct Pending<A: Send + Sync + 'static, T: AsyncRuntime> {
 }
 
 struct Waiting<A: Send + Sync + 'static, T: AsyncRuntime> {
-    /// Whether the replica answers; it says nothing to the engine's own entries.
+    /// Whether the replica returns a response. It returns none for the engine's own entries.
     answered: bool,
     responder: Option<ApplyResponder<Types<A, T>>>,
 }
@@ -87,7 +87,7 @@ impl<R: Replica> Machine<R> {
     }
 }
 
-/// A position as the engine names it.
+/// Converts a position to the engine's log id and membership.
 pub(crate) fn parts(position: &Position) -> io::Result<(Option<LogId>, StoredMembership)> {
     let membership = membership::decode_stored(&position.membership)?;
     let at = (!position.is_start())

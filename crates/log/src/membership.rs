@@ -1,4 +1,4 @@
-//! Memberships in bytes: who votes, who learns, and where they are.
+//! The encoding of memberships: voters, learners and their addresses.
 
 use crate::types::{LeaderId, LogId, Membership, StoredMembership};
 use openraft::impls::BasicNode;
@@ -8,7 +8,7 @@ use std::io;
 
 #[derive(Clone, PartialEq, Message)]
 struct StoredMessage {
-    /// The entry that set it; absent before the first, and inside an entry.
+    /// The entry that set the membership. Absent before the first entry, and in the body of an entry.
     #[prost(message, optional, tag = "1")]
     at: Option<AtMessage>,
     /// One set of voters, or two while they change.
@@ -35,11 +35,11 @@ struct ConfigMessage {
     voters: Vec<u64>,
 }
 
-/// Who votes in a membership as [`Position::membership`](crate::Position) holds it; while voters
-/// change, those of before and after. Nobody before the first entry.
+/// Decodes the voters of a [`Position::membership`](crate::Position). During a change, these are both the old and the
+/// new voters. The set is empty before the first entry.
 ///
 /// # Errors
-/// When it is malformed.
+/// When `membership` is malformed.
 pub fn voters(membership: &[u8]) -> io::Result<BTreeSet<u64>> {
     Ok(decode_stored(membership)?.membership().voter_ids().collect())
 }
@@ -48,7 +48,7 @@ pub(crate) fn encode(membership: &Membership) -> Vec<u8> {
     message(membership, None).encode_to_vec()
 }
 
-/// Of one encoding only: it comes from other nodes, too.
+/// Accepts only the canonical encoding, because the bytes may come from another node.
 pub(crate) fn decode(bytes: &[u8]) -> io::Result<Membership> {
     let (membership, _) = parse(bytes)?;
     if encode(&membership) != bytes {

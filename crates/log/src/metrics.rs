@@ -1,8 +1,8 @@
-//! What an operator can see of a log.
+//! The metrics of a log, for operators.
 
 use crate::store::FlushStats;
 
-/// A log, at one moment.
+/// The metrics of a log at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metrics {
     /// Current term.
@@ -21,7 +21,7 @@ pub struct Metrics {
     pub first_kept: Option<u64>,
     /// The last entry that a compaction found durable in the state.
     pub snapshot: Option<u64>,
-    /// What flushing does.
+    /// Statistics of the flushes.
     pub flush: FlushStats,
     /// Why the log stopped for good, if it did.
     pub fault: Option<String>,

@@ -1,4 +1,4 @@
-//! A log whose node is stopped: looked at, and made to fit a state that comes from elsewhere.
+//! Inspects the log of a stopped node, and fits it to a state from another node.
 
 use crate::config::LogConfig;
 use crate::replica::Position;
@@ -7,23 +7,22 @@ use althing_protocol::{Error, Result};
 use std::io;
 use std::path::Path;
 
-/// What a log holds. That it could be read says that it is whole: nothing is missing in it that
-/// its node had answered for.
+/// The extent of a log. A successful read shows that the log lacks nothing that its node had acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Kept {
     /// Raft id of its node.
     pub node: u64,
-    /// The first entry that it keeps, or would keep.
+    /// The index after the last purged entry.
     pub first: u64,
     /// The last entry.
     pub last: u64,
 }
 
 impl Kept {
-    /// Reads the log in `dir`, which finds damage.
+    /// Reads the log in `dir`, and checks it for damage.
     ///
     /// # Errors
-    /// `unavailable` when a process has it open; what is missing or damaged.
+    /// `unavailable` when a process has the log open. Other errors name the missing or damaged part.
     pub fn read(dir: &Path) -> Result<Self> {
         let (node, storage) = open(dir)?;
         let State { last, purged, .. } = storage.state();
@@ -35,12 +34,12 @@ impl Kept {
     }
 }
 
-/// Makes the log in `dir` one that goes on behind a state at `at`, which other nodes have decided.
-/// What it promised in elections stays, and so does every entry that can be one of the realm's.
+/// Makes the log in `dir` continue after a state at `at`, which other nodes have decided. The vote never goes back.
+/// Later entries stay if the log has the entry at `at`.
 ///
 /// # Errors
-/// `conflict` when the log begins further behind, or contradicts the state with what is decided in
-/// it; what keeps it from being read or written.
+/// `conflict` when the log is purged past `at`, or its decided entries contradict the state. Also fails when the log
+/// cannot be read or written.
 pub fn fit(dir: &Path, at: &Position) -> Result<()> {
     let (_, mut storage) = open(dir)?;
     let fitted = fit_storage(&mut *storage, at);
@@ -135,8 +134,8 @@ mod tests {
         assert!(error.message.contains("no log"), "{error}");
     }
 
-    /// Of a log of four entries of the terms 1, 1, 4, 4, purged up to an index, with a state at a term
-    /// and an index: it is purged up to an index then, ends at one, and has voted in a term.
+    /// The log has four entries, of the terms 1, 1, 4, 4. Each case gives the purged index, the state's term and index,
+    /// and the expected purged index, last index and term of the vote.
     #[test]
     fn only_what_cannot_be_decided_goes() {
         for (purged, (term, index), expected) in [
@@ -144,11 +143,11 @@ mod tests {
             (None, (1, 1), (None, 3, 4)),
             (None, (4, 3), (None, 3, 4)),
             (Some(1), (1, 1), (Some(1), 3, 4)),
-            // It lies behind it, of the same leader, a later one, and an earlier one.
+            // The state lies past the end. Its leader is the same, a later one, and an earlier one.
             (None, (4, 9), (Some(9), 9, 4)),
             (None, (5, 9), (Some(9), 9, 5)),
             (Some(1), (3, 9), (Some(9), 9, 4)),
-            // Others went on from before the end; the log's end is of an earlier leader, or a later.
+            // The cluster diverged before the log's end, which is from an earlier leader or a later one.
             (None, (5, 2), (Some(2), 2, 5)),
             (Some(1), (5, 3), (Some(3), 3, 5)),
             (None, (3, 2), (Some(2), 2, 4)),

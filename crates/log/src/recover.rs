@@ -52,7 +52,7 @@ impl Rest {
         Ok(page)
     }
 
-    /// Lets go of the log. Gives the index of its last entry.
+    /// Closes the log, and returns the index of its last entry.
     ///
     /// # Errors
     /// When the disk fails.

@@ -1,4 +1,4 @@
-//! Why the log did not do what it was asked.
+//! The error of a request to the log.
 
 use althing_protocol::Error;
 
@@ -8,10 +8,10 @@ pub enum Refusal {
     /// This node does not lead, and did nothing: ask the leader, when one is known.
     #[error("{}", elsewhere(*.leader))]
     Elsewhere {
-        /// Who leads, as far as this node knows.
+        /// The leader, as far as this node knows.
         leader: Option<u64>,
     },
-    /// Anything else. What was proposed may take effect all the same.
+    /// Any other failure. The proposal may still take effect.
     #[error(transparent)]
     Failed(#[from] Error),
 }

@@ -1,4 +1,4 @@
-//! Another node, as the engine sees it.
+//! Sends the engine's requests to another node.
 
 use crate::SnapshotFile;
 use crate::acknowledged::Acknowledged;
@@ -29,8 +29,8 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long an append may wait for its answer, and an exchange to begin. A follower flushes first,
-/// which takes seconds on a card that is busy with itself.
+/// The timeout for the answer to an append, and for opening an exchange. A follower flushes before it answers, which
+/// takes seconds on a busy SD card.
 const ANSWER_WAIT: Duration = Duration::from_secs(3);
 
 type Config<R, T> = Types<<R as Replica>::Response, T>;
@@ -43,7 +43,7 @@ type Appends<R, T> = BoxStream<'static, Append<R, T>>;
 pub(crate) struct Remotes<R, X> {
     pub(crate) replica: Arc<R>,
     pub(crate) transport: X,
-    /// By node: the engine makes several remotes of one.
+    /// Shared by raft id, because the engine makes several remotes for one node.
     pub(crate) acknowledged: BTreeMap<u64, Arc<Acknowledged>>,
 }
 
@@ -65,11 +65,11 @@ impl<R: Replica, X: Transport, T: AsyncRuntime> RaftNetworkFactory<Config<R, T>>
     }
 }
 
-/// Where a stream of appends is.
+/// The phase of a stream of appends.
 enum Phase<R: Replica, T: AsyncRuntime> {
-    /// All that was sent is answered, and no exchange is open.
+    /// All requests are answered, and no exchange is open.
     Idle(Appends<R, T>),
-    /// An exchange is open until the end.
+    /// An exchange is open, and stays so until the stream ends.
     Open(Exchange<R, T>),
     Over,
 }
@@ -83,7 +83,7 @@ struct Exchange<R: Replica, T: AsyncRuntime> {
 /// An append on its way.
 struct Flying<T: AsyncRuntime> {
     sent: Sent,
-    /// What was acknowledged when it was sent.
+    /// The last acknowledged entry at the time of sending.
     known: Option<LogId>,
     at: T::Instant,
 }
@@ -93,7 +93,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         Unreachable::from_string(format!("node {}: {why}", self.node))
     }
 
-    /// Asks, and reads the answer.
+    /// Makes a call, and decodes the answer with `read`.
     async fn ask<V, T: AsyncRuntime>(
         &self,
         ask: Ask<R::Response, T>,
@@ -117,9 +117,9 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         Ok(answer)
     }
 
-    /// One step of a stream of appends. Heartbeats, and all else that carries no entries, are
-    /// calls; an exchange begins with the first entries. Nothing is sent, and nobody is connected
-    /// to, before the engine has a request: it waits there before it tries a lost node again.
+    /// Yields the next answer of a stream of appends. Requests without entries, such as heartbeats, go as calls until
+    /// the first entries open an exchange. Nothing is sent or dialled before the engine yields a request, because the
+    /// engine's backoff for a lost node happens in that stream.
     async fn step<T: AsyncRuntime>(
         &self,
         mut phase: Phase<R, T>,
@@ -146,7 +146,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
                 }
                 Phase::Over => return None,
             };
-            // What goes on after a failure is decided anew.
+            // A failure ends the stream. The engine decides how to go on.
             let next = if matches!(answer, Ok(Ok(_))) { next } else { Phase::Over };
             return Some((answer, next));
         }
@@ -182,11 +182,10 @@ impl<R: Replica, X: Transport> Remote<R, X> {
         Ok(answer)
     }
 
-    /// The engine notes the time when it yields a request, and takes an answer for one to every
-    /// request that ends with the same entry: also to one that was sent later, to say no more than
-    /// what is decided. A read that came between them would count as confirmed by what was said
-    /// before it. So of such answers it sees the last one alone, and yields no request between an
-    /// answer and its counting.
+    /// The engine notes the time at which it yields a request. It credits an answer to every request that ends with the
+    /// same entry, even to a later one that only carries the commit index. So an old answer could confirm a read that
+    /// began between the two requests. To prevent that, only the last of such answers reaches the engine, and no
+    /// request is taken until the engine has counted it.
     async fn next_answer<T: AsyncRuntime>(
         &self,
         exchange: &mut Exchange<R, T>,
@@ -198,7 +197,7 @@ impl<R: Replica, X: Transport> Remote<R, X> {
                 return None;
             }
             let left = |flying: &Flying<T>| ANSWER_WAIT.saturating_sub(flying.at.elapsed());
-            // With nothing on its way this wakes up for nothing, now and then.
+            // With no request in flight, the timeout only restarts the loop.
             let wait = sent.oldest(left).unwrap_or(ANSWER_WAIT);
             let why = match T::timeout(wait, answers.next()).await {
                 Ok(Some(Ok(bytes))) => match sent.land_and_hold() {

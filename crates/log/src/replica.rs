@@ -1,4 +1,4 @@
-//! What the log drives.
+//! The interface of the state machine that the log drives.
 
 use althing_protocol::Error;
 use bytes::Bytes;
@@ -12,16 +12,16 @@ pub struct Committed {
     pub index: u64,
     /// Term of the leader that proposed it.
     pub term: u64,
-    /// That leader.
+    /// Raft id of the leader that proposed it.
     pub node: u64,
-    /// What was proposed. None when the entry is the engine's own: a leader's first, or `membership`.
+    /// The proposed bytes. `None` for the engine's own entries: a leader's first entry, or a membership.
     pub bytes: Option<Bytes>,
     /// The membership from this entry on, to be kept as [`Position::membership`].
     pub membership: Option<Vec<u8>>,
 }
 
-/// How far a state has come. Entry 0 has a membership, so a position without one is the start,
-/// and nothing is applied: `Position::default()`.
+/// The last entry that a state has applied. Entry 0 has a membership, so a position without one means that nothing is
+/// applied. That position is `Position::default()`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Position {
     /// Index of the last entry applied.
@@ -46,10 +46,10 @@ impl Position {
 #[error("{0}")]
 pub struct Halt(pub String);
 
-/// A snapshot: of which position, and where. Where is empty when only the position was asked for.
+/// The position of a snapshot, and its file. There is no file if only the position was asked for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SnapshotFile {
-    /// The state it holds.
+    /// The position of the state in the snapshot.
     pub position: Position,
     /// The file, when it was written or received.
     pub path: Option<PathBuf>,
@@ -57,10 +57,10 @@ pub struct SnapshotFile {
 
 /// A state that follows the log.
 pub trait Replica: Send + Sync + 'static {
-    /// What a proposer gets back.
+    /// The result of an entry, for its proposer.
     type Response: Send + Sync + 'static;
 
-    /// The last position applied. At start that is what is durable; the log replays what follows.
+    /// The last position applied. At start this is the durable position, and the log replays the later entries.
     fn applied(&self) -> Position;
 
     /// Applies entries, in order, and gives one response for each that has bytes.
@@ -74,21 +74,21 @@ pub trait Replica: Send + Sync + 'static {
     /// The state on disk is the snapshot; no file is written.
     fn snapshot(&self) -> impl Future<Output = Result<SnapshotFile, Halt>> + Send;
 
-    /// A look at what is proposed when it comes into the log, before it is decided: it may be
-    /// replaced yet, and it is seen once more when it is applied. Entries that are in the log when
-    /// it opens are not shown. Called while the engine waits: it must not block.
+    /// Previews a proposal when it is appended, before it is decided. The entry may still be replaced; if not, it also
+    /// goes to `apply`. Entries that the log holds on opening are not previewed. The engine waits for this call, so it
+    /// must not block.
     fn appended(&self, index: u64, bytes: &Bytes) {
         let _ = (index, bytes);
     }
 
-    /// A snapshot in a file, at [`snapshot`](Replica::snapshot)'s position or a later one: asked for
-    /// when a follower needs entries that are purged here. Each attempt to send it asks again; a
-    /// file that stays the same for a while lets an interrupted transfer go on.
+    /// Returns a snapshot file at [`snapshot`](Replica::snapshot)'s position or later, for a follower that needs purged
+    /// entries. Each attempt to send calls this again. Returning the same file for a while lets an interrupted transfer
+    /// resume.
     fn snapshot_file(&self) -> impl Future<Output = Result<SnapshotFile, Error>> + Send {
         async { Err(Error::unavailable("this node sends no snapshots; ask another")) }
     }
 
-    /// Replaces the state by a snapshot that a leader sent, durably, before it returns. A crash
-    /// leaves the state of before or the snapshot's, whole.
+    /// Durably replaces the state with a snapshot that a leader sent. A crash leaves the whole old state or the whole
+    /// new one.
     fn install(&self, snapshot: SnapshotFile) -> impl Future<Output = Result<(), Halt>> + Send;
 }

@@ -1,4 +1,4 @@
-//! What other nodes ask of this one.
+//! Answers the requests of other nodes.
 
 use crate::flight::{Flight, Landing};
 use crate::replica::{Position, Replica};
@@ -16,8 +16,8 @@ use std::fmt::Display;
 use std::sync::atomic::Ordering;
 
 impl<R: Replica, T: AsyncRuntime> Log<R, T> {
-    /// Answers what node `from` asks: votes, heartbeats, to take over leadership. The caller knows
-    /// that it is `from` who asks.
+    /// Answers a call of node `from`: a vote, a heartbeat or a transfer of leadership. The caller must have
+    /// authenticated `from`.
     pub async fn handle_call(&self, from: u64, message: Bytes) -> Result<Bytes> {
         Ok(match Ask::<R::Response, T>::decode(from, message)? {
             Ask::Vote(request) => {
@@ -35,7 +35,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
                 wire::encode_append_answer::<R::Response, T>(&as_of_stream(answer, &sent))
             }
             Ask::Transfer(request) => {
-                // The others among the voters only learn that the lease of the leader is over.
+                // The other voters only learn that the leader's lease is over.
                 if *request.to_node_id() == self.config.node {
                     self.check_campaigns()?;
                 }
@@ -52,8 +52,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         })
     }
 
-    /// Answers the appends of node `from`, in order. The stream ends at the first that is
-    /// malformed or refused; when it is dropped, so is `frames`.
+    /// Answers the appends of node `from`, in order. The stream ends at the first malformed or refused append. Dropping
+    /// the stream drops `frames`.
     pub fn handle_exchange(
         &self,
         from: u64,
@@ -81,13 +81,13 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         encoded.boxed()
     }
 
-    /// What a snapshot holds that node `from` offers: to be looked at before it is received.
+    /// Checks the snapshot offer of node `from`, and returns its position. Call this before receiving the file.
     pub fn offered(&self, from: u64, offer: Bytes) -> Result<Position> {
         Ok(self.useful(from, offer)?.position)
     }
 
-    /// Replaces the state by a snapshot that node `from` sent, unless this node has moved on. The
-    /// position of `file` is what the file itself says: it must be what was offered.
+    /// Replaces the state with a snapshot that node `from` sent, unless this node has moved on. `file.position` must
+    /// come from the file itself, and must match the offer.
     pub async fn handle_snapshot(
         &self,
         from: u64,
@@ -102,7 +102,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             )));
         }
         if self.reaches_behind(&vote, &position)? {
-            // The answer says that all of it is durable here.
+            // Flush first: the answer promises that the entries up to the snapshot are durable here.
             let flushed = self.store.durably(|_| Ok(())).await;
             flushed.map_err(|error| self.stopped(error))?;
             return Ok(wire::encode_snapshot_answer(&vote));
@@ -116,7 +116,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Ok(wire::encode_snapshot_answer(&answer.map_err(|error| self.stopped(error))?.vote))
     }
 
-    /// An offer of who leads, as far as this node knows, that can follow what is decided here.
+    /// Decodes an offer. Refuses it if its sender is a stale leader, or if it contradicts the committed entries.
     fn useful(&self, from: u64, offer: Bytes) -> Result<Offer> {
         let offer = Offer::decode(from, offer)?;
         let Position { index, term, node, .. } = offer.position;
@@ -139,9 +139,9 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Ok(offer)
     }
 
-    /// Whether this node has the entry at `at` from the same leader already, and entries behind it:
-    /// it only does not know yet that they are decided. It needs no snapshot, and the engine cannot
-    /// take one: what is written would seem to go back.
+    /// Whether this node already follows `vote`, and has the entry at `at` and later ones. Then it lacks only the
+    /// commit index, and needs no snapshot. The engine could not install one, because its write progress would go
+    /// backwards.
     fn reaches_behind(&self, vote: &Ballot, at: &Position) -> Result<bool> {
         let last = self.store.state().map_err(|error| self.stopped(error))?.last;
         if self.raft_metrics().vote != *vote || last.is_none_or(|last| last.index <= at.index) {
@@ -168,7 +168,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     }
 }
 
-/// The answer to a call says less than one of a stream: the rest is what was sent.
+/// Converts the answer to a call into that of a stream. `sent` supplies the log ids that a call's answer lacks.
 fn as_of_stream<C>(answer: AppendEntriesResponse<C>, sent: &Sent) -> StreamAppendResult<C>
 where
     C: openraft::RaftTypeConfig<LeaderId = crate::types::LeaderId, Vote = crate::types::Ballot>,
@@ -178,7 +178,7 @@ where
         (AppendEntriesResponse::PartialSuccess(matched), _) => Ok(matched),
         (AppendEntriesResponse::HigherVote(vote), _) => Err(StreamAppendError::HigherVote(vote)),
         (AppendEntriesResponse::Conflict, Some(prev)) => Err(StreamAppendError::Conflict(prev)),
-        // Nothing was asked to be there, so nothing can be missing.
+        // A request without a previous entry cannot conflict.
         (AppendEntriesResponse::Conflict, None) => Ok(None),
     }
 }

@@ -1,10 +1,9 @@
-//! A disk for simulations, that forgets on a crash what was not flushed.
+//! A disk for simulations, which loses unflushed changes in a crash.
 //!
-//! A [`Disk`] outlives the runs of a node. Each run opens it as a [`Storage`]; what an earlier run
-//! still holds of it is dead. Changes are operations in order. A flush hands those before it over to
-//! a thread that writes them, and makes them durable. When the machine, or only the process, is gone,
-//! those that are durable are there, and any number of the first that were handed over behind them;
-//! none of the others, which were in the memory of the process.
+//! A [`Disk`] outlives the runs of a node. Each run opens it as a [`Storage`], which invalidates the handles of earlier
+//! runs. Changes are a sequence of operations. A flush hands the operations so far to a simulated writer thread, which
+//! makes them durable. A crash of the machine or the process keeps the durable operations, and a prefix of those handed
+//! over. All others were only in the memory of the process, and are lost.
 
 use crate::store::{Done, FlushStats, Id, Record, State, Storage, Vote};
 use std::collections::{BTreeMap, VecDeque};
@@ -12,7 +11,7 @@ use std::io;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Defects that a simulation has to find: a disk, or the code around it, that promises too much.
+/// Injected durability bugs that a simulation has to find.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bugs {
     /// A flush is answered at once, and done by the next one.
@@ -21,10 +20,10 @@ pub struct Bugs {
     pub forgets_votes: bool,
 }
 
-/// Does the sync that it is given, or fails: before it, or after it. It does not use the disk.
+/// A hook that runs the given sync, and may fail before or after it. The hook must not use the disk.
 pub type Sync = Arc<dyn Fn(&mut dyn FnMut()) -> io::Result<()> + Send + std::marker::Sync>;
 
-/// Told that a flush waits for [`Disk::complete`].
+/// Called when a flush waits for [`Disk::complete`].
 pub type Wake = Arc<dyn Fn() + Send + std::marker::Sync>;
 
 /// A simulated disk. Clones are the same disk.
@@ -34,14 +33,14 @@ pub struct Disk(Arc<Mutex<Inner>>);
 #[derive(Default)]
 struct Inner {
     durable: Image,
-    /// With all operations.
+    /// The log with all operations applied.
     now: Image,
-    /// Behind the durable ones.
+    /// The operations after the durable ones.
     unflushed: VecDeque<Operation>,
-    /// With the number of operations up to each, counted over the life of the disk.
+    /// The waiting flushes, each with the number of operations that it needs, counted over the life of the disk.
     flushes: VecDeque<(u64, Done)>,
     done: u64,
-    /// How many were handed over, counted alike.
+    /// The number of operations handed over in the life of the disk.
     handed: u64,
     run: u64,
     bugs: Bugs,
@@ -59,7 +58,7 @@ enum Operation {
     Committed(Id),
 }
 
-/// What a log holds.
+/// The contents of a log.
 #[derive(Clone, Default)]
 struct Image {
     state: State,
@@ -95,7 +94,7 @@ impl Disk {
         disk
     }
 
-    /// Opens it for a run of its node. Every sync goes through `sync`, when there is one.
+    /// Opens the disk for a run of its node. Every sync goes through `sync`, when there is one.
     pub fn open(&self, sync: Option<Sync>) -> Box<dyn Storage> {
         let mut inner = self.inner();
         inner.run += 1;
@@ -103,8 +102,8 @@ impl Disk {
         Box::new(Handle { disk: self.clone(), run: inner.run })
     }
 
-    /// From here on a flush waits for [`complete`](Self::complete), and `wake` is told that it
-    /// does; with none, flushes are done at once.
+    /// Makes each later flush call `wake` and wait for [`complete`](Self::complete). With `None`, flushes complete at
+    /// once.
     pub fn hold(&self, wake: Option<Wake>) {
         self.inner().wake = wake;
     }
@@ -114,12 +113,12 @@ impl Disk {
         self.sync(usize::MAX)
     }
 
-    /// The process is gone. Of what was handed over a first part is there, chosen by `seed`.
+    /// Simulates a crash. A prefix of the operations that were handed over survives, and `seed` chooses its length.
     pub fn crash(&self, seed: u64) {
         let mut inner = self.inner();
         inner.run += 1;
         inner.wake = None;
-        // The remainder of a scrambled seed: neighbours differ.
+        // Scramble the seed, so that consecutive seeds give unrelated results.
         let scrambled = (seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> 33) as usize;
         let keep = scrambled % (inner.unwritten() + 1);
         inner.settle(keep);
@@ -133,12 +132,12 @@ impl Disk {
         }
     }
 
-    /// Entries that are there, durable or not.
+    /// All entries, durable or not.
     pub fn records(&self) -> Vec<Record> {
         self.inner().now.records.values().cloned().collect()
     }
 
-    /// What is durable besides entries.
+    /// The durable vote and positions.
     pub fn durable(&self) -> State {
         self.inner().durable.state
     }
@@ -261,7 +260,7 @@ impl Storage for Handle {
         let upto = inner.done + inner.unflushed.len() as u64;
         inner.handed = upto;
         if inner.bugs.acknowledges_before_flush {
-            // The next flush finds these waiting, and does them then.
+            // The next flush makes these operations durable.
             let before = inner.flushes.back().map_or(0, |(upto, _)| *upto);
             inner.flushes.clear();
             inner.flushes.push_back((upto, Box::new(|_| ())));

@@ -1,4 +1,4 @@
-//! How a log comes to run: created, opened, joined to a realm, or begun behind a snapshot.
+//! Starts a log: creates it, opens it, joins a realm, or continues after a snapshot.
 
 use crate::fault::{Fault, REMEDY, follow};
 use crate::log::Call;
@@ -19,7 +19,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-/// How a log begins where a storage holds none.
+/// How a log begins if its storage is empty.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Begin {
     /// This node is the first voter.
@@ -28,7 +28,7 @@ pub enum Begin {
     Join,
 }
 
-/// What is expected of the storage.
+/// The expected contents of the storage.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Start {
     /// Nothing is there, or a log whose creation was cut short.
@@ -37,7 +37,7 @@ enum Start {
     Join,
     /// A log is there.
     Open,
-    /// Nothing is there, and the replica stands where a snapshot put it.
+    /// Nothing is there, and the replica was restored from a snapshot.
     Restore,
 }
 
@@ -51,8 +51,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Self::start_in_dir(config, replica, transport, Start::Create).await
     }
 
-    /// Begins a log that waits to be added to a realm by its leader; opens what is there already
-    /// of one that waited or was added.
+    /// Begins a log that waits until a leader adds it to a realm. If such a log exists already, opens it.
     pub async fn join<X: Transport>(
         config: LogConfig,
         replica: Arc<R>,
@@ -61,9 +60,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         Self::start_in_dir(config, replica, transport, Start::Join).await
     }
 
-    /// Opens a log of one node or of several. With other voters it waits for no leader: only what
-    /// this node knew to be committed is replayed when it returns. What the replica held may lie
-    /// beyond what the log held, when a crash came between.
+    /// Opens an existing log. If there are other voters, it waits for no leader, and replays only the entries that this
+    /// node knew to be committed. After a crash, the replica may then be ahead of the log.
     pub async fn open<X: Transport>(
         config: LogConfig,
         replica: Arc<R>,
@@ -145,8 +143,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
                 Error::internal(format!("the log in {dir} and the state: {error}; {REMEDY}"))
             })?;
         }
-        // What this node promised to another leader it has forgotten: its vote counts, for itself
-        // or for others, when that lease is over for certain.
+        // A restart forgets the lease that this node granted to another leader. So wait until that lease has certainly
+        // expired before voting or standing for election.
         if state.vote.is_some_and(|vote| vote.node != config.node) {
             T::sleep(config.lease()).await;
         }
@@ -178,7 +176,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
             call,
         };
         if let Err(error) = log.come_up(start).await {
-            // Nobody has a handle to it: let go of the directory here.
+            // The caller gets no handle, so unlock the directory here.
             if let Err(error) = log.shutdown().await {
                 tracing::warn!(%error, "closing a log that did not start");
             }
@@ -204,7 +202,7 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
         let voters = self
             .engine
             .with_raft_state(move |state| state.membership_state.effective().voter_ids().eq([me]));
-        // With other voters they decide who leads, and when.
+        // With other voters, an election needs them, so do not wait for a leader.
         if !voters.await.map_err(|fatal| self.fault.error(fatal))? {
             return Ok(());
         }
@@ -222,8 +220,8 @@ impl<R: Replica, T: AsyncRuntime> Log<R, T> {
     }
 }
 
-/// Records that the log was purged up to where the snapshot stands. The vote is of that term, so
-/// that the next leader's entries come after it.
+/// Marks the log as purged up to the snapshot's position. Saves a vote of that term, so that the next leader's entries
+/// sort after the snapshot.
 async fn begin_behind(
     store: &Store,
     config: &LogConfig,
@@ -231,7 +229,7 @@ async fn begin_behind(
     fault: &Fault,
 ) -> Result<()> {
     let state = store.state().map_err(|error| fault.error(error))?;
-    // A vote alone is what a restore leaves that was cut short.
+    // A vote without entries is allowed: an interrupted restore leaves one.
     if state.last.is_some() {
         return Err(begun(config));
     }
@@ -253,7 +251,7 @@ async fn begin_behind(
     begin.await.map_err(|error| fault.error(error))
 }
 
-/// Log and state must fit: else one of them lost what was acknowledged.
+/// Checks that log and state fit together. If they do not, one of them has lost acknowledged entries.
 fn check(config: &LogConfig, start: Start, state: &State, applied: &Position) -> Result<()> {
     let dir = config.dir.display();
     let Some(last) = state.last else {
@@ -275,8 +273,8 @@ fn check(config: &LogConfig, start: Start, state: &State, applied: &Position) ->
     if start == Start::Create && (last.index > 0 || state.purged.is_some()) {
         return Err(begun(config));
     }
-    // Where others vote, both a leader's own flush and the cut behind a snapshot may come after the
-    // state is durable. All of the state is decided, so the log goes on behind it.
+    // With other voters, the state can become durable before a leader's own flush, or before the purge that follows a
+    // snapshot. The whole state is decided, so the log continues after it.
     if !applied.is_start() && applied.index > last.index && is_alone(config, applied) {
         return Err(Error::internal(format!(
             "the state has applied entry {}, but the log in {dir} ends with entry {}: acknowledged entries are gone; restore the node from a snapshot",

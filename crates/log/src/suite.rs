@@ -1,4 +1,4 @@
-//! The engine's own test suite of storages, over ours; and ours against each other.
+//! Runs openraft's storage test suite on both storages, and compares the two.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::LogConfig;
@@ -62,7 +62,7 @@ fn the_engines_suite_passes_in_simulation() {
     TokioRuntime::run(async { Suite::test_all(Simulated).await }).unwrap();
 }
 
-/// What an engine may do to a storage, as numbers that are made to fit what it holds.
+/// An operation of the engine on a storage. `take` fits the numbers to the storage's contents.
 #[derive(Clone, Debug)]
 enum Step {
     Append(Vec<usize>),
@@ -84,7 +84,7 @@ fn steps() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// Does the step to a storage, and gives false when it would be no engine's.
+/// Applies the step to a storage. Returns false if the engine would never take that step.
 fn take(storage: &mut dyn Storage, step: &Step, term: u64) -> bool {
     let state = storage.state();
     let next = state.last.map_or(0, |id| id.index + 1);
@@ -154,8 +154,7 @@ proptest! {
         real.close().unwrap();
     }
 
-    /// What was flushed is there, what was to be flushed only as a first part of it, and what the
-    /// process had not handed over is gone with it.
+    /// A crash keeps all flushed entries, a prefix of those being flushed, and none of the others.
     #[test]
     fn a_crash_keeps_what_was_flushed_and_a_first_part_of_what_was_handed_over(
         flushed in 0..20_u64, handed in 0..20_u64, written in 0..20_u64, seed: u64,

@@ -7,11 +7,11 @@ use std::future::Future;
 use std::io;
 use std::time::Duration;
 
-/// Carries messages to other nodes of the realm, by raft id. What they say is the log's business;
-/// at the other end each goes to the method of [`Log`](crate::Log) that is named here. Every error
-/// is the same to the log: the node cannot be reached now, and is tried again after a while.
+/// Carries opaque messages to other nodes of the realm, by raft id. The receiving side passes each message to the
+/// method of [`Log`](crate::Log) that is named here. The log treats every error alike: the node is unreachable for now,
+/// and is tried again later.
 pub trait Transport: Clone + Send + Sync + 'static {
-    /// To [`handle_call`](crate::Log::handle_call) there; gives its answer within `deadline`.
+    /// Sends `message` to [`handle_call`](crate::Log::handle_call) on node `to`. Returns the answer within `deadline`.
     fn call(
         &self,
         to: u64,
@@ -19,18 +19,17 @@ pub trait Transport: Clone + Send + Sync + 'static {
         deadline: Duration,
     ) -> impl Future<Output = io::Result<Bytes>> + Send;
 
-    /// To [`handle_exchange`](crate::Log::handle_exchange) there. What `frames` yields arrives
-    /// there in order; the answers come back in order. `frames` is polled from the first call on,
-    /// and dropped when the answers are.
+    /// Streams `frames` to [`handle_exchange`](crate::Log::handle_exchange) on node `to`. Frames and answers arrive in
+    /// order. `frames` is polled from the first call on, and is dropped with the stream of answers.
     fn exchange(
         &self,
         to: u64,
         frames: BoxStream<'static, Bytes>,
     ) -> impl Future<Output = io::Result<BoxStream<'static, io::Result<Bytes>>>> + Send;
 
-    /// Sends the file, then `offer` and the file as it was received go to
-    /// [`handle_snapshot`](crate::Log::handle_snapshot) there; gives its answer. It may take as
-    /// long as bytes move; the future is dropped when nobody wants the snapshot any more.
+    /// Sends `file` and `offer` to [`handle_snapshot`](crate::Log::handle_snapshot) on node `to`, and returns the
+    /// answer. There is no deadline while the transfer makes progress. The log drops the future when the snapshot is no
+    /// longer needed.
     fn snapshot(
         &self,
         to: u64,
@@ -39,7 +38,7 @@ pub trait Transport: Clone + Send + Sync + 'static {
     ) -> impl Future<Output = io::Result<Bytes>> + Send;
 }
 
-/// The transport of a node that has no peers: nobody can be reached.
+/// The transport of a node that has no peers. Every request fails.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Alone;
 

@@ -1,4 +1,4 @@
-//! What the consensus engine is told about our types.
+//! The type configuration of the consensus engine.
 
 use bytes::Bytes;
 use openraft::impls::{BasicNode, BoxedErrorSource, InlineBatch, ProgressResponder, leader_id_adv};
@@ -10,7 +10,7 @@ use std::marker::PhantomData;
 /// The engine's types: responses `A`, async runtime `T`.
 pub struct Types<A, T>(PhantomData<fn() -> (A, T)>);
 
-/// What is proposed: opaque here.
+/// The bytes of a proposal, opaque to the log.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Command(pub Bytes);
 
@@ -61,7 +61,7 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftTypeConfig for Types<A, T> {
     type ErrorSource = BoxedErrorSource;
 }
 
-// By hand, since derives would ask the same of `A` and `T`. There is one value, equal to itself.
+// Written out, because derives would put bounds on `A` and `T`. The type has only one value.
 impl<A, T> fmt::Debug for Types<A, T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Types")

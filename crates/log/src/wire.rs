@@ -1,8 +1,8 @@
-//! What nodes say to each other, in bytes.
+//! The encoding of the messages between nodes.
 //!
-//! Everything that arrives is checked as far as one message can be: one encoding only, terms and
-//! nodes that the storage has room for, a vote of the node that sent it, entries in the order of a
-//! log. The engine takes what passes for what a correct peer says.
+//! The engine trusts its input, so each incoming message is checked as far as one message allows. Its encoding must be
+//! the shortest. Terms and nodes must fit the storage, a request's vote must be the sender's, and entries must be in
+//! log order.
 
 use crate::NODE_MAX;
 use crate::config::APPEND_ENTRIES_MAX;
@@ -22,7 +22,7 @@ use prost::{DecodeError, Message, Oneof};
 
 /// A request is small: entries go through an exchange.
 const ASK_BYTES_MAX: usize = 64 << 10;
-/// Of the entries in an [`AppendMessage`].
+/// The field number of the entries in an [`AppendMessage`].
 const ENTRIES_TAG: u32 = 4;
 
 #[derive(Clone, Copy, PartialEq, Message)]
@@ -62,7 +62,7 @@ struct BallotMessage {
     vote: VoteMessage,
     #[prost(message, optional, tag = "2")]
     last: Option<AtMessage>,
-    /// Asked on behalf of the leader, whose lease does not count.
+    /// The leader asked for this election, so voters ignore its lease.
     #[prost(bool, tag = "3")]
     transfer: bool,
 }
@@ -128,13 +128,13 @@ struct AppendAnswer {
 
 #[derive(Clone, Copy, PartialEq, Oneof)]
 enum AppendResult {
-    /// All up to this entry is durable there.
+    /// All entries up to this one are durable on the follower.
     #[prost(message, tag = "1")]
     Matched(AtMessage),
-    /// Nothing was asked to be there.
+    /// The request had no entries and no previous entry.
     #[prost(message, tag = "2")]
     Nothing(()),
-    /// This entry, the one before the first, is not there.
+    /// The follower lacks this entry, the request's `prev`.
     #[prost(message, tag = "3")]
     Conflict(AtMessage),
     #[prost(message, tag = "4")]
@@ -151,7 +151,7 @@ struct OfferMessage {
     membership: Vec<u8>,
 }
 
-/// What a node asks another.
+/// A request that goes to another node as a call.
 pub(crate) enum Ask<A: Send + Sync + 'static, T: AsyncRuntime> {
     Vote(VoteRequest<Types<A, T>>),
     PreVote(VoteRequest<Types<A, T>>),
@@ -160,7 +160,7 @@ pub(crate) enum Ask<A: Send + Sync + 'static, T: AsyncRuntime> {
     Willing,
 }
 
-/// A snapshot, before it is sent.
+/// Announces a snapshot before its file is sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Offer {
     pub(crate) vote: Ballot,
@@ -215,8 +215,7 @@ pub(crate) fn decode_append<A: Send + Sync + 'static, T: AsyncRuntime>(
     parse_append(from, parse("an append", bytes)?)
 }
 
-/// An entry in memory takes many times what it can take in a message: they are counted before any is
-/// read.
+/// Counts the entries before any is decoded, because a decoded entry can be many times larger than its encoding.
 fn check_count(mut bytes: &[u8]) -> Result<()> {
     const WHAT: &str = "an append";
     let damaged = |error: DecodeError| malformed(WHAT, &error.to_string());
@@ -244,8 +243,8 @@ pub(crate) fn encode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     encode(&AppendAnswer { result: Some(result) })
 }
 
-/// The answer to an append under `own` vote that follows `prev` and ends with `last`: no other
-/// entries can be its subject.
+/// Decodes the answer to the append `sent`. The answer must name `sent.last`, a conflict at `sent.prev`, or a higher
+/// vote.
 pub(crate) fn decode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     bytes: Bytes,
     sent: &Sent,
@@ -271,7 +270,7 @@ pub(crate) fn decode_append_answer<A: Send + Sync + 'static, T: AsyncRuntime>(
     .ok_or_else(|| malformed(WHAT, "it does not fit what was sent"))
 }
 
-/// What is remembered of an append until it is answered.
+/// The facts of an append that are needed to check its answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Sent {
     pub(crate) vote: Ballot,
@@ -326,7 +325,7 @@ impl Offer {
         let stored = membership::decode_stored(&membership)
             .map_err(|error| malformed(WHAT, &error.to_string()))?;
         let is_ours = membership::encode_stored(&stored) == membership;
-        // None where a realm began behind a snapshot of another.
+        // The membership has no log id if the realm began from a snapshot of another realm.
         let is_behind = stored.log_id().is_none_or(|set| set <= id);
         if !is_ours || !is_behind || stored.voter_ids().next().is_none() {
             return Err(malformed(WHAT, "its membership is not one of its entries"));
@@ -348,8 +347,7 @@ fn encode(message: &impl Message) -> Bytes {
     Bytes::from(message.encode_to_vec())
 }
 
-/// Refuses what it does not know and what could be said shorter; the bodies of entries are not
-/// copied.
+/// Decodes a message without copying the bodies of entries. Refuses unknown fields and overlong encodings.
 fn parse<M: Message + Default>(what: &str, bytes: Bytes) -> Result<M> {
     let length = bytes.len();
     let message = M::decode(bytes).map_err(|error| malformed(what, &error.to_string()))?;
@@ -397,7 +395,7 @@ fn parse_vote(message: &VoteMessage) -> Result<Ballot> {
     Ok(Ballot { leader_id, committed: message.committed })
 }
 
-/// The vote of the leader that sent it.
+/// Decodes a vote, and checks that it names `from` as the elected leader.
 fn leaders_vote(from: u64, message: &VoteMessage) -> Result<Ballot> {
     let vote = parse_vote(message)?;
     if !vote.committed || vote.leader_id.node_id != from {

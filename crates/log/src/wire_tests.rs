@@ -1,4 +1,4 @@
-//! What is said arrives; what nobody would say is refused.
+//! Valid messages survive a round trip, and invalid ones are refused.
 #![allow(clippy::unwrap_used)]
 
 use super::*;
@@ -135,7 +135,7 @@ proptest! {
     }
 }
 
-/// An answer is only taken as one to what was sent.
+/// An answer is accepted only if it matches the request.
 #[test]
 fn answers_fit_what_was_sent() {
     let id = |term, index| LogId::new(LeaderId { term, node_id: 1 }, index);
@@ -175,12 +175,12 @@ fn entries_are_counted_before_they_are_read() {
     assert_eq!(decode(APPEND_ENTRIES_MAX).unwrap().entries.len() as u64, APPEND_ENTRIES_MAX);
     let error = decode(APPEND_ENTRIES_MAX + 1).unwrap_err();
     assert!(error.message.contains("more entries than the limit"), "{error}");
-    // Before: what is no entry at all is found only when it is read.
+    // The count comes first: decoding would have failed on the malformed first entry.
     let mut noise = vec![0x22, 0x01, 0xff];
     noise.extend([0x22, 0x00].repeat(APPEND_ENTRIES_MAX as usize));
     let error = decode_append::<u64, TokioRuntime>(1, noise.into()).unwrap_err();
     assert!(error.message.contains("more entries than the limit"), "{error}");
-    // What goes by a call has none.
+    // A call has a size limit in place of the count.
     let entries = message(16 << 10);
     let ask = encode(&AskMessage { body: Some(AskBody::Append(entries)) });
     let error = AnyAsk::decode(1, ask).err().unwrap();

@@ -1,4 +1,4 @@
-//! A [`Storage`] as the engine wants it.
+//! Adapts a [`Storage`] to the engine's log storage traits.
 
 use super::{Body, FlushStats, Id, Record, State, Storage, Vote};
 use crate::fault::Fault;
@@ -15,12 +15,12 @@ use std::ops::{Bound, Range, RangeBounds};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
-/// What one read takes into memory, when it may stop early.
+/// The size limit of a read that may stop early.
 const READ_BYTES_MAX: usize = 1 << 20;
 /// Beyond this, an append waits for the disk. A leader decides with its followers alone, so its own disk can fall
 /// behind without end. The limit is high, because a leader that waits sends no heartbeats.
 const UNFLUSHED_BYTES_MAX: usize = 128 << 20;
-/// What is read at once from disk: the engine cannot append meanwhile.
+/// The size limit of one read from disk. Such a read may hold the storage's lock, which blocks appends.
 const SLICE_BYTES_MAX: usize = 64 << 10;
 
 /// The storage, shared by the engine, its readers and the log's handle.
@@ -30,11 +30,11 @@ pub(crate) struct Store {
     fault: Fault,
     appended: Appended,
     unflushed_bytes: Arc<AtomicUsize>,
-    /// The engine takes the entries up to this one for purged.
+    /// The engine treats the entries up to this one as purged.
     withheld_upto: Option<u64>,
 }
 
-/// Shown each command as it is appended.
+/// Called with each command as it is appended.
 pub(crate) type Appended = Arc<dyn Fn(u64, &Bytes) + Send + Sync>;
 
 impl Store {
@@ -52,12 +52,12 @@ impl Store {
         Self { withheld_upto, ..self }
     }
 
-    /// The name of the entry at `index`, if it is kept.
+    /// The id of the entry at `index`, if it is kept.
     fn id_at(&self, index: u64) -> io::Result<Option<Id>> {
         Ok(self.read(index..index + 1, 0)?.first().map(|record| record.id))
     }
 
-    /// Purges up to `upto` if that entry is withheld: the engine purges nothing that it takes for purged.
+    /// Purges up to `upto` if that entry is withheld. The engine skips withheld entries as already purged.
     pub(crate) async fn purge_withheld(&self, upto: u64) -> io::Result<()> {
         let withheld = self.withheld_upto.filter(|withheld| upto <= *withheld).map(|_| upto);
         match withheld.map(|upto| self.id_at(upto)).transpose()?.flatten() {
@@ -78,7 +78,7 @@ impl Store {
         self.with(|storage| Ok(storage.first_within(bytes_max)))
     }
 
-    /// A reader that waits for the disk does not hold the storage.
+    /// Tries `read_later` first, so that a wait for the disk does not hold the storage's lock.
     fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<Record>> {
         if let Some(read) = self.with(|storage| Ok(storage.read_later(range.clone(), bytes_max)))? {
             let records = read()?;
@@ -89,8 +89,8 @@ impl Store {
         self.with(|storage| storage.read(range, bytes_max))
     }
 
-    /// Reads for the engine: what is not in memory on a thread that may block, in slices. What
-    /// cannot be read back stops the log for good.
+    /// Reads entries for the engine. Entries on disk are read in slices, on a blocking thread. A failed read stops the
+    /// log for good.
     async fn fetch<T: AsyncRuntime>(
         &self,
         range: Range<u64>,
@@ -123,7 +123,7 @@ impl Store {
         loop {
             let slice = self.read(range.clone(), left.min(SLICE_BYTES_MAX))?;
             let bytes: usize = slice.iter().map(|record| record.body.len()).sum();
-            // A storage gives at least one record; behind others, only one that still fits.
+            // A storage returns its first record even if that is too large. Only the page's first slice may do so.
             let Some(last) = slice.last().filter(|_| page.is_empty() || bytes <= left) else {
                 return Ok(page);
             };
@@ -136,13 +136,13 @@ impl Store {
         }
     }
 
-    /// Flushes and lets go of the files. Whoever comes later finds the log closed.
+    /// Flushes and closes the files. Later calls fail.
     pub(crate) fn close(&self) -> io::Result<()> {
         let storage = self.write_lock()?.take();
         storage.map_or(Ok(()), Storage::close)
     }
 
-    /// Does something, flushes, and waits for the flush.
+    /// Runs a change on the storage, flushes, and waits for the flush.
     pub(crate) async fn durably(
         &self,
         what: impl FnOnce(&mut dyn Storage) -> io::Result<()>,
@@ -152,7 +152,7 @@ impl Store {
         self.with_mut(|storage| {
             what(storage)?;
             storage.flush(Box::new(move |result| {
-                // Nobody waits any more when the engine has stopped.
+                // The receiver is gone if the engine has stopped.
                 drop(sender.send(result.inspect_err(|error| flush_failed(&fault, error))));
             }))
         })?;
@@ -168,7 +168,7 @@ impl Store {
         read(guard.as_deref().ok_or_else(closed)?)
     }
 
-    /// Any failure to write is the end of the log: what is on disk is not known any more.
+    /// Any failed write stops the log, because the contents of the disk are then unknown.
     fn with_mut<V>(&self, write: impl FnOnce(&mut dyn Storage) -> io::Result<V>) -> io::Result<V> {
         let mut guard = self.write_lock()?;
         write(guard.as_deref_mut().ok_or_else(closed)?)
@@ -297,7 +297,7 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
         self.durably(|storage| storage.save_vote(vote)).await
     }
 
-    /// Not flushed: it is written with the next append, and only shortens a restart.
+    /// Does not flush. The commit index is written with the next append, and only shortens a restart.
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
         match committed {
             Some(committed) => self.with_mut(|storage| storage.save_committed(id(&committed))),
@@ -338,8 +338,8 @@ impl<A: Send + Sync + 'static, T: AsyncRuntime> RaftLogStorage<Types<A, T>> for 
         self.with_mut(|storage| storage.truncate_after(last.as_ref().map(id)))
     }
 
-    /// A snapshot reaches beyond what is here. The end may be of a later leader that was deposed
-    /// before anything of it was decided: it goes first, or its name would still be the last.
+    /// A snapshot may reach past the last entry. The log may then end with undecided entries of a later, deposed
+    /// leader. These are truncated first, or their higher id would stay the last id of the log.
     async fn purge(&mut self, upto: LogId) -> io::Result<()> {
         let upto = id(&upto);
         let purge = |storage: &mut dyn Storage| {

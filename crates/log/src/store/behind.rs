@@ -1,15 +1,14 @@
-//! A log beside a state that others have decided.
+//! Fits a log to a state that other nodes have decided.
 
 use super::{Id, State, Storage};
 use std::io;
 
-/// Makes a log go on behind a state that ends with the entry `at`.
+/// Makes a log continue after a state that ends with the entry `at`.
 ///
-/// Where the log does not have that entry, what it holds in that place, and all behind it, was never
-/// decided and never will be: leaders since then have the entry. Nor is anything of what lies between
-/// its last decided entry and the state. A crash between a snapshot and the cut of the log leaves it
-/// so. With such entries below what is decided the engine would refuse to run, or take them for
-/// decided ones; so they go, and the log begins behind the state.
+/// A crash between a snapshot's installation and the purge can leave a log that lacks `at`. Its entries from that index
+/// on will never be decided, because all later leaders have `at`. Those between its last decided entry and the state
+/// may be stale too. The engine would refuse to run with them, or treat them as decided. So they are removed, and the
+/// log begins after the state.
 pub(crate) fn go_on_behind(storage: &mut dyn Storage, at: Id) -> io::Result<()> {
     let State { committed, purged, .. } = storage.state();
     let found = storage.read(at.index..at.index + 1, 0)?.first().map(|record| record.id);

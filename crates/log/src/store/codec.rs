@@ -24,10 +24,9 @@ const BEGIN: u32 = 5;
 const BEGIN_FRAME: (u8, u8) = (1, 0);
 
 const NODE_BITS: u32 = (NODE_MAX + 1).trailing_zeros();
-/// The largest term with room in a name.
+/// The largest term that fits into an encoded entry id.
 pub(crate) const TERM_MAX: u64 = u64::MAX >> NODE_BITS;
-/// A log as long as this would take longer than any machine lasts; counting on from here cannot
-/// overflow.
+/// The largest index accepted. No real log reaches it, and counting on from here cannot overflow.
 pub(crate) const INDEX_MAX: u64 = 1 << 62;
 
 /// One change of the log.

@@ -1,4 +1,4 @@
-//! The log's directory: whose it is, which version, who has it open.
+//! The log's directory: its owner, its format version and its lock.
 
 use crate::fault::REMEDY;
 use althing_protocol::Error;
@@ -14,14 +14,14 @@ pub(crate) const VERSION: u32 = 1;
 #[derive(Debug)]
 pub(crate) struct Dir {
     path: PathBuf,
-    /// Masks what records say about durability, so that no author can forge such a record inside
-    /// the bytes of an entry. It never leaves the node.
+    /// Masks the durable offset in records, so that no author can forge a record inside the bytes of an entry. The salt
+    /// never leaves the node.
     pub(crate) salt: u64,
     _lock: File,
 }
 
 impl Dir {
-    /// Makes the directory, or goes on with one that was being made.
+    /// Creates the directory, or resumes an interrupted creation.
     pub(crate) fn create(path: &Path, node: u64) -> Result<Self, Error> {
         fs::create_dir_all(path).map_err(|error| io_error("create", path, &error))?;
         if !path.join("format").exists() {
@@ -49,7 +49,7 @@ impl Dir {
         Ok(Self { path: path.to_owned(), salt, _lock: lock })
     }
 
-    /// Raft id of the node whose directory it is.
+    /// Raft id of the node that owns the directory.
     pub(crate) fn owner(path: &Path) -> Result<u64, Error> {
         let (name, text) = read_format(path)?;
         Ok(parse_format(&text, &name)?.0)
@@ -119,7 +119,7 @@ fn read_format(path: &Path) -> Result<(PathBuf, String), Error> {
     }
 }
 
-/// Whose it is, and its salt.
+/// Returns the owner's raft id and the salt.
 fn parse_format(text: &str, name: &Path) -> Result<(u64, u64), Error> {
     let damaged = || {
         Error::internal(format!(

@@ -1,9 +1,8 @@
-//! Before the segments are opened: tells a tail torn by power loss from damage.
+//! Checks the segments on opening, and distinguishes a tail torn by power loss from damage.
 //!
-//! Bytes are written, then flushed, then acknowledged, in batches that do not overlap. So a record
-//! that cannot be read at offset `at` was acknowledged if the mark lies beyond `at`, or if some
-//! later record does, which says when it was written that the log was durable beyond `at`. If
-//! neither holds, `at` lies in the batch that was being flushed: it is cut off, with what follows.
+//! Bytes are written, then flushed, then acknowledged, in batches that do not overlap. So an unreadable record at
+//! offset `at` was acknowledged if a mark lies beyond `at`: the one in the file `durable`, or the one in a later
+//! record. Otherwise `at` lies in the batch that was being flushed, and the log is truncated at `at`.
 
 use super::Id;
 use super::codec::{APPEND, Change, Changes};
@@ -23,7 +22,7 @@ pub(crate) struct Damage {
     pub(crate) file: PathBuf,
     /// Offset in the file.
     pub(crate) at: u64,
-    /// The last entry before it.
+    /// The last entry before the damage.
     pub(crate) last: Option<Id>,
     pub(crate) what: &'static str,
 }
@@ -34,7 +33,7 @@ struct Whole {
     last: Option<Id>,
 }
 
-/// Cuts off what was never acknowledged. What was, and cannot be read, is damage.
+/// Truncates a torn tail that was never acknowledged. Reports unreadable acknowledged bytes as damage.
 pub(crate) fn mend_tail(wal: &Path, mark: u64, salt: u64) -> io::Result<Result<(), Damage>> {
     let mut segments = files::list(wal)?;
     while let Some(start) = segments.pop() {
@@ -67,7 +66,7 @@ pub(crate) fn mend_tail(wal: &Path, mark: u64, salt: u64) -> io::Result<Result<(
             file.sync_all()?;
             return Ok(Ok(()));
         }
-        // A segment is begun after the one before it is flushed: that one is the last now.
+        // A segment begins only after the previous one is flushed. The previous one is now the tail.
         fs::remove_file(&file)?;
         File::open(wal)?.sync_all()?;
     }
@@ -78,11 +77,11 @@ pub(crate) fn mend_tail(wal: &Path, mark: u64, salt: u64) -> io::Result<Result<(
     Ok(Ok(()))
 }
 
-/// Reads the bytes on the disk. After a flush that failed, Linux takes the pages for clean, and would go
-/// on showing what the disk does not have.
+/// Reads a file from the disk, not from the page cache. After a failed flush, Linux marks the pages as clean, and would
+/// keep serving bytes that the disk lacks.
 fn read_from_disk(file: &Path) -> io::Result<Bytes> {
     let open = File::open(file)?;
-    // Pages that are still to be written stay in memory otherwise.
+    // `DontNeed` does not evict dirty pages.
     open.sync_all()?;
     rustix::fs::fadvise(&open, 0, None, rustix::fs::Advice::DontNeed)?;
     fs::read(file).map(Bytes::from)
@@ -150,7 +149,7 @@ fn durable_beyond(bytes: &Bytes, from: usize, start: u64, salt: u64) -> bool {
             return false;
         };
         let mark = mark ^ salt;
-        // What lies beyond the record itself was not durable before it: such bytes are no record.
+        // A real record's mark never lies beyond the record's own offset.
         mark > start + from as u64 && mark <= start + at as u64
     })
 }

@@ -21,7 +21,7 @@ pub(crate) struct Mark {
 }
 
 impl Mark {
-    /// Opens the file, or makes it. An unreadable one says nothing: it is an additional guard.
+    /// Opens or creates the file. Damaged contents count as offset 0, because the mark is only an additional guard.
     pub(crate) fn open(path: &Path) -> io::Result<Self> {
         let file =
             File::options().read(true).write(true).create(true).truncate(false).open(path)?;
@@ -44,7 +44,7 @@ impl Mark {
         self.offset
     }
 
-    /// The log is durable up to `offset`.
+    /// Records that the log is durable up to `offset`.
     pub(crate) fn advance(&mut self, offset: u64) -> io::Result<()> {
         if offset <= self.offset() {
             return Ok(());

@@ -1,4 +1,4 @@
-//! Where entries and votes are kept.
+//! The storage of entries and votes.
 
 mod adapter;
 mod behind;
@@ -38,30 +38,30 @@ pub struct Id {
     pub index: u64,
 }
 
-/// What this node promised in elections.
+/// This node's vote in elections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Vote {
     /// Term voted in.
     pub term: u64,
     /// Node voted for.
     pub node: u64,
-    /// Whether a quorum voted so.
+    /// Whether a quorum granted this vote.
     pub committed: bool,
 }
 
-/// What an entry says.
+/// The payload of an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
     /// Nothing: a leader's first entry.
     Blank,
-    /// What was proposed.
+    /// The proposed bytes.
     Command(Bytes),
-    /// Who is a member from here on.
+    /// The encoded membership from this entry on.
     Membership(Bytes),
 }
 
 impl Body {
-    /// Size of what it carries.
+    /// The size of the payload, in bytes.
     pub fn len(&self) -> usize {
         match self {
             Self::Blank => 0,
@@ -69,7 +69,7 @@ impl Body {
         }
     }
 
-    /// Whether it carries nothing.
+    /// Whether the payload has no bytes.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -78,26 +78,26 @@ impl Body {
 /// An entry as it is stored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// Its name.
+    /// The id of the entry.
     pub id: Id,
-    /// What it says.
+    /// The payload.
     pub body: Body,
 }
 
-/// What a storage holds besides entries.
+/// The vote and the positions that a storage holds besides entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct State {
     /// The last vote saved.
     pub vote: Option<Vote>,
     /// The last entry, or the last purged where none is kept.
     pub last: Option<Id>,
-    /// The last commit saved; may lag behind the truth.
+    /// The last commit saved. It may lag behind the cluster's.
     pub committed: Option<Id>,
     /// The last entry purged.
     pub purged: Option<Id>,
 }
 
-/// What each change makes of the state. Errors are defects of who asks.
+/// The effect of each change on the state. An error means a bug in the caller.
 impl State {
     /// The indices of the entries that are kept.
     fn held(&self) -> Range<u64> {
@@ -125,7 +125,7 @@ impl State {
         Ok(())
     }
 
-    /// An entry comes behind the last.
+    /// Fails unless `id` directly follows the last entry.
     pub(crate) fn append(&mut self, id: Id) -> io::Result<()> {
         if self.last.is_some_and(|last| id <= last || id.index != last.index + 1) {
             return Err(io::Error::other(format!("{id:?} behind {:?}", self.last)));
@@ -134,7 +134,7 @@ impl State {
         Ok(())
     }
 
-    /// All entries behind `last` go. False when there are none.
+    /// Drops all entries after `last`. Returns false if there are none.
     pub(crate) fn truncate_after(&mut self, last: Option<Id>) -> io::Result<bool> {
         if self.last <= last {
             return Ok(false);
@@ -146,13 +146,13 @@ impl State {
         Ok(true)
     }
 
-    /// All entries up to `upto` go.
+    /// Drops all entries up to and including `upto`.
     pub(crate) fn purge(&mut self, upto: Id) {
         self.purged = self.purged.max(Some(upto));
         self.last = self.last.max(Some(upto));
     }
 
-    /// A vote is given.
+    /// Fails if `vote` is lower than the saved vote.
     pub(crate) fn save_vote(&mut self, vote: Vote) -> io::Result<()> {
         if Some(vote) < self.vote {
             return Err(io::Error::other(format!("{vote:?} after {:?}", self.vote)));
@@ -162,20 +162,20 @@ impl State {
     }
 }
 
-/// What flushing has done since the log opened.
+/// Statistics of the flushes since the log opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FlushStats {
     /// Flushes to disk.
     pub flushes: u64,
-    /// Entries they carried.
+    /// Entries flushed.
     pub entries: u64,
-    /// Bytes they carried.
+    /// Bytes flushed.
     pub bytes: u64,
     /// The most appends that shared one flush.
     pub appends_max: u64,
-    /// Half of the flushes took at most this, in microseconds.
+    /// The median duration of a flush, in microseconds.
     pub flush_p50_us: u64,
-    /// 99 of 100 took at most this, in microseconds.
+    /// The 99th percentile, in microseconds.
     pub flush_p99_us: u64,
     /// The slowest, in microseconds.
     pub flush_max_us: u64,
@@ -183,44 +183,44 @@ pub struct FlushStats {
     pub disk_bytes: u64,
 }
 
-/// Told the result of a flush, on a thread of the storage: it must not block.
+/// Called with the result of a flush, on a thread of the storage. It must not block.
 pub type Done = Box<dyn FnOnce(io::Result<()>) + Send>;
 
-/// A reading of entries that waits for the disk.
+/// A deferred read of entries, which blocks on the disk.
 pub type Later = Box<dyn FnOnce() -> io::Result<Vec<Record>> + Send>;
 
-/// What the log needs of a disk. Changes take effect in memory at once and in call order; all that
-/// came before a [`flush`](Storage::flush) is durable when that one is done.
+/// The log's interface to a disk. Changes take effect in memory at once, in call order. When a
+/// [`flush`](Storage::flush) completes, all earlier changes are durable.
 pub trait Storage: Send + Sync + 'static {
-    /// What is held now, durable or not.
+    /// The current state, durable or not.
     fn state(&self) -> State;
     /// Adds entries behind the last.
     fn append(&mut self, records: Vec<Record>) -> io::Result<()>;
-    /// Forgets all entries behind `last`; all of them when it is none.
+    /// Removes all entries after `last`, or all entries if `last` is `None`.
     fn truncate_after(&mut self, last: Option<Id>) -> io::Result<()>;
-    /// Forgets all entries up to and with `upto`, which may lie behind the last.
+    /// Removes all entries up to and including `upto`, which may lie past the last entry.
     fn purge(&mut self, upto: Id) -> io::Result<()>;
     /// Keeps a vote.
     fn save_vote(&mut self, vote: Vote) -> io::Result<()>;
-    /// Keeps how far is committed. Losing it costs nothing but time.
+    /// Saves the last committed id. Losing it only makes a restart slower.
     fn save_committed(&mut self, committed: Id) -> io::Result<()>;
     /// Makes everything so far durable, then calls `done`, exactly once, whatever happens.
     fn flush(&mut self, done: Done) -> io::Result<()>;
-    /// Entries in order, those of the range that are held; after the first, only as many as keep
-    /// the sum of their bodies within `bytes_max`.
+    /// Reads the kept entries of a range, in order. Their bodies have at most `bytes_max` bytes together, but the first
+    /// one may be larger.
     fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<Record>>;
-    /// The same, for a range that begins with what is not in memory: done without the storage, which
-    /// the engine may need meanwhile. It may end before the range does. None when `read` does not wait.
+    /// Prepares a `read` of a range that begins on disk. The read does not borrow the storage, so the engine can go on
+    /// meanwhile. It may end before the range does. Returns `None` if `read` would not block.
     fn read_later(&self, _range: Range<u64>, _bytes_max: usize) -> Option<Later> {
         None
     }
-    /// The first entry of the newest segments that fit into so many bytes together; the next entry
-    /// to come where none fits.
+    /// The first index of the newest segments that fit into `bytes_max` together, or 0 if all fit. The segment that is
+    /// being written always counts as fitting.
     fn first_within(&self, bytes_max: u64) -> u64;
-    /// From this entry on reading asks no disk.
+    /// The index from which reads need no disk.
     fn first_in_memory(&self) -> u64;
-    /// What flushing has done.
+    /// Statistics of the flushes.
     fn stats(&self) -> FlushStats;
-    /// Makes everything durable and lets go of the files.
+    /// Makes everything durable, and closes the files.
     fn close(self: Box<Self>) -> io::Result<()>;
 }

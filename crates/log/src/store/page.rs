@@ -2,7 +2,7 @@
 
 use super::Record;
 
-/// Records whose bodies have so many bytes together at most; the first may have more.
+/// Consecutive records whose bodies have at most `bytes_max` bytes together. The first one may be larger.
 pub(crate) struct Page {
     records: Vec<Record>,
     bytes: usize,

@@ -5,26 +5,25 @@ use super::page::Page;
 use std::collections::VecDeque;
 use std::ops::Range;
 
-/// The last entries without a gap, within two bounds; and all that are not written yet.
+/// The newest consecutive entries, bounded in number and in bytes. Unwritten entries stay even beyond the bounds.
 pub(crate) struct Recent {
     records: VecDeque<Record>,
     bytes: usize,
-    /// Behind the last entry.
+    /// The index after the last entry.
     next: u64,
     entries_max: usize,
     bytes_max: usize,
 }
 
 impl Recent {
-    /// Nothing is known of the entries before `next`.
+    /// An empty cache that begins at the index `next`.
     pub(crate) fn new(next: u64, entries_max: usize, bytes_max: usize) -> Self {
         Self { records: VecDeque::new(), bytes: 0, next, entries_max, bytes_max }
     }
 
-    /// An entry came.
     pub(crate) fn append(&mut self, record: Record) {
         if record.id.index != self.next {
-            // A snapshot took the place of what was between.
+            // A snapshot replaced the entries in the gap.
             self.records.clear();
             self.bytes = 0;
         }
@@ -33,7 +32,7 @@ impl Recent {
         self.records.push_back(record);
     }
 
-    /// Lets the first ones go that are too many; of the last, `unwritten` stay.
+    /// Evicts the oldest entries until the bounds hold, but keeps the last `unwritten` entries.
     pub(crate) fn trim(&mut self, unwritten: usize) {
         while self.records.len() > unwritten
             && (self.records.len() > self.entries_max || self.bytes > self.bytes_max)
@@ -43,7 +42,7 @@ impl Recent {
         }
     }
 
-    /// The entries from `next` on are gone.
+    /// Drops the entries from `next` on.
     pub(crate) fn truncate(&mut self, next: u64) {
         while self.next > next
             && let Some(record) = self.records.pop_back()
@@ -54,7 +53,7 @@ impl Recent {
         self.next = self.next.min(next);
     }
 
-    /// This entry and all behind it are here.
+    /// The first index in the cache.
     pub(crate) fn first(&self) -> u64 {
         self.next - self.records.len() as u64
     }

@@ -20,11 +20,11 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Entries in memory, whatever their size.
+/// The most entries in the cache, however small they are.
 const CACHE_ENTRIES_MAX: usize = 100_000;
 
-/// Entries and votes in segments. The state and the newest entries are here as of the last call; a
-/// thread writes the changes.
+/// Stores entries and votes in segments. Each call updates the state and the cache at once, and a thread writes the
+/// changes.
 pub(crate) struct Segments {
     files: Arc<Files>,
     writer: Writer,
@@ -33,12 +33,12 @@ pub(crate) struct Segments {
     /// The changes since the last flush. Only a flush wakes the thread.
     changes: Vec<Change>,
     appended: u64,
-    // Last: the directory is let go after the thread is gone.
+    // The last field, so that the directory is unlocked only after the thread has ended.
     _dir: Dir,
 }
 
 impl Segments {
-    /// Opens what is in `dir`; an empty directory is an empty log.
+    /// Opens the log in `dir`. An empty directory is an empty log.
     pub(crate) fn open(dir: Dir, config: &LogConfig) -> Result<Self, Error> {
         let path = dir.wal();
         let mark =
@@ -71,7 +71,7 @@ impl Segments {
     }
 }
 
-/// The first entry follows what was purged: else a segment is missing.
+/// Checks that the entry after the last purged one exists. If it does not, a segment is missing.
 fn check_first(index: &Index, path: &Path) -> Result<(), Error> {
     let Range { start, end } = index.state.held();
     if start >= end || index.find(&(start..start + 1)).is_some() {
@@ -188,7 +188,7 @@ mod tests {
         Record { id: Id { term, node: 1, index }, body }
     }
 
-    /// On a slow card, a flush or the name of a new segment takes seconds.
+    /// On a slow SD card, a flush or the creation of a segment takes seconds.
     #[test]
     fn appends_do_not_wait_for_a_busy_disk_and_then_share_one_flush() {
         let dir = tempfile::tempdir().unwrap();

@@ -43,7 +43,7 @@ pub(super) struct Writer {
 }
 
 impl Writer {
-    /// While writers crowd, each flush waits for `wait`, so that more of them share it.
+    /// Starts the thread. After a shared flush, the next one waits for `wait`, so that more jobs share it.
     pub(super) fn start(tail: Tail, wait: Duration) -> io::Result<Self> {
         let (queue, jobs) = mpsc::channel();
         let progress = Arc::<Progress>::default();

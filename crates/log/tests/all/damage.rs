@@ -1,4 +1,4 @@
-//! Power loss and damaged bytes: what was acknowledged is there, or its loss is found and named.
+//! Power loss and damaged bytes: acknowledged entries survive, or an error names the loss.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::toy::{self, Toy, command, config, copy_dir, segments};
@@ -28,8 +28,8 @@ impl Places {
     }
 }
 
-/// What a machine had on disk at two moments. Until `before`, `acknowledged` commands were. Then
-/// one batch of `batch` more was written and flushed, which `after` holds.
+/// Two copies of a log's directory. `before` holds `acknowledged` commands. `after` holds one more flushed batch, of
+/// `batch` commands.
 struct Machine {
     dir: TempDir,
     acknowledged: usize,
@@ -66,8 +66,8 @@ impl Machine {
         to
     }
 
-    /// A copy of what power loss in the midst of the batch leaves, before anything is torn: its
-    /// bytes are there, and `durable` knows nothing of them.
+    /// A copy as after power loss during the batch, with nothing torn yet. The batch's bytes are there, but `durable`
+    /// does not cover them.
     fn copy_unflushed(&self) -> PathBuf {
         let to = self.copy("after");
         fs::copy(self.path("before").join("durable"), to.join("durable")).unwrap();
@@ -94,7 +94,7 @@ fn flip(file: &Path, at: u64) {
     file.write_all_at(&[byte[0] ^ (1 << (at % 8))], at).unwrap();
 }
 
-/// How many commands an opened log holds; it is checked that they are the first ones.
+/// Opens a log, checks that its commands are a prefix of the proposed ones, and returns their number.
 async fn held(dir: &Path) -> Result<usize, Error> {
     let toy = Toy::new();
     let log = toy::open(config(dir), toy.clone()).await?;
@@ -104,7 +104,7 @@ async fn held(dir: &Path) -> Result<usize, Error> {
         commands.iter().enumerate().all(|(i, bytes)| *bytes == value(i)),
         "not the first {count}"
     );
-    // It goes on.
+    // The log still takes proposals.
     log.propose(value(count)).await.unwrap();
     log.shutdown().await.unwrap();
     Ok(count)
@@ -196,7 +196,7 @@ async fn a_flipped_bit_in_any_segment_is_found() {
     }
 }
 
-/// Power loss may leave `durable` behind, or nothing of it: then later records are the witnesses.
+/// After power loss, `durable` may be stale or missing. The marks in later records then reveal the damage.
 #[tokio::test]
 async fn a_flipped_bit_is_found_without_the_mark() {
     let machine = Machine::run(1 << 20).await;
@@ -233,7 +233,7 @@ async fn a_damaged_mark_harms_nothing() {
     }
 }
 
-/// The bytes of a record of an entry that says `mark` about durability.
+/// The bytes of an append record that carries `mark` as its durable offset.
 fn forged(mark: u64) -> Vec<u8> {
     let body = b"forged";
     let mut bytes = vec![0, 0, 0, 1];

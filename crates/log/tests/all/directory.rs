@@ -1,4 +1,4 @@
-//! The directory: whose it is, who has it open, which version.
+//! The log's directory: its owner, its lock and its format version.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::toy::{self, Toy, command, config};
@@ -54,7 +54,7 @@ async fn it_is_created_once_and_opened_only_where_it_is() {
     log.shutdown().await.unwrap();
     let error = toy::create(config(dir.path()), Toy::new()).await.err().unwrap();
     assert_eq!(error.kind, Kind::Conflict);
-    // The refused creation let go of the directory, and harmed nothing.
+    // The refused creation unlocked the directory, and changed nothing.
     let toy = Toy::new();
     let log = toy::open(config(dir.path()), toy.clone()).await.unwrap();
     assert_eq!(toy.commands(), vec![command(0)]);

@@ -1,4 +1,4 @@
-//! A disk that fails: everyone who waits hears why, nothing more is written, and nobody leads.
+//! After a disk failure, all waiting callers get the reason, writes stop, and the node no longer leads.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::toy::{Toy, command, config};
@@ -10,7 +10,7 @@ use std::ops::Range;
 use std::sync::{Arc, Mutex};
 use std::thread::{self, ThreadId};
 
-/// What the test does to the disk, and what it sees of it.
+/// The faults that a test injects, and the calls that it observes.
 #[derive(Default)]
 struct Control {
     /// Flushes that are not answered yet; None: they are answered at once.
@@ -22,12 +22,12 @@ struct Control {
     /// Whether the next append panics.
     panics: bool,
     first_in_memory: u64,
-    /// Where it was read, and how many bytes at most.
+    /// The thread and the `bytes_max` of each read.
     reads: Vec<(ThreadId, usize)>,
     appends_after_failure: usize,
 }
 
-/// A log in memory. It shows what a storage has to do, and no more.
+/// A minimal storage in memory.
 struct Memory {
     records: Vec<Record>,
     state: State,
@@ -121,11 +121,11 @@ async fn start(control: &Arc<Mutex<Control>>) -> (Log<Toy>, Arc<Toy>) {
     (log.await.unwrap(), toy)
 }
 
-/// Waits until the log has stopped, and gives the reason. Nobody leads then.
+/// Waits until the log has stopped, checks that it names no leader, and returns the fault.
 async fn stopped(log: &Log<Toy>) -> String {
     let mut watch = log.watch();
     while watch.changed().await.is_some() {}
-    // Who follows the engine is a task beside this one.
+    // Let the task that records the engine's fault run.
     for _ in 0..1_000 {
         tokio::task::yield_now().await;
     }
@@ -147,7 +147,7 @@ async fn nothing_is_acknowledged_before_its_flush() {
     control.lock().unwrap().held = Some(Vec::new());
     let proposal = log.propose(command(0));
     tokio::pin!(proposal);
-    // The engine writes it, and then has nothing more to do until the flush is answered.
+    // The engine appends the entry, and then waits for the flush.
     loop {
         tokio::select! {
             biased;
@@ -183,7 +183,7 @@ async fn a_failed_flush_stops_the_log_and_everyone_hears_why() {
         assert_eq!(error.kind, Kind::Unavailable);
         assert!(error.message.contains("No space left on device"), "{error}");
     }
-    // A disk that seems to be well again changes nothing: what it holds is not known.
+    // The log stays stopped after the disk recovers, because the disk's contents are unknown.
     control.lock().unwrap().broken = None;
     let error = log.propose(command(99)).await.unwrap_err().to_string();
     assert!(error.contains("No space left on device"), "{error}");
@@ -201,7 +201,7 @@ async fn an_entry_that_cannot_be_read_stops_the_log() {
     let (log, toy) = start(&control).await;
     log.propose(command(0)).await.unwrap();
     control.lock().unwrap().unreadable = Some("Input/output error");
-    // It is read when it is applied.
+    // Applying the entry reads it back.
     let error = log.propose(command(1)).await.unwrap_err().to_string();
     assert!(error.contains("Input/output error"), "{error}");
     assert!(stopped(&log).await.contains("reading the log failed: Input/output error"));
@@ -231,8 +231,7 @@ async fn a_log_that_is_shut_down_has_not_failed() {
     assert_eq!(log.fault(), None);
 }
 
-/// What is on disk is read in small pieces where it may block: not on this thread, which is the only
-/// one of the reactor.
+/// Entries on disk are read in small slices on a blocking thread. The test's own thread is the reactor's only one.
 #[tokio::test]
 async fn only_what_is_in_memory_is_read_on_the_reactor() {
     let control: Arc<Mutex<Control>> = Arc::default();

@@ -233,7 +233,7 @@ async fn a_halt_stops_the_log_and_everyone_hears_why() {
     assert!(log.metrics().fault.unwrap().contains("does not agree"));
     log.shutdown().await.unwrap();
 
-    // The entries are in the log all the same: a state that agrees replays them.
+    // The entries are still in the log, and a replica that does not halt replays them.
     let toy: Arc<Toy> = toy.crashed();
     let log = toy::open(config(dir.path()), toy.clone()).await.unwrap();
     assert!(toy.applied().index >= 10);

@@ -41,7 +41,7 @@ async fn a_lone_node_grows_and_shrinks() {
     assert_eq!(progress[&2].matched, cluster.node(1).last().unwrap());
     assert!(progress[&2].heard_ms_ago.unwrap() < 500, "{progress:?}");
 
-    // It is promoted; doing it again does nothing.
+    // The learners are promoted. Repeating the change writes no entry.
     cluster.start(3, Begin::Join).await;
     cluster.node(1).change_members(ids([1]), ids([2, 3])).await.unwrap();
     cluster.node(1).change_members(ids([1, 2, 3]), ids([])).await.unwrap();
@@ -131,7 +131,7 @@ async fn a_blocked_node_never_leads() {
         cluster.node(blocked).set_campaigns(false);
         cluster.crash(leader, round).await;
         assert_eq!(cluster.leader().await, other);
-        // Nor when it is alone, however long.
+        // The blocked node does not stand for election even after a long time alone.
         let term = cluster.node(blocked).standing().term;
         cluster.crash(other, round).await;
         tokio::time::sleep(Duration::from_secs(20)).await;

@@ -1,4 +1,4 @@
-//! Links that are cut, or silent: who is cut off answers nothing stale, and wedges nobody.
+//! Cut or silent links: an isolated node serves no stale read, and blocks no other node.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::cluster::{Cluster, Link, propose};
@@ -20,7 +20,7 @@ async fn a_leader_that_is_cut_off_answers_no_linearizable_read() {
         let rest: Vec<_> = (1..=3).filter(|id| *id != old).collect();
         let reading = tokio::spawn({
             let node = cluster.node(old);
-            // Until somebody else has been elected and has written, and long after.
+            // Reads fail until a new leader has written, and long after.
             async move {
                 let start = Instant::now();
                 while start.elapsed() < Duration::from_secs(5) {
@@ -34,7 +34,7 @@ async fn a_leader_that_is_cut_off_answers_no_linearizable_read() {
         reading.await.unwrap();
         assert!(cluster.node(old).read_index().await.is_err());
 
-        // What it is asked to write is not decided, and it says so; then it follows.
+        // The old leader reports that a write failed. After the partition it follows the new leader.
         let refusal = cluster.node(old).propose(command(99)).await.unwrap_err();
         assert!(matches!(refusal, Refusal::Failed(_)), "{refusal:?}");
         cluster.isolate(old, Link::Up);

@@ -1,4 +1,4 @@
-//! Appends do not wait for each other, and are bounded; what is malformed is refused.
+//! Appends are pipelined and bounded. Malformed messages are refused.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::cluster::{Cluster, Link, eventually, frames, propose};
@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 const LATENCY: Duration = Duration::from_millis(15);
-/// Less than between two heartbeats.
+/// Shorter than the heartbeat interval.
 const SHORT: Duration = Duration::from_millis(5);
 
 #[tokio::test(start_paused = true)]
@@ -43,8 +43,8 @@ async fn appends_are_on_their_way_together() {
     }
 }
 
-/// Two appends that end with the same entry are on their way: the second says what is decided. The
-/// answer to the first, which was on its way before the read, is none to the second.
+/// Two appends in flight end with the same entry, and the second only carries the commit index. The answer to the first
+/// was sent before the read, so it must not count as an answer to the second.
 #[tokio::test(start_paused = true)]
 async fn an_answer_to_an_earlier_append_makes_no_read_fresh() {
     let cluster = Cluster::of(3).await;
@@ -56,7 +56,7 @@ async fn an_answer_to_an_earlier_append_makes_no_read_fresh() {
     let [near, far] = followers[..] else { panic!("{followers:?}") };
     let before = node.last().unwrap();
 
-    // Both take an entry, and their answers wait. Then nothing reaches them any more.
+    // Both followers append an entry, and their answers are held. Then the links to them go silent.
     followers.iter().for_each(|id| cluster.cut(*id, leader, Link::Silent));
     let proposing = tokio::spawn({
         let node = node.clone();
@@ -74,8 +74,8 @@ async fn an_answer_to_an_earlier_append_makes_no_read_fresh() {
         async move { node.read_index().await }
     });
     tokio::time::sleep(SHORT).await;
-    // With one answer the entry is decided, which the far one is told: in vain. Then comes what that
-    // one said long ago.
+    // The answer of `near` commits the entry. The new commit index never reaches `far`. Then the old answer of `far`
+    // arrives.
     cluster.cut(near, leader, Link::Up);
     proposing.await.unwrap().unwrap();
     tokio::time::sleep(SHORT).await;

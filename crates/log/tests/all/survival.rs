@@ -127,7 +127,7 @@ async fn a_follower_whose_entries_are_purged_gets_a_snapshot() {
     assert_eq!(cluster.agreed().await.len(), 260);
 }
 
-/// Its entries begin behind the snapshot: who joins gets that.
+/// A restored log begins after the snapshot, so a joining node gets the snapshot.
 #[tokio::test]
 async fn a_realm_that_was_restored_grows() {
     let dir = tempfile::tempdir().unwrap();
@@ -147,7 +147,7 @@ async fn a_realm_that_was_restored_grows() {
     cluster.node(1).shutdown().await.unwrap();
 }
 
-/// A crash right behind a snapshot: the state is there, the log was not cut yet.
+/// A crash right after a snapshot is installed: the state is new, but the log is not purged yet.
 #[tokio::test(start_paused = true)]
 async fn a_state_ahead_of_its_log_goes_on() {
     let mut cluster = Cluster::of(3).await;
@@ -164,12 +164,12 @@ async fn a_state_ahead_of_its_log_goes_on() {
     assert!(node.first_kept().unwrap() > 20);
 }
 
-/// A crash between a snapshot and the cut of the log: beside the state are entries of a leader that
-/// decided nothing. They are cut at the start, wherever they end and whoever wrote them.
+/// A crash between a snapshot's installation and the purge leaves undecided entries of a deposed leader. Starting
+/// removes them, whatever their last index and their leader.
 #[tokio::test(start_paused = true)]
 async fn what_a_snapshot_contradicts_is_cut_at_the_start() {
     const SHARED: u64 = 10;
-    // Whether the state is of the term before or after theirs, and their last entry.
+    // Whether the state's leader is later than that of the undecided entries, and their last index.
     for (is_later, end) in [(false, SHARED + 4), (false, 60), (true, SHARED + 4), (true, 60)] {
         let mut cluster = Cluster::of(3).await;
         assert_eq!((cluster.leader().await, cluster.node(1).standing().term), (1, 1));
@@ -209,8 +209,8 @@ async fn what_a_snapshot_contradicts_is_cut_at_the_start() {
     }
 }
 
-/// A machine whose disk is of an earlier time, under the name that it had: the leader sends it nothing
-/// more, and goes on with the others.
+/// A node returns under its old id without its acknowledged entries. The leader replicates nothing more to it, and goes
+/// on with the others.
 #[tokio::test(start_paused = true)]
 async fn who_lost_what_it_acknowledged_is_left_out() {
     let mut cluster = Cluster::of(3).await;
@@ -231,7 +231,7 @@ async fn who_lost_what_it_acknowledged_is_left_out() {
     assert_eq!(cluster.node(reverted).last().unwrap(), None);
     assert_eq!((cluster.node(leader).fault(), cluster.node(leader).standing().term), (None, term));
 
-    // With the disk that it had it follows.
+    // With its original disk, the node follows again.
     cluster.crash(reverted, 0).await;
     cluster.machines.get_mut(&reverted).unwrap().disk = kept;
     cluster.start(reverted, Begin::Join).await;

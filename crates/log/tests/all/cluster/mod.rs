@@ -18,18 +18,18 @@ use tokio::sync::watch;
 
 pub type Node = Log<Toy, TokioRuntime>;
 
-/// How a link is, in one direction.
+/// The state of a link in one direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Link {
     #[default]
     Up,
-    /// What is sent waits until the link is up again.
+    /// Messages wait until the link is up again.
     Silent,
-    /// What is sent fails.
+    /// Sending fails.
     Refused,
 }
 
-/// What is counted on the way to a node.
+/// Counters of the traffic to a node.
 #[derive(Debug, Default)]
 pub struct Counts {
     pub calls: AtomicUsize,
@@ -60,7 +60,7 @@ fn refused() -> io::Error {
 }
 
 impl Net {
-    /// Waits while the link is silent, then for as long as the way takes.
+    /// Waits while the link is silent, then for the latency.
     async fn pass(&self, from: u64, to: u64) -> io::Result<()> {
         let mut links = self.shared.links.subscribe();
         let link = |links: &BTreeMap<_, _>| links.get(&(from, to)).copied().unwrap_or_default();
@@ -85,7 +85,7 @@ impl Net {
         self.shared.counts.lock().unwrap().entry(to).or_default().clone()
     }
 
-    /// What comes out at the other end: in order, as much as is on its way at once.
+    /// Carries a stream over a link, in order, with many items in flight.
     fn carry<V: Send + 'static>(
         &self,
         from: u64,
@@ -148,7 +148,7 @@ impl Transport for Net {
     }
 }
 
-/// A machine: what outlives its runs.
+/// The parts of a node that survive a restart.
 pub struct Machine {
     pub disk: Disk,
     pub toy: Arc<Toy>,
@@ -175,7 +175,7 @@ impl Cluster {
         cluster
     }
 
-    /// Starts a machine, with what it holds.
+    /// Starts a node on its existing disk and state, or on new ones.
     pub async fn start(&mut self, id: u64, begin: Begin) -> Node {
         let machine = self
             .machines
@@ -196,7 +196,7 @@ impl Cluster {
         self.shared.nodes.lock().unwrap().insert(id, log);
     }
 
-    /// Takes the power from a machine. What it had not flushed is lost, but for a first part.
+    /// Simulates power loss. Only a prefix of the unflushed changes survives.
     pub async fn crash(&mut self, id: u64, seed: u64) {
         let log = self.shared.nodes.lock().unwrap().remove(&id).unwrap();
         let machine = self.machines.get_mut(&id).unwrap();
@@ -225,7 +225,7 @@ impl Cluster {
         Net { from, shared: self.shared.clone() }
     }
 
-    /// Every way takes this long.
+    /// Sets the one-way latency of all links.
     pub fn latency(&self, latency: Duration) {
         *self.shared.latency.lock().unwrap() = latency;
     }
@@ -264,7 +264,7 @@ impl Cluster {
         self.leader_of(&self.running()).await
     }
 
-    /// Waits until all running nodes have applied the same, and gives it.
+    /// Waits until all running nodes have applied the same commands, and returns them.
     pub async fn agreed(&self) -> Vec<Bytes> {
         let leader = self.node(self.leader().await);
         let index = leader.read_index().await.unwrap();
@@ -279,7 +279,7 @@ impl Cluster {
     }
 }
 
-/// Looks again and again, while nothing else is to do, for a minute of the paused clock.
+/// Polls `look` until it returns a value, for up to a minute of the paused clock.
 pub async fn eventually<V>(what: &str, mut look: impl FnMut() -> Option<V>) -> V {
     for _ in 0..12_000 {
         if let Some(value) = look() {

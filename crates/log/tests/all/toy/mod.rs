@@ -1,4 +1,4 @@
-//! A replica that remembers what it was given, and forgets what it had not saved.
+//! A replica that records the applied commands, and loses the unsaved ones in a crash.
 #![allow(dead_code, unreachable_pub, clippy::unwrap_used, clippy::expect_used)]
 
 use althing_log::{Alone, Committed, Halt, Log, LogConfig, Position, Replica, SnapshotFile};
@@ -23,9 +23,9 @@ struct Inner {
     saved: State,
     halt_at: Option<u64>,
     lenient: bool,
-    /// What was shown before it was decided.
+    /// The arguments of each call of `appended`.
     shown: Vec<(u64, Bytes)>,
-    /// Snapshots that were written, until the toy is gone.
+    /// The snapshot files, which are deleted with the toy.
     files: Vec<tempfile::TempPath>,
 }
 
@@ -41,7 +41,7 @@ impl Toy {
         Arc::new(Self(Mutex::new(Inner { now: state.clone(), saved: state, ..Inner::default() })))
     }
 
-    /// One for the engine's suite, which leaves gaps: its snapshot first saves the state.
+    /// A toy for the engine's suite. It allows gaps between entries, and saves the state for each snapshot.
     pub fn lenient() -> Self {
         Self(Mutex::new(Inner { lenient: true, ..Inner::default() }))
     }
@@ -55,7 +55,7 @@ impl Toy {
         inner.saved = inner.now.clone();
     }
 
-    /// What is there after a crash.
+    /// A new toy with only the saved state.
     pub fn crashed(&self) -> Arc<Self> {
         Self::of(self.0.lock().unwrap().saved.clone())
     }
@@ -64,12 +64,12 @@ impl Toy {
         self.0.lock().unwrap().halt_at = Some(index);
     }
 
-    /// What was appended, decided or not.
+    /// The appended commands, decided or not.
     pub fn shown(&self) -> Vec<(u64, Bytes)> {
         self.0.lock().unwrap().shown.clone()
     }
 
-    /// What was applied, without indexes.
+    /// The applied commands, without indexes.
     pub fn commands(&self) -> Vec<Bytes> {
         self.now().entries.into_iter().map(|(_, bytes)| bytes).collect()
     }
@@ -90,7 +90,7 @@ impl Replica for Toy {
                 return Err(Halt(format!("entry {} does not agree with me", entry.index)));
             }
             let position = &mut inner.now.position;
-            // Each entry once, in order: whatever the log does.
+            // The log must apply each entry once, in order.
             let next =
                 if position.membership.is_empty() { entry.index } else { position.index + 1 };
             assert!(lenient || entry.index == next, "{} is not {next}", entry.index);

@@ -1,4 +1,4 @@
-//! Letting connections in.
+//! Accepts incoming connections.
 
 use crate::{
     Peer,
@@ -26,7 +26,7 @@ use tokio::{
 };
 use tokio_rustls::TlsAcceptor;
 
-/// After the system could not accept: it has no descriptors left, most likely.
+/// The pause after a failed `accept`. The likely cause is a lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 /// Accepts until the node stops.
@@ -60,12 +60,12 @@ fn refused(shared: &Shared, from: SocketAddr, refusal: &Refusal) {
     shared.notices.say(format_args!("refused a connection from {from}: {refusal}"));
 }
 
-/// How many have not yet proven a key, by where they come from.
+/// Limits the unfinished handshakes of each source.
 #[derive(Default)]
 struct Crowd(HashMap<Source, Arc<Semaphore>>);
 
 impl Crowd {
-    /// A place for one more; `None` when its source has all that it may have.
+    /// A permit for one more handshake; `None` when `source` is at its limit.
     fn enter(&mut self, source: Source) -> Option<OwnedSemaphorePermit> {
         self.0.retain(|_, places| Arc::strong_count(places) > 1);
         let places = || Arc::new(Semaphore::new(limits::HANDSHAKES_PER_SOURCE_MAX));
@@ -96,7 +96,7 @@ struct Visitor {
     stream: TlsStream,
 }
 
-/// Lets one connection in, and runs it until it ends.
+/// Authenticates one connection, and runs it until it ends.
 async fn receive(
     shared: &Arc<Shared>,
     acceptor: &TlsAcceptor,
@@ -133,7 +133,7 @@ async fn receive(
     Ok(())
 }
 
-/// Finds out who it is.
+/// Runs the TLS handshake, and reads the peer's greeting.
 async fn introduce(
     shared: &Shared,
     acceptor: &TlsAcceptor,
@@ -153,7 +153,7 @@ async fn introduce(
     }
 }
 
-/// Says it; whether that was possible.
+/// Sends the verdict, and returns whether that succeeded.
 async fn answer(shared: &Shared, stream: &mut TlsStream, verdict: Verdict) -> bool {
     let stays = verdict == Verdict::Welcome;
     let said = async {

@@ -1,10 +1,10 @@
-//! When a peer that could not be reached is dialled again.
+//! The delay before an unreachable peer is dialled again.
 
 use crate::limits;
 use althing_protocol::Error;
 use std::time::{Duration, Instant};
 
-/// After each failure twice as long, and never quite as long as somebody else's.
+/// Exponential backoff with jitter.
 #[derive(Default)]
 pub(crate) struct Backoff {
     failures: u32,
@@ -24,7 +24,7 @@ impl Backoff {
         *self = Self::default();
     }
 
-    /// The time before which nobody dials, and why.
+    /// The end of the current delay, and the failure that caused it.
     pub(crate) fn until(&self, now: Instant) -> Option<(Instant, &Error)> {
         self.last.as_ref().filter(|(at, _)| *at > now).map(|(at, error)| (*at, error))
     }

@@ -28,7 +28,7 @@ pub(crate) async fn dial(shared: Arc<Shared>, to: Peer, dial: Dial) {
         },
         Some(Ok(Err(error))) => error,
         Some(Err(_)) => unreachable(&to, &format!("no answer in {:?}", limits::HANDSHAKE_MAX)),
-        // Of use to those who wait only when the node stops; else they have a connection.
+        // Waiting callers see this error only if the node stops. Otherwise they have another connection.
         Some(Ok(Ok(None))) | None => unreachable(&to, "this node stops"),
     };
     tracing::debug!(peer = %to.key, address = to.address, %failure, "dialling failed");
@@ -44,7 +44,7 @@ async fn connected(shared: &Arc<Shared>, to: &Peer, dial: Dial, stream: TlsStrea
     }
 }
 
-/// Comes to the answer to a greeting; `None` when there is a connection already.
+/// Connects, greets, and reads the answer. Returns `None` when there is a connection already.
 async fn greet(
     shared: &Shared,
     to: &Peer,
@@ -76,7 +76,7 @@ async fn greet(
     Ok(Some((stream, answer)))
 }
 
-/// The node was not reached; another may be, or this one later.
+/// The error for a peer that was not reached. The caller may try again, or try another peer.
 pub(crate) fn unreachable(to: &Peer, reason: &str) -> Error {
     Error::unavailable(format!("node {} at {}: {reason}", to.key, to.address))
 }

@@ -1,7 +1,7 @@
 //! Frames on a stream: `length u32 | tag u8 | body`, the length being the body's, big-endian.
 //!
-//! A length is checked before anything is allocated, and memory is then taken as bytes arrive: a
-//! peer pays for what it makes us hold. Both sides keep their place when a future is dropped.
+//! The reader checks a length before it allocates, and then allocates as bytes arrive. So a peer must send the bytes
+//! that it makes this node hold. Reader and writer are cancel safe.
 
 use crate::{limits, traffic::Traffic};
 use althing_protocol::{Error, v1};
@@ -14,21 +14,21 @@ use std::{
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
 const HEAD_BYTES: usize = 5;
-/// Room that is made at a time while a body arrives, in bytes.
+/// The most bytes reserved at a time while a body arrives.
 const READ_BYTES: usize = 64 << 10;
 
-/// What a frame says.
+/// The type of a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tag {
-    /// Its body is the user's.
+    /// The body is payload.
     Data = 0,
-    /// This side has said all. Without it, the end of a stream is a cut.
+    /// The sender has finished. A stream that ends without this frame was cut.
     End = 1,
     /// This side ends with an error.
     Failure = 2,
 }
 
-/// A frame that was announced; its body may still be on its way.
+/// The tag and length of a frame. Its body may not have arrived yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Head {
     pub(crate) tag: Tag,
@@ -46,7 +46,7 @@ pub(crate) enum FrameError {
 }
 
 impl From<io::Error> for FrameError {
-    // A stream knows one way to fail: it is no longer there.
+    // Every I/O error of a stream means that the stream is gone.
     fn from(_: io::Error) -> Self {
         Self::Cut
     }
@@ -63,7 +63,7 @@ impl<R: AsyncRead + Unpin> Reader<R> {
         Self { io, buffer: BytesMut::new(), traffic }
     }
 
-    /// What comes next; asked again before the body is taken, it is the same.
+    /// Peeks at the head of the next frame. It stays the same until `body` takes the frame.
     pub(crate) async fn head(&mut self) -> Result<Head, FrameError> {
         self.fill(HEAD_BYTES).await?;
         let mut bytes = &self.buffer[..HEAD_BYTES];
@@ -121,7 +121,7 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
         Self { io, buffer: BytesMut::new(), traffic }
     }
 
-    /// Puts a frame behind those that wait. Its length was checked by the caller.
+    /// Adds a frame to the buffer. The caller must have checked its length.
     pub(crate) fn put(&mut self, tag: Tag, body: &[u8]) {
         debug_assert!(body.len() <= limits::FRAME_BYTES_MAX);
         self.buffer.reserve(HEAD_BYTES + body.len());
@@ -131,7 +131,7 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
         self.traffic.frames_out.fetch_add(1, Relaxed);
     }
 
-    /// Sends what waits. Dropped half-way, the next call goes on from there.
+    /// Sends the buffer. If the future is dropped, the next call resumes.
     pub(crate) async fn flush(&mut self) -> Result<(), FrameError> {
         while !self.buffer.is_empty() {
             if self.io.write_buf(&mut self.buffer).await? == 0 {
@@ -144,8 +144,8 @@ impl<W: AsyncWrite + Unpin> Writer<W> {
         Ok(())
     }
 
-    /// Sends a frame behind those that wait. Dropped before those were sent, it is not sent at all;
-    /// dropped later, the next call goes on from there.
+    /// Sends the buffered frames, then this one. If the future is dropped during the first step, this frame is never
+    /// sent. If it is dropped later, the next call sends the rest.
     pub(crate) async fn send(&mut self, tag: Tag, body: &[u8]) -> Result<(), FrameError> {
         self.flush().await?;
         self.put(tag, body);
@@ -162,7 +162,7 @@ pub(crate) fn encode_failure(error: &Error) -> Vec<u8> {
     v1::Failure::from(error).encode_to_vec()
 }
 
-/// The error that such a frame holds.
+/// Decodes the body of a frame of [`Tag::Failure`].
 pub(crate) fn decode_failure(body: &[u8]) -> Error {
     match v1::Failure::decode(body) {
         Ok(failure) => Error::from(&failure),

@@ -1,40 +1,38 @@
-//! The first words of a connection, from both sides, right after TLS.
+//! The greeting that each side sends right after the TLS handshake.
 //!
 //! ```text
 //! "althing\0" | version u16 | length u16 | of version 1: boot u64 | verdict u8 | Failure
 //! ```
 //!
-//! Integers are big-endian. The first twelve bytes are the same in every version, so that whatever
-//! two nodes speak, each can say what the other does.
+//! Integers are big-endian. The first twelve bytes have the same layout in every version, so a node can always name its
+//! peer's version.
 
 use althing_protocol::{Error, v1};
 use prost::Message;
 use std::io;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-/// What this node speaks. It changes with anything that an older node would misunderstand.
+/// The protocol version. Raise it for any change that an older node would misunderstand.
 pub(crate) const VERSION: u16 = 1;
 
 const MAGIC: [u8; 8] = *b"althing\0";
-/// Of what follows the length, in bytes: a failure with the longest text fits.
+/// The size limit of the part after the length. A failure with the longest text fits.
 const REST_BYTES_MAX: usize = 4 << 10;
 
-/// What one side says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Greeting {
-    /// A number drawn when the process started: another one means that it was started again.
+    /// A random number drawn at start. A different number means that the process was restarted.
     pub(crate) boot: u64,
     pub(crate) verdict: Verdict,
 }
 
-/// What becomes of the connection.
+/// One side's decision about the connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// It stands, as far as this side is concerned.
+    /// This side accepts the connection.
     Welcome,
-    /// Another connection of the pair stays, wait for that one.
+    /// Another connection of the pair stays, and the peer should wait for that one.
     Yield,
-    /// No.
     Refused(Error),
 }
 
@@ -89,7 +87,7 @@ pub(crate) async fn write(
     io.flush().await
 }
 
-/// Reads exactly a greeting: what follows it belongs to the streams.
+/// Reads no byte past the greeting, because the following bytes belong to the streams.
 pub(crate) async fn read(io: &mut (impl AsyncRead + Unpin)) -> Result<Greeting, GreetingError> {
     let mut head = [0; 12];
     io.read_exact(&mut head).await?;

@@ -1,37 +1,37 @@
-//! What the node does with what its peers send.
+//! The interface through which a node serves its peers.
 
 use crate::Pipe;
 use althing_protocol::{Error, PublicKey, RealmId};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
-/// What a message is for. Its values are the realm's business; one byte of a stream's header.
+/// The type of a message, one byte of a stream's header. The realm defines the values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Kind(pub u8);
 
-/// Who a key is to this node.
+/// The role of a key for this node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
     /// A node of a realm that this node is in.
     Member,
-    /// Nobody known: perhaps a machine with an invitation. It gets few connections, few streams,
-    /// small calls, and what [`Handler::admits`] lets in.
+    /// An unknown key, perhaps of a machine with an invitation. It gets few connections, few streams, small calls, and
+    /// only the kinds that [`Handler::admits`] allows.
     Stranger,
 }
 
-/// Serves the streams that peers open. Its synchronous methods are asked with locks held and on the
-/// runtime's threads: they look something up, and wait for nothing.
+/// Serves the streams that peers open. The synchronous methods run on the runtime's threads, with locks held, so they
+/// must not block.
 pub trait Handler: Send + Sync + 'static {
-    /// Who `key` is; asked when it connects, whenever it opens a stream, and now and then between.
+    /// The role of `key`. Called when the peer connects, whenever it opens a stream, and periodically.
     ///
     /// # Errors
-    /// It must not even connect: it was removed, say. The error is told to it.
+    /// When the key must not connect, for example after its removal. The peer gets the error.
     fn standing(&self, key: &PublicKey) -> Result<Standing, Error>;
 
     /// Whether `from` may send `kind` to `realm`; asked before a body is read.
     ///
     /// # Errors
-    /// It may not; told to the peer.
+    /// When the message is not allowed. The peer gets the error.
     fn admits(&self, from: &PublicKey, realm: &RealmId, kind: Kind) -> Result<(), Error>;
 
     /// Whether this node sends `kind` on streams that other kinds cannot use up. The peer sees no
@@ -40,8 +40,8 @@ pub trait Handler: Send + Sync + 'static {
         false
     }
 
-    /// Answers a call. The future is dropped when the caller is gone (its deadline has passed, its
-    /// connection is cut): work that must be finished all the same is spawned.
+    /// Answers a call. The future is dropped when the caller's deadline passes or its connection ends, so spawn any
+    /// work that must finish.
     fn call(
         &self,
         from: PublicKey,
@@ -60,7 +60,7 @@ pub trait Handler: Send + Sync + 'static {
     ) -> BoxFuture<'static, ()>;
 }
 
-/// Of a machine that only calls: nobody may do anything.
+/// The handler of a machine that only calls. It refuses every message.
 pub(crate) struct Deaf;
 
 impl Handler for Deaf {

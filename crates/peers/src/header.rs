@@ -9,9 +9,9 @@ const VERSION: u8 = 1;
 /// How a stream is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Form {
-    /// One frame there, one back.
+    /// One request frame, one answer frame.
     Call = 0,
-    /// An empty frame back when it is accepted, then frames both ways.
+    /// The receiver accepts with an empty frame. Then frames flow both ways.
     Pipe = 1,
 }
 
@@ -30,7 +30,7 @@ impl Header {
         bytes
     }
 
-    /// `None` for what is no header.
+    /// Returns `None` if the bytes are not a valid header.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         let ([version, form, kind], realm) = bytes.split_first_chunk()?;
         let form = match form {

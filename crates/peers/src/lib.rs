@@ -3,16 +3,16 @@
 //! ```text
 //! call, pipe         frames: length, tag, body                      frame, pipe, serve
 //! streams            yamux, a window each                           link, wire
-//! one connection     who dialled, greeting, backoff                 table, dial, accept, greeting
+//! one connection     dialling, greeting, backoff                    table, dial, accept, greeting
 //! TLS 1.3            both sides prove their node's ed25519 key      tls
 //! TCP                whether bytes still move                       pulse
 //! ```
 //!
-//! This crate knows keys, addresses, realm ids and opaque bytes. What a message means, and who may
-//! send it, its [`Handler`] says. A stream names its realm, so one connection serves all.
+//! This crate knows keys, addresses, realm ids and opaque bytes. The [`Handler`] interprets and authorises messages. A
+//! stream names its realm, so one connection serves all realms.
 //!
-//! Delivery is at most once. A call that fails without a word of the peer may have been done: who
-//! repeats it must be able to bear that.
+//! Delivery is at most once. A call that fails without an answer may still have taken effect, so repeat only calls that
+//! are safe to run twice.
 
 mod accept;
 mod backoff;

@@ -1,8 +1,7 @@
-//! One connection: who is on it, how streams are opened on it, and the task that drives it.
+//! One connection: its peer, its streams, and the task that drives it.
 //!
-//! The first stream carries signs of life: a byte from each side every [`limits::PING_INTERVAL`], so
-//! that a side that hears nothing for [`limits::SILENCE_MAX`] knows that nothing gets through. All
-//! other streams are calls and pipes.
+//! The first stream carries pings: a byte from each side every [`limits::PING_INTERVAL`]. So silence for
+//! [`limits::SILENCE_MAX`] means that the connection is dead. All other streams are calls and pipes.
 
 use crate::{
     Handler, Peer, Standing,
@@ -32,17 +31,17 @@ use tokio_util::{
     sync::CancellationToken,
 };
 
-/// Streams that the multiplexer keeps track of before it gives a connection up: those of both sides,
-/// and those that ended a moment ago. We wait, or refuse, before it comes to that.
+/// The multiplexer ends a connection that has more streams than this, counting both sides and streams that just ended.
+/// This crate's own limits apply before that.
 const TRACKED_STREAMS_MAX: usize = 2 * limits::STREAMS_MAX + limits::SERVED_STREAMS_MAX;
 /// The number of the first stream that the side which dialled opens.
 const FIRST_ID: u32 = 1;
-/// Streams that wait to be opened before those who want one wait themselves.
+/// The capacity of the queue of requests to open a stream.
 const OPENS_MAX: usize = 64;
 
 type Opens = mpsc::Receiver<oneshot::Sender<yamux::Stream>>;
 
-/// A connection, as those see it who use it.
+/// The shared handle of a connection.
 pub(crate) struct Link {
     pub(crate) key: PublicKey,
     pub(crate) address: String,
@@ -75,7 +74,7 @@ pub(crate) struct Channel {
     pub(crate) slot: OwnedSemaphorePermit,
 }
 
-/// What [`Link::drive`] needs.
+/// The queue of requests to open a stream, for [`Link::drive`].
 pub(crate) struct Undriven(Opens);
 
 impl Link {
@@ -112,7 +111,7 @@ impl Link {
         self.source.is_none()
     }
 
-    /// Whether the peer came by itself, and its key is no member's.
+    /// Whether the peer dialled and is not a member.
     pub(crate) fn uninvited(&self, handler: &dyn Handler) -> bool {
         !self.dialled() && handler.standing(&self.key).ok() != Some(Standing::Member)
     }
@@ -123,7 +122,7 @@ impl Link {
         self.over.cancel();
     }
 
-    /// The error of what was under way on a stream that ended.
+    /// The error for a call or pipe whose stream ended early.
     pub(crate) fn broken(&self) -> Error {
         let what = match self.reason.get() {
             Some(reason) => format!("the connection ended: {reason}"),
@@ -144,7 +143,7 @@ impl Link {
         Some(self.channel(receiver.await.ok()?, slot))
     }
 
-    /// A stream that the peer opened; `None` when it has too many.
+    /// Admits a stream that the peer opened. Returns `None` when the peer has too many.
     pub(crate) fn opened(&self, stream: yamux::Stream, streams_max: usize) -> Option<Channel> {
         let slot = self.theirs.clone().try_acquire_owned().ok()?;
         let served = limits::SERVED_STREAMS_MAX - self.theirs.available_permits();
@@ -158,9 +157,9 @@ impl Link {
         Channel { reader, writer, slot }
     }
 
-    /// Runs the connection until it ends. Its receive windows grow by `growth` bytes at most,
-    /// `opened` gets every stream that the peer opens, `idle_max` says how long there may be none,
-    /// and `lost` is called when no more streams are opened.
+    /// Runs the connection until it ends. Its receive windows grow by at most `growth` bytes. `opened` gets every
+    /// stream that the peer opens, and `idle_max` gives the idle timeout. `lost` gets the reason for the end, before
+    /// the connection is closed.
     pub(crate) async fn drive(
         &self,
         tls: TlsStream,
@@ -188,7 +187,7 @@ impl Link {
         let _ = timeout(limits::CLOSE_MAX, close).await;
     }
 
-    /// Returns when the connection is dead, or of no use.
+    /// Returns the reason when the connection is dead or idle for too long.
     async fn watch(&self, idle_max: impl Fn() -> Duration) -> String {
         let mut ticks = interval(limits::PING_INTERVAL / 2);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -216,7 +215,7 @@ impl Link {
     }
 }
 
-/// Sends signs of life on the first stream, and takes those that come; returns when it ends.
+/// Sends pings on the first stream, and discards the peer's. Returns when the stream ends.
 async fn keep_alive(stream: oneshot::Receiver<yamux::Stream>) -> String {
     let Ok(Ok(stream)) = timeout(limits::HEADER_MAX, stream).await else {
         return "it opened no stream for signs of life".to_owned();
@@ -245,9 +244,9 @@ struct Driver<F> {
     connection: yamux::Connection<Outlet>,
     outlet: Outlet,
     opens: Opens,
-    /// Who waits for a stream that the multiplexer has no room for yet.
+    /// A request for a stream that the multiplexer has no room for yet.
     waiting: Option<oneshot::Sender<yamux::Stream>>,
-    /// Where the first stream goes; it is opened by the side that dialled.
+    /// Takes the ping stream when it arrives. The side that dialled opens it.
     first: Option<oneshot::Sender<yamux::Stream>>,
     opened: F,
 }
@@ -287,7 +286,7 @@ impl<F: FnMut(yamux::Stream)> Driver<F> {
         loop {
             match self.connection.poll_next_inbound(cx) {
                 Poll::Ready(Some(Ok(stream))) => {
-                    // Not always the first to arrive: a stream arrives when something is said on it.
+                    // The ping stream may not arrive first: a stream arrives only with its first bytes.
                     match self.first.take_if(|_| stream.id().val() == FIRST_ID) {
                         Some(first) => drop(first.send(stream)),
                         None => (self.opened)(stream),
@@ -310,7 +309,7 @@ impl<F: FnMut(yamux::Stream)> Driver<F> {
         }
     }
 
-    /// The next who wants a stream and has not given up.
+    /// The next request for a stream whose caller still waits.
     fn next_open(&mut self, cx: &mut Context<'_>) -> Option<oneshot::Sender<yamux::Stream>> {
         loop {
             let open = match self.waiting.take() {

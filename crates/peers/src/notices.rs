@@ -1,4 +1,4 @@
-//! Lines in the log that outsiders cause, at a rate that they do not decide.
+//! Rate limit for warnings that outsiders can cause.
 
 use std::{
     fmt::Arguments,
@@ -6,12 +6,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-/// Between two lines.
+/// The shortest time between two warnings.
 const INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
 pub(crate) struct Notices {
-    /// When the last line was written, and how many were not since.
+    /// The time of the last warning, and the number suppressed since.
     said: Mutex<(Option<Instant>, u64)>,
 }
 

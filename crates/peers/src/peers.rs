@@ -1,4 +1,4 @@
-//! What a node does with its peers.
+//! The public handle for calls and pipes to peers.
 
 use crate::{
     Handler, Kind, PeerStats, Pipe, accept,
@@ -30,10 +30,10 @@ pub struct Peer {
     pub address: String,
 }
 
-/// How a node meets its peers.
+/// The network settings of a node.
 #[derive(Clone, Debug, Default)]
 pub struct PeersConfig {
-    /// Where it listens; without an address it only dials, and is reached over what it dialled.
+    /// The address to listen on. Without one, peers reach the node only over connections that it dialled.
     pub listen: Option<SocketAddr>,
 }
 
@@ -46,7 +46,7 @@ pub struct Peers {
 }
 
 impl Peers {
-    /// Starts listening, if it is to. Nobody is dialled before there is something to say.
+    /// Starts listening, if `config` has an address. A peer is dialled only when a call or pipe needs it.
     ///
     /// # Errors
     /// The address cannot be listened on.
@@ -69,25 +69,24 @@ impl Peers {
         Ok(Self { shared, local_addr, _stop })
     }
 
-    /// Of a machine that only calls: it listens to nobody, and answers nothing.
+    /// A handle for a machine that only calls. It does not listen, and refuses every message.
     ///
     /// # Errors
-    /// The key is not one to prove oneself with.
+    /// TLS cannot use the key.
     pub async fn caller(key: &SecretKey) -> Result<Self, Error> {
         Self::start(PeersConfig::default(), key, Arc::new(Deaf)).await
     }
 
-    /// Where it listens.
+    /// The address that this node listens on.
     pub fn local_addr(&self) -> Option<SocketAddr> {
         self.local_addr
     }
 
-    /// Asks `to`, and waits for the answer until `deadline` has passed, an hour at most. When it
-    /// fails for another reason than a refusal of the peer, `to` may or may not have done what was
-    /// asked.
+    /// Calls `to`, and waits for the answer until `deadline` has passed, an hour at most. After any failure other than
+    /// the peer's refusal, the call may or may not have taken effect.
     ///
     /// # Errors
-    /// `unavailable` when it was not reached, or did not answer; what its handler failed with.
+    /// `unavailable` when the peer was not reached or did not answer, or the error of the peer's handler.
     pub async fn call(
         &self,
         to: &Peer,
@@ -110,7 +109,7 @@ impl Peers {
     /// itself has no deadline.
     ///
     /// # Errors
-    /// `unavailable` when it was not reached, or did not answer; what its handler refused with.
+    /// `unavailable` when the peer was not reached or did not answer, or the refusal of the peer's handler.
     pub async fn pipe(
         &self,
         to: &Peer,
@@ -151,25 +150,25 @@ impl Peers {
     ) -> Result<(Arc<Link>, Channel), Error> {
         loop {
             let link = self.shared.link(to, deadline).await?;
-            // A connection that ended meanwhile carried nothing of this.
+            // If the connection ended meanwhile, nothing was sent, so a retry is safe.
             if let Some(channel) = link.open(self.shared.handler.is_urgent(kind)).await {
                 return Ok((link, channel));
             }
         }
     }
 
-    /// Cuts the connection with a key, and forgets it: for a member that was removed. The handler
-    /// must refuse it from before this on, or it connects again.
+    /// Cuts the connection with a removed member, and forgets its key. The handler must already refuse the key, or the
+    /// peer can connect again.
     pub fn drop_peer(&self, key: &PublicKey) {
         self.shared.table().remove(key);
     }
 
-    /// Every peer that is connected, dialled or known by what it sent, in the order of keys.
+    /// Statistics of every known peer, connected or not, in the order of keys.
     pub fn stats(&self) -> Vec<PeerStats> {
         self.shared.table().stats()
     }
 
-    /// Ends all connections, and waits for what runs on them.
+    /// Ends all connections, and waits for their tasks.
     pub async fn shutdown(&self) {
         if let Err(error) = self.shared.shutdown().await {
             tracing::warn!("{error}");
@@ -177,17 +176,17 @@ impl Peers {
     }
 }
 
-/// Sends what was put on `channel`; the one frame that is answered.
+/// Sends the frames buffered in `channel`, and reads the one frame of the answer.
 async fn exchange(link: &Link, channel: &mut Channel) -> Result<Bytes, Error> {
     let answer = async {
-        // Who refuses stops reading, and says why.
+        // Ignore a failed write: a peer that refuses stops reading, but still sends its reason.
         let _ = channel.writer.flush().await;
         channel.reader.frame().await
     };
     let frame = tokio::select! {
         biased;
         frame = answer => frame,
-        // The multiplexer wakes nobody who waits on a stream when it is closed.
+        // When the multiplexer closes, it does not wake the tasks that wait on its streams.
         () = link.over.cancelled() => Err(FrameError::Cut),
     };
     let malformed = |reason: &str| Err(Error::internal(format!("node {}: {reason}", link.key)));
@@ -200,7 +199,7 @@ async fn exchange(link: &Link, channel: &mut Channel) -> Result<Bytes, Error> {
     }
 }
 
-/// One call from a machine that is no node yet: it listens to nobody, and keeps no connection.
+/// Makes one call from a machine that is not a node yet. It does not listen, and keeps no connection.
 ///
 /// # Errors
 /// As [`Peers::call`].

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-/// Frames to and from a peer, each way in order. Who does not read stops the other side, once the
-/// window of the stream is full (256 KiB at first).
+/// Frames to and from a peer, each way in order. If one side does not read, the other blocks once the stream's window
+/// is full (256 KiB at first).
 ///
 /// It ends when either side drops it, or with the connection. The other side can tell: after
 /// [`Pipe::finish`] it receives `None`, otherwise an error.
@@ -41,7 +41,7 @@ pub struct PipeReceiver {
     ended: bool,
 }
 
-/// What goes when both halves are gone, so after the stream.
+/// The link and the permit of a stream. They are freed after both halves.
 struct Held {
     link: Arc<Link>,
     _slot: OwnedSemaphorePermit,
@@ -68,7 +68,7 @@ impl Pipe {
         Self { sender, receiver }
     }
 
-    /// Whose key is on the other side.
+    /// The key of the peer.
     pub fn peer(&self) -> PublicKey {
         self.sender.held.link.key
     }
@@ -100,8 +100,8 @@ impl Pipe {
 }
 
 impl PipeSender {
-    /// Sends a frame; waits while the other side does not read. A future that is dropped has sent
-    /// the whole frame or nothing of it, and which of the two is not said.
+    /// Sends a frame, and waits while the stream's window is full. If the future is dropped, the peer receives the
+    /// whole frame or none of it, and the caller cannot tell which.
     ///
     /// # Errors
     /// The frame is too large, or the pipe has ended.
@@ -110,7 +110,7 @@ impl PipeSender {
         self.write(Tag::Data, &frame).await
     }
 
-    /// Says that no more frames come: the other side receives `None` behind the last.
+    /// Ends this direction. The other side receives `None` after the last frame.
     ///
     /// # Errors
     /// The pipe has ended.
@@ -118,7 +118,7 @@ impl PipeSender {
         self.end(Tag::End, &[]).await
     }
 
-    /// Says that no more frames come, and why: the other side receives `error`.
+    /// Ends this direction with a failure. The other side receives `error`.
     ///
     /// # Errors
     /// The pipe has ended.
@@ -145,8 +145,7 @@ impl PipeSender {
 }
 
 impl PipeReceiver {
-    /// The next frame, `None` when the other side has finished. A future that is dropped has taken
-    /// nothing.
+    /// The next frame, or `None` when the other side has finished. Dropping the future loses no frame.
     pub async fn recv(&mut self) -> Option<Result<Bytes, Error>> {
         if self.ended {
             return None;

@@ -1,6 +1,6 @@
-//! Whether the bytes of a connection still move.
+//! Detects silent and stalled connections.
 //!
-//! It is looked at below TLS, which takes bytes into a buffer of its own: they have not moved.
+//! Progress is measured below TLS, because TLS accepts bytes into its own buffer without sending them.
 
 use std::{
     io::{self, IoSlice},
@@ -18,7 +18,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 pub(crate) struct Pulse {
     start: Instant,
     heard_ms: AtomicU64,
-    /// Since when nothing could be written; `u64::MAX` while it can.
+    /// The time since which writes are blocked; `u64::MAX` while they are not.
     stuck_ms: AtomicU64,
 }
 
@@ -28,12 +28,12 @@ impl Pulse {
         Self { start: Instant::now(), heard_ms: AtomicU64::new(0), stuck_ms }
     }
 
-    /// For how long nothing came.
+    /// The time since the last byte arrived.
     pub(crate) fn silence(&self) -> Duration {
         Duration::from_millis(self.now_ms().saturating_sub(self.heard_ms.load(Relaxed)))
     }
 
-    /// For how long nothing of what is to be sent was taken.
+    /// How long writes have been blocked.
     pub(crate) fn stall(&self) -> Duration {
         Duration::from_millis(self.now_ms().saturating_sub(self.stuck_ms.load(Relaxed)))
     }
@@ -55,7 +55,7 @@ impl Pulse {
     }
 }
 
-/// A connection below TLS, whose pulse is taken.
+/// A connection below TLS that records its progress in a `Pulse`.
 pub(crate) struct Watched<T> {
     io: T,
     pulse: Arc<Pulse>,
@@ -146,10 +146,10 @@ mod tests {
         let (mut near, mut far) = (near.unwrap(), far.unwrap());
         let stuck = || pulse.stuck_ms.load(Relaxed) != u64::MAX;
         assert!(!stuck());
-        // More than there is room for below TLS, and less than TLS keeps.
+        // More than the pipe below TLS holds, and less than TLS buffers.
         near.write_all(&[1; 8 << 10]).await.unwrap();
         assert!(poll!(pin!(near.flush())).is_pending() && stuck());
-        // TLS takes another sign of life, and the other side takes nothing.
+        // TLS buffers another ping, although the other side reads nothing.
         assert!(poll!(pin!(near.write_all(&[2]))).is_ready() && stuck());
         let mut read = vec![0; (8 << 10) + 1];
         let (flushed, _) = tokio::join!(near.flush(), far.read_exact(&mut read));

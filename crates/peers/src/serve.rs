@@ -14,7 +14,7 @@ use futures::FutureExt;
 use std::{panic::AssertUnwindSafe, sync::Arc};
 use tokio::{io::AsyncRead, sync::OwnedSemaphorePermit, time::timeout};
 
-/// Streams that the peer of `link` may have open, by who it is now.
+/// The limit on the peer's open streams, by its current role.
 pub(crate) fn streams_max(handler: &dyn Handler, link: &Link) -> usize {
     match handler.standing(&link.key) {
         Ok(Standing::Member) => limits::SERVED_STREAMS_MAX,
@@ -23,7 +23,7 @@ pub(crate) fn streams_max(handler: &dyn Handler, link: &Link) -> usize {
     }
 }
 
-/// What a call of the peer of `link` may hold, by who it is now.
+/// The size limit of the peer's call bodies, by its current role.
 fn body_max(handler: &dyn Handler, link: &Link) -> usize {
     match handler.standing(&link.key) {
         Ok(Standing::Member) => limits::FRAME_BYTES_MAX,
@@ -44,7 +44,7 @@ pub(crate) async fn serve(shared: Arc<Shared>, link: Arc<Link>, mut channel: Cha
         let what =
             format!("refused a message of kind {kind} to realm {realm} from node {key}: {refusal}");
         match refusal.kind {
-            // It is this side that cannot.
+            // The cause lies with this node, not with the peer.
             ErrorKind::Unavailable => tracing::debug!("{what}"),
             _ => shared.notices.say(format_args!("{what}")),
         }
@@ -79,7 +79,7 @@ async fn call(handler: Arc<dyn Handler>, link: Arc<Link>, header: Header, mut ch
                 guarded(&link, header, || handler.call(link.key, header.realm, header.kind, body));
             tokio::select! {
                 answer = answer => answer.unwrap_or_else(Err),
-                // The caller says nothing more: what comes is its end.
+                // The caller sends nothing after the body, so any event here means that it is gone.
                 _ = channel.reader.head() => return,
             }
         }
@@ -108,7 +108,7 @@ async fn call(handler: Arc<dyn Handler>, link: Arc<Link>, header: Header, mut ch
     let _ = timeout(limits::BODY_MAX, send).await;
 }
 
-/// The body of a call, and the right to hold that many bytes.
+/// Reads the body of a call. A large body comes with a permit for its bytes.
 async fn body(
     link: &Link,
     channel: &mut Channel,
@@ -139,7 +139,7 @@ async fn pipe(handler: Arc<dyn Handler>, link: Arc<Link>, header: Header, mut ch
         guarded(&link, header, || handler.pipe(link.key, header.realm, header.kind, pipe)).await;
 }
 
-/// Runs a handler so that its panic costs this one stream.
+/// Runs a handler, and confines its panic to this stream.
 async fn guarded<T, F: Future<Output = T>>(
     link: &Link,
     header: Header,

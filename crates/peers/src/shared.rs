@@ -1,4 +1,4 @@
-//! What all tasks of a node's connections share.
+//! The state that the tasks of all connections share.
 
 use crate::{
     Handler, Peer, dial, limits,
@@ -53,8 +53,7 @@ impl Shared {
         });
     }
 
-    /// The connection with `to`, dialled if there is none. `deadline` decides whether it is worth
-    /// waiting until dialling is tried again.
+    /// The connection with `to`, dialled if there is none. Fails at once if the backoff lasts past `deadline`.
     pub(crate) async fn link(self: &Arc<Self>, to: &Peer, deadline: Instant) -> Outcome {
         while !self.stop.is_cancelled() {
             let next = self.table().next(to, Instant::now(), &self.stop);
@@ -90,7 +89,7 @@ impl Shared {
         let (key, address) = (link.key, link.address.as_str());
         let uninvited = || link.uninvited(&*self.handler);
         let log = |what: &str| match uninvited() {
-            // Outsiders do not decide how much is written.
+            // Outsiders must not be able to flood the log.
             true => tracing::debug!(peer = %key, address, "{what}"),
             false => tracing::info!(peer = %key, address, dialled = link.dialled(), "{what}"),
         };
@@ -116,7 +115,7 @@ impl Shared {
         link.drive(stream, undriven, growth, opened, idle_max, lost).await;
     }
 
-    /// Ends everything, and waits for it.
+    /// Stops all tasks, and waits for them.
     pub(crate) async fn shutdown(&self) -> Result<(), Error> {
         self.stop.cancel();
         self.tasks.close();

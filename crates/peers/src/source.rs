@@ -1,4 +1,4 @@
-//! Where a connection comes from, as far as whoever makes it cannot choose that.
+//! The part of a remote address that the remote machine cannot choose freely.
 
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 

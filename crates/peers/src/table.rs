@@ -1,14 +1,14 @@
-//! Who is connected, who is being dialled, and which of two connections stays.
+//! The connection state of each peer, and the choice between two simultaneous connections.
 //!
-//! A pair has one connection. When both sides dial, the connection that the smaller key dialled
-//! stays, and the decision falls before either is used, so nothing under way is ever cut for it:
+//! A pair has one connection. When both sides dial and greet, the connection that the smaller key dialled stays. The
+//! choice is made before either is used, so it never cuts a call:
 //!
 //! - A side greets on the connection that it dialled only while it has no other.
-//! - The larger key accepts what comes, and forgets its own dialling.
-//! - The smaller key accepts what comes, unless it has greeted: then the other side may have
+//! - The larger key accepts an incoming connection, and cancels its own dial.
+//! - The smaller key accepts an incoming connection, unless it has greeted: then the other side may have
 //!   accepted already, and is told to wait for that.
 //!
-//! All that is synchronous and without I/O; callers hold the lock for the length of a method.
+//! All methods are synchronous and do no I/O. Callers hold the lock for one method.
 
 use crate::{
     Handler, Peer, PeerStats, Standing, backoff::Backoff, greeting::Verdict, limits, link::Link,
@@ -23,9 +23,9 @@ use std::{
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// What dialling came to.
+/// The result of a dial.
 pub(crate) type Outcome = Result<Arc<Link>, Error>;
-/// Where it is announced.
+/// Announces that result to the waiting callers.
 pub(crate) type Outcomes = watch::Receiver<Option<Outcome>>;
 
 pub(crate) struct Table {
@@ -54,7 +54,7 @@ struct Dialling {
     stop: CancellationToken,
 }
 
-/// A dialling that was begun, for the task that does it.
+/// A registered dial, for the task that runs it.
 pub(crate) struct Dial {
     pub(crate) id: u64,
     pub(crate) traffic: Arc<Traffic>,
@@ -65,11 +65,11 @@ pub(crate) struct Dial {
 /// How to get a connection.
 pub(crate) enum Next {
     Connected(Arc<Link>),
-    /// Somebody dials.
+    /// Another task is dialling.
     Wait(Outcomes),
     /// The caller has to dial.
     Dial(Dial, Outcomes),
-    /// It failed a moment ago.
+    /// The last dial failed, and the backoff lasts until this time.
     Later(Instant, Error),
 }
 
@@ -90,7 +90,7 @@ impl Slot {
         }
     }
 
-    /// The connection stands: those who wait for one get it.
+    /// Installs the connection, and hands it to the waiting callers.
     fn connect(&mut self, link: Arc<Link>) {
         self.traffic.connections.fetch_add(1, Relaxed);
         self.address.clone_from(&link.address);
@@ -118,7 +118,7 @@ impl Table {
         Self { me, slots: HashMap::new(), dials: 0 }
     }
 
-    /// The connection with `to`, or how to come to one. `stop` is the parent of a new dialling's.
+    /// The connection with `to`, or the next step towards one. A new dial gets a child token of `stop`.
     pub(crate) fn next(&mut self, to: &Peer, now: Instant, stop: &CancellationToken) -> Next {
         let slot = self.slots.entry(to.key).or_insert_with(|| Slot::new(&to.address));
         match &slot.state {
@@ -126,7 +126,7 @@ impl Table {
             State::Dialling(dialling) => return Next::Wait(dialling.outcome.subscribe()),
             State::Idle => {}
         }
-        // Another address is another chance.
+        // The backoff does not apply to a new address.
         if slot.address == to.address
             && let Some((at, error)) = slot.backoff.until(now)
         {
@@ -143,13 +143,13 @@ impl Table {
         Next::Dial(dial, outcomes)
     }
 
-    /// Whether dialling goes on to the greeting; from here on the smaller key accepts no other.
+    /// Whether the dial `id` may send its greeting. From then on, the smaller key accepts no incoming connection.
     pub(crate) fn greet(&mut self, key: &PublicKey, id: u64) -> bool {
         let dialling = self.slots.get_mut(key).and_then(|slot| slot.dialling(id));
         dialling.map(|dialling| dialling.greeted = true).is_some()
     }
 
-    /// The peer welcomed a connection that this node dialled; whether it stands.
+    /// Installs a dialled connection that the peer has welcomed. Returns false if the dial is no longer wanted.
     pub(crate) fn dialled(&mut self, id: u64, link: &Arc<Link>) -> bool {
         let Some(slot) = self.slots.get_mut(&link.key) else { return false };
         let wanted = slot.dialling(id).is_some();
@@ -159,7 +159,6 @@ impl Table {
         wanted
     }
 
-    /// Dialling failed.
     pub(crate) fn failed(&mut self, key: &PublicKey, id: u64, now: Instant, error: Error) {
         if let Some(slot) = self.slots.get_mut(key)
             && slot.dialling(id).is_some()
@@ -168,7 +167,7 @@ impl Table {
         }
     }
 
-    /// What becomes of a connection that the peer dialled. `link` makes it when it is welcome.
+    /// Decides on a connection that the peer dialled. Calls `link` only if the connection is welcome.
     pub(crate) fn accept(
         &mut self,
         Peer { key, address }: &Peer,
@@ -185,7 +184,8 @@ impl Table {
         let ours_stays = self.me < *key;
         match &slot.state {
             State::Dialling(dialling) if ours_stays && dialling.greeted => return Verdict::Yield,
-            // It had greeted before it accepted ours. If it lost ours since, so do we, soon.
+            // The peer greeted before it accepted our connection. If it has lost ours since, this node will soon
+            // notice.
             State::Connected(link) if ours_stays && link.dialled() && link.boot == boot => {
                 return Verdict::Yield;
             }
@@ -220,7 +220,7 @@ impl Table {
                 (limits::STRANGER_CONNECTIONS_MAX, limits::STRANGER_CONNECTIONS_PER_SOURCE_MAX)
             }
         };
-        // Where the others of its kind come from.
+        // The sources of the other incoming connections with the same role.
         let like = || {
             self.slots.iter().filter_map(|(other, slot)| match &slot.state {
                 State::Connected(link) if other != key => {
@@ -251,7 +251,7 @@ impl Table {
         } else if link.dialled() {
             slot.fail(now, link.broken());
         }
-        // Strangers come and go, and are forgotten.
+        // Forget strangers, so that they cannot grow the table.
         if link.uninvited(handler) {
             self.slots.remove(&link.key);
         }

@@ -1,8 +1,8 @@
 //! TLS 1.3 between nodes: both sides prove the ed25519 key that they are known by (RFC 7250 raw
 //! public keys), and there are no certificates.
 //!
-//! One suite and one group: nothing to negotiate, so nothing to negotiate down, and ChaCha20 is quick
-//! on boards whose processor has no AES. No resumption: every connection proves both keys.
+//! There is one suite and one group, so no downgrade is possible. ChaCha20 is fast on boards without AES instructions.
+//! Resumption is off, so every connection proves both keys.
 
 use crate::pulse::Watched;
 use althing_protocol::{Error, PublicKey, SecretKey};
@@ -21,15 +21,15 @@ use tokio::net::TcpStream;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 use zeroize::Zeroizing;
 
-/// What stands before the 32 bytes of an ed25519 key in a SubjectPublicKeyInfo (RFC 8410).
+/// The bytes before the 32 bytes of an ed25519 key in a `SubjectPublicKeyInfo` (RFC 8410).
 const SPKI_PREFIX: [u8; 12] = *b"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00";
-/// What stands before the 32 bytes of its seed in PKCS #8 (RFC 8410).
+/// The bytes before the 32 bytes of an ed25519 seed in PKCS #8 (RFC 8410).
 const PKCS8_PREFIX: [u8; 16] = *b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
 
-/// A connection with whoever proved a key.
+/// A connection whose peer has proved a key.
 pub(crate) type TlsStream = tokio_rustls::TlsStream<Watched<TcpStream>>;
 
-/// This node's key, in the form that TLS wants it.
+/// This node's key, in the form that rustls needs.
 pub(crate) struct Identity {
     pub(crate) public: PublicKey,
     provider: Arc<CryptoProvider>,
@@ -56,7 +56,7 @@ impl Identity {
         Ok(Self { public, provider: Arc::new(provider), key })
     }
 
-    /// Accepts whoever proves a key; what the key may do is decided afterwards.
+    /// Accepts any peer that proves a key. The handler authorises the key afterwards.
     pub(crate) fn acceptor(&self) -> Result<TlsAcceptor, Error> {
         let verifier = Arc::new(Verifier::new(&self.provider, None));
         let resolver = rustls::server::AlwaysResolvesServerRawPublicKeys::new(self.key.clone());
@@ -69,7 +69,7 @@ impl Identity {
         Ok(TlsAcceptor::from(Arc::new(config)))
     }
 
-    /// Connects to the holder of `expected` and nobody else. The verifier remembers who answered.
+    /// Connects only to the holder of `expected`. The verifier records the key that the server presented.
     pub(crate) fn connector(
         &self,
         expected: PublicKey,
@@ -88,7 +88,7 @@ impl Identity {
     }
 }
 
-/// The name that TLS wants of a server. Nobody checks it or sees it: the key is the name.
+/// A placeholder for the server name that rustls requires. It is neither sent nor checked: the key identifies a node.
 pub(crate) fn server_name() -> ServerName<'static> {
     ServerName::IpAddress(std::net::Ipv4Addr::UNSPECIFIED.into())
 }
@@ -106,8 +106,8 @@ fn internal(error: &rustls::Error) -> Error {
     Error::internal(format!("TLS of this node's key: {error}"))
 }
 
-/// Checks that the other side has a key of our kind, that it is the one expected if there is one,
-/// and that the handshake is signed with it.
+/// Checks that the peer's key is an ed25519 key, that it equals `expected` if that is set, and that it signed the
+/// handshake.
 #[derive(Debug)]
 pub(crate) struct Verifier {
     provider: Arc<CryptoProvider>,
@@ -120,7 +120,7 @@ impl Verifier {
         Self { provider: provider.clone(), expected, presented: OnceLock::new() }
     }
 
-    /// Who answered instead of the key that was expected.
+    /// The key that the server presented, if it is not the expected one.
     pub(crate) fn stranger(&self) -> Option<PublicKey> {
         self.presented.get().copied().filter(|key| Some(*key) != self.expected)
     }

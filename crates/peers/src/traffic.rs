@@ -1,4 +1,4 @@
-//! What went to and came from each peer.
+//! Traffic counters for each peer.
 
 use althing_protocol::PublicKey;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -19,11 +19,11 @@ pub(crate) struct Traffic {
 pub struct PeerStats {
     /// Its key.
     pub key: PublicKey,
-    /// The address that was dialled last, or that it came from.
+    /// The address that was dialled last, or that the peer connected from.
     pub address: String,
-    /// Whether a connection stands.
+    /// Whether a connection is open.
     pub connected: bool,
-    /// Why there is none, if dialling failed.
+    /// The last failure to dial, while there is no connection.
     pub failure: Option<String>,
     /// Bytes received from it, encryption not counted.
     pub bytes_in: u64,

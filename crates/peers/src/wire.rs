@@ -1,4 +1,4 @@
-//! The bytes of a connection, counted, and sent as many at a time as there are.
+//! Counts the bytes of a connection, and batches its writes.
 
 use crate::{tls::TlsStream, traffic::Traffic};
 use std::{
@@ -9,11 +9,11 @@ use std::{
 };
 use tokio::io::{AsyncRead, AsyncWrite, BufWriter, ReadBuf};
 
-/// Pieces of streams that are gathered before TLS gets them, in bytes.
+/// The size of the write buffer above TLS.
 const WRITE_BYTES: usize = 32 << 10;
 
-/// A connection as the multiplexer has it. It would flush after every piece of every stream; here
-/// that is left to [`Outlet::flush`], for all pieces that were ready at a time.
+/// The multiplexer's end of a connection. The multiplexer flushes after every piece of every stream. This type ignores
+/// those flushes, and [`Outlet::flush`] sends all ready pieces together.
 #[derive(Clone)]
 pub(crate) struct Outlet(Arc<Mutex<BufWriter<Wire>>>);
 
@@ -22,7 +22,7 @@ impl Outlet {
         Self(Arc::new(Mutex::new(BufWriter::with_capacity(WRITE_BYTES, wire))))
     }
 
-    /// Sends what was written.
+    /// Sends the buffered bytes.
     pub(crate) fn flush(&self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut *self.wire()).poll_flush(cx)
     }

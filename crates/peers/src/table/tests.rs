@@ -7,7 +7,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use std::net::SocketAddr;
 
-/// Knows everybody as a member.
+/// Treats every key as a member.
 struct Friend;
 
 impl Handler for Friend {
@@ -82,7 +82,7 @@ enum Step {
     Answer { small: bool },
 }
 
-/// One dialling of each side, in an order of steps; the connections that both have in the end.
+/// Lets both sides dial, with the steps in `order`. Returns the connection that each side ends with.
 fn play(order: &[Step]) -> (Option<bool>, Option<bool>) {
     let mut tables = [Table::new(SMALL), Table::new(LARGE)];
     let keys = [SMALL, LARGE];
@@ -109,7 +109,7 @@ fn play(order: &[Step]) -> (Option<bool>, Option<bool>) {
             }
         }
     }
-    // Which of the two dialled what each side ended with.
+    // Whether the smaller key dialled the connection that side `me` ends with.
     let end = |me: usize| match &tables[me].slots[&keys[1 - me]].state {
         State::Connected(link) => Some(link.dialled() == (me == 0)),
         _ => None,
@@ -146,7 +146,7 @@ fn of_two_machines_with_one_key_the_first_stays() {
     assert!(table.greet(&LARGE, dial.id));
     let first = link(LARGE, 7, None, dial.traffic);
     assert!(table.dialled(dial.id, &first));
-    // The machine itself, which has not heard yet that it is connected.
+    // The same process, which has not yet seen that it is connected.
     assert_eq!(accept(&mut table, LARGE, 7), Verdict::Yield);
     let verdict = accept(&mut table, LARGE, 8);
     assert!(matches!(verdict, Verdict::Refused(e) if e.message.contains("same key")));
@@ -162,7 +162,7 @@ fn strangers_do_not_fill_the_table() {
     }
     let refused = come(LARGE, 99);
     assert!(matches!(refused, Verdict::Refused(e) if e.message.contains("16 of your kind are")));
-    // One of them may come again, in place of itself.
+    // A connected stranger may replace its own connection.
     assert_eq!(come(key(0), 0), Verdict::Welcome);
     let State::Connected(gone) = &table.slots[&key(0)].state else { panic!("not there") };
     let gone = gone.clone();
@@ -181,7 +181,7 @@ fn one_source_does_not_take_the_places_of_all_strangers() {
     let refused = come(&Deaf, 90, 0);
     assert!(matches!(refused, Verdict::Refused(e) if e.message.contains("from your address")));
     assert_eq!(come(&Deaf, 91, 1), Verdict::Welcome);
-    // Members that share an address are not counted by it.
+    // The strangers' limit per source does not apply to members.
     let mut table = Table::new(SMALL);
     for n in 0..limits::STRANGER_CONNECTIONS_MAX {
         assert_eq!(accept(&mut table, key(n), 7), Verdict::Welcome);

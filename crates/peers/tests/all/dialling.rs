@@ -1,4 +1,4 @@
-//! Both dial at once, and nobody dials too often.
+//! Simultaneous dials, and backoff.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, Node, SOON, check_error, eventually};
@@ -68,7 +68,7 @@ async fn a_peer_that_comes_back_is_found() {
     );
     let again = Node::start_on(2, Some(address)).await;
     again.knows(&one);
-    // The first attempt may be one that was made before.
+    // The first call may wait for a dial that began before the restart.
     let began = Instant::now();
     while one.ask(&again.peer(), ECHO, SOON).await.is_err() {
         assert!(began.elapsed() < SOON);

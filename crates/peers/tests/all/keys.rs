@@ -1,4 +1,4 @@
-//! Who is let in, and who is not.
+//! Authentication, and the rights of members, strangers and removed keys.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, GATED, JOIN, Node, REALM, SOON, check_error, eventually, raw};
@@ -39,7 +39,7 @@ async fn a_stranger_does_what_strangers_may() {
     check_error(stranger.ask(&node.peer(), ECHO, SOON).await, &refusal);
     let pipe = stranger.peers.pipe(&node.peer(), &REALM, ECHO, SOON).await;
     check_error(pipe.map(|_| ()), &refusal);
-    // Once it is a member, it may more, on the connection that it has.
+    // As a member, the same key has more rights on its existing connection.
     node.knows(&stranger);
     stranger.echo(&node.peer()).await;
     assert_eq!(node.connections(), [(stranger.key.public(), 1)]);
@@ -89,7 +89,7 @@ async fn of_two_machines_with_one_key_the_first_stays() {
     check_error(refused, &["conflict", &one.key.public().to_string(), "key of its own"]);
     one.echo(&other.peer()).await;
     assert_eq!(other.connections(), [(one.key.public(), 1)]);
-    // When the first is gone, the second is the one there is.
+    // After the first machine is gone, the second may connect.
     one.peers.shutdown().await;
     eventually("it is gone", || other.connections().is_empty()).await;
     copy.echo(&other.peer()).await;

@@ -1,4 +1,4 @@
-//! What a node writes into its log about those who connect.
+//! The log lines that connections cause.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{Node, eventually, raw::Raw};
@@ -49,7 +49,7 @@ impl Subscriber for Lines {
     fn exit(&self, _: &Id) {}
 }
 
-/// What the node writes while `key` connects and goes.
+/// The lines that the node logs while `key` connects and disconnects.
 async fn visit(node: &Node, key: &SecretKey) -> Vec<String> {
     let lines = Lines::default();
     let _here = tracing::subscriber::set_default(lines.clone());

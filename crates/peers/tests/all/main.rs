@@ -1,7 +1,6 @@
 //! Connections between nodes, as the realm uses them.
 //!
-//! All files are modules of one program: each program of its own would compile the consensus engine
-//! anew.
+//! All files are modules of one program, which is linked once.
 #![allow(missing_docs)]
 
 mod dialling;

@@ -1,4 +1,4 @@
-//! More than the other side takes.
+//! Backpressure when a peer sends more than the other side takes.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, GATED, Node, REALM, SOON, URGENT, eventually};
@@ -12,7 +12,7 @@ use tokio::time::timeout;
 
 const FRAME_BYTES: usize = 16 << 10;
 const FRAMES: usize = 500;
-/// The window of a stream, and what waits in the queues on both sides.
+/// The window of a stream, plus the queues on both sides.
 const HELD_BYTES_MAX: usize = 1 << 20;
 
 #[tokio::test]
@@ -29,14 +29,14 @@ async fn who_does_not_read_stops_the_sender() {
         sender.finish().await.unwrap();
     };
     let mut send = std::pin::pin!(send);
-    // It stops long before the end, and stays there while other streams go on.
+    // The sender blocks long before the end, while other streams go on.
     assert!(timeout(Duration::from_secs(1), &mut send).await.is_err());
     let stopped = sent.load(SeqCst);
     assert!(stopped * FRAME_BYTES < HELD_BYTES_MAX, "{stopped} frames");
     one.echo(&other.peer()).await;
     assert!(timeout(Duration::from_secs(1), &mut send).await.is_err());
     assert_eq!(sent.load(SeqCst), stopped);
-    // And goes on where it stopped.
+    // The sender resumes when the receiver reads.
     other.does.gate.0.add_permits(FRAMES);
     let receive = async {
         for n in 0..FRAMES {

@@ -1,4 +1,4 @@
-//! What comes to the port and is no node: refused, and the node goes on.
+//! A node refuses connections that do not speak its protocol, and keeps running.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{ECHO, Node, SOON, check_error, raw};
@@ -91,7 +91,7 @@ async fn many_who_say_nothing_from_one_address_leave_room_for_others() {
     let address = other.peers.local_addr().unwrap();
     let mut silent = silent(address, 2, limits::HANDSHAKES_MAX).await;
     one.echo(&other.peer()).await;
-    // As many as may still have their time to prove a key, the others were closed.
+    // The connections within the limit are still open. The others were closed.
     for (n, tcp) in silent.iter_mut().enumerate() {
         if n < limits::HANDSHAKES_PER_SOURCE_MAX {
             assert_eq!(tcp.try_read(&mut [0]).unwrap_err().kind(), ErrorKind::WouldBlock, "{n}");
@@ -109,7 +109,7 @@ async fn more_who_say_nothing_than_there_are_places() {
     for host in 2..2 + (limits::HANDSHAKES_MAX / limits::HANDSHAKES_PER_SOURCE_MAX) as u8 {
         all.extend(silent(address, host, limits::HANDSHAKES_PER_SOURCE_MAX).await);
     }
-    // The silent ones are thrown out in time for whoever waits behind them.
+    // The silent connections time out, and a waiting peer gets in.
     let began = Instant::now();
     while one.ask(&other.peer(), ECHO, SOON).await.is_err() {
         assert!(began.elapsed() < limits::HANDSHAKE_MAX * 3);

@@ -20,7 +20,7 @@ async fn a_listener_that_never_answers() {
     let short = Duration::from_millis(200);
     check_error(node.ask(&peer, ECHO, short).await, &["unavailable", "no connection", "200ms"]);
     assert!(began.elapsed() < limits::HANDSHAKE_MAX / 2);
-    // Who has more time waits for the same dialling, and learns what became of it.
+    // A caller with a longer deadline waits for the same dial, and gets its error.
     check_error(node.ask(&peer, ECHO, SOON).await, &["unavailable", "no answer in 5s"]);
     let took = began.elapsed();
     assert!(took >= limits::HANDSHAKE_MAX && took < limits::HANDSHAKE_MAX * 2, "{took:?}");
@@ -33,13 +33,12 @@ async fn a_handler_that_takes_too_long_is_dropped() {
     let answer = one.ask(&other.peer(), GATED, Duration::from_millis(200)).await;
     check_error(answer, &["unavailable", "no answer in 200ms"]);
     eventually("nobody works for it", || other.does.running.load(SeqCst) == 0).await;
-    // The connection is not to blame.
+    // The connection survives the timeout.
     one.echo(&other.peer()).await;
     assert_eq!(one.connections(), [(other.key.public(), 1)]);
 }
 
-/// Cuts the network without a word: whoever waits on either side learns of it in a few seconds, and
-/// the nodes find together when it is back.
+/// Cuts the network silently. Both sides notice within a few seconds, and reconnect when the network is back.
 async fn check_partition(there: bool, back: bool) {
     let (one, other) = Node::pair().await;
     let proxy = Proxy::to(other.peers.local_addr().unwrap()).await;
@@ -51,8 +50,8 @@ async fn check_partition(there: bool, back: bool) {
         eventually("both are served", || other.does.running.load(SeqCst) == 2).await;
         proxy.cut(there, back);
         let began = Instant::now();
-        // More than the window of a stream: it waits for room that nobody gives. In a task of its
-        // own, which nothing but that call wakes.
+        // The body exceeds a stream's window, so the send blocks. The call has its own task, so that no other future
+        // can wake it.
         let (peers, far, body) = (one.peers.clone(), far.clone(), Bytes::from(vec![0; 1 << 20]));
         let stuck = async move { peers.call(&far, &REALM, ECHO, body, SOON).await };
         (tokio::spawn(stuck).await.unwrap(), began)

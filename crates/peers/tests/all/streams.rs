@@ -1,4 +1,4 @@
-//! What a member may say on a connection, and no more.
+//! Malformed frames and too many streams on an authenticated connection.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{
@@ -18,8 +18,8 @@ async fn member() -> (Node, Node, Raw) {
     (one, other, raw)
 }
 
-/// Says `bytes` on a stream; the node answers with a failure that names `words`, or just closes the
-/// stream, and serves the others.
+/// Sends `bytes` on a stream. The node must answer with a failure that contains `words`, or close the stream if `words`
+/// is empty. It must keep serving other streams.
 async fn check(bytes: &[u8], words: &[&str]) {
     let (one, other, raw) = member().await;
     let answer = raw::rest(raw.say(bytes).await).await;
@@ -32,7 +32,7 @@ async fn check(bytes: &[u8], words: &[&str]) {
             assert!(failure.message.contains(word), "{word:?} is not in: {}", failure.message);
         }
     }
-    // The connection stands.
+    // The connection still works.
     let echo = [raw::header(ECHO.0), vec![0, 0, 0, 2, 0, b'h', b'i']].concat();
     assert_eq!(raw::rest(raw.say(&echo).await).await, [0, 0, 0, 2, 0, b'h', b'i']);
     one.echo(&other.peer()).await;
@@ -63,7 +63,7 @@ async fn a_header_of_another_version() {
 
 #[tokio::test]
 async fn a_stream_that_says_nothing() {
-    // Half a header: a stream exists there from its first byte.
+    // Send half a header, because the peer sees a stream only from its first byte.
     check(&raw::header(ECHO.0)[..20], &[]).await;
 }
 
@@ -94,7 +94,7 @@ async fn more_streams_than_a_stranger_may_have() {
     let node = Node::start(1).await;
     let key = SecretKey::from_seed(&[3; 32]);
     let raw = Raw::connect(node.peers.local_addr().unwrap(), &key).await;
-    // Without their bodies, so that they stay.
+    // Calls without a body keep their streams open.
     let mut streams = vec![];
     for _ in 0..limits::STRANGER_STREAMS_MAX {
         streams.push(raw.say(&raw::header(JOIN.0)).await);

@@ -11,7 +11,7 @@ use std::sync::atomic::Ordering::SeqCst;
 async fn both_sides_use_the_one_connection() {
     let (one, other) = Node::pair().await;
     one.echo(&other.peer()).await;
-    // Nobody listens there: what is dialled already is used.
+    // Nothing listens at this address, so the call must use the existing connection.
     other.echo(&one.at("127.0.0.1:1")).await;
     assert_eq!(one.connections(), [(other.key.public(), 1)]);
     assert_eq!(other.connections(), [(one.key.public(), 1)]);
@@ -88,7 +88,7 @@ async fn a_dropped_half_ends_the_other() {
     let pipe = one.peers.pipe(&other.peer(), &REALM, GATED, SOON).await.unwrap();
     let (mut sender, receiver) = pipe.split();
     drop(receiver);
-    // What fits into the window may still be taken.
+    // Sends may still succeed until the window is full.
     while sender.send(Bytes::from(vec![0; 64 << 10])).await.is_ok() {}
 }
 

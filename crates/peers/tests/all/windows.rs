@@ -1,4 +1,4 @@
-//! How much a peer may say on a stream before it is read.
+//! The growth of a stream's receive window.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 use crate::support::{Node, SOON, raw};
@@ -8,11 +8,11 @@ use tokio::{io::AsyncWriteExt, time::timeout};
 
 /// The window that every stream begins with, in bytes.
 const WINDOW_BYTES: usize = 256 << 10;
-/// What the multiplexer calls its pieces.
+/// Frame types of yamux.
 const UPDATE: u8 = 1;
 const PING: u8 = 2;
 
-/// The largest room that a node makes on a stream for a peer which seems far away and fills it.
+/// The largest window that a node grants to a peer which has a long round trip and keeps the window full.
 async fn room_most(member: bool) -> usize {
     let node = Node::start(1).await;
     let key = SecretKey::from_seed(&[3; 32]);

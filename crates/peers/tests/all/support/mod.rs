@@ -22,11 +22,11 @@ pub(crate) const REALM: RealmId = RealmId([9; 32]);
 /// Long enough for everything that is to succeed.
 pub(crate) const SOON: Duration = Duration::from_secs(20);
 
-/// Gives back what it gets; as a pipe too.
+/// Echoes a call, or the frames of a pipe.
 pub(crate) const ECHO: Kind = Kind(1);
 /// Fails.
 pub(crate) const FAIL: Kind = Kind(2);
-/// Answers when [`Does::gate`] lets it; a pipe reads one frame for each that is let through.
+/// Echoes a call, or one frame of a pipe, for each permit of [`Does::gate`].
 pub(crate) const GATED: Kind = Kind(3);
 pub(crate) const PANIC: Kind = Kind(4);
 /// The one kind that strangers may send.
@@ -51,7 +51,7 @@ impl Default for Gate {
     }
 }
 
-/// Counts itself while it lives.
+/// Counts a running handler until it is dropped.
 struct Running(Arc<AtomicUsize>);
 
 impl Drop for Running {
@@ -165,7 +165,7 @@ impl Node {
         Self { key, does, peers }
     }
 
-    /// Two that know each other.
+    /// Two nodes that treat each other as members.
     pub(crate) async fn pair() -> (Self, Self) {
         let (one, other) = (Self::start(1).await, Self::start(2).await);
         one.knows(&other);
@@ -181,7 +181,7 @@ impl Node {
         self.at(self.peers.local_addr().unwrap().to_string())
     }
 
-    /// Its key, at another address.
+    /// This node's key, at another address.
     pub(crate) fn at(&self, address: impl ToString) -> Peer {
         Peer { key: self.key.public(), address: address.to_string() }
     }

@@ -1,4 +1,4 @@
-//! A network between two nodes that can go dark.
+//! A TCP proxy that simulates partitions.
 
 use std::net::SocketAddr;
 use tokio::{
@@ -7,7 +7,7 @@ use tokio::{
     sync::watch,
 };
 
-/// Forwards connections, until it is told to hold back what comes; nobody is told.
+/// Forwards connections. After `cut`, it holds bytes back without closing anything.
 pub(crate) struct Proxy {
     pub(crate) address: SocketAddr,
     dark: watch::Sender<[bool; 2]>,
@@ -33,7 +33,7 @@ impl Proxy {
         Self { address, dark }
     }
 
-    /// Holds back what goes to the target, what comes from it.
+    /// Holds back the bytes to the target if `there` is set, and those from it if `back` is set.
     pub(crate) fn cut(&self, there: bool, back: bool) {
         self.dark.send_replace([there, back]);
     }

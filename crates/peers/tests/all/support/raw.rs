@@ -1,4 +1,4 @@
-//! A peer of our own making, that says what it wants on the layers below the crate.
+//! A test peer that sends arbitrary bytes over TLS and yamux.
 
 use althing_protocol::{PublicKey, SecretKey};
 use futures::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -21,7 +21,7 @@ use tokio_util::compat::{Compat, TokioAsyncReadCompatExt};
 const SPKI: [u8; 12] = *b"\x30\x2a\x30\x05\x06\x03\x2b\x65\x70\x03\x21\x00";
 const PKCS8: [u8; 16] = *b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
 
-/// Trusts whoever answers.
+/// Trusts any server.
 #[derive(Debug)]
 struct Gullible;
 
@@ -64,7 +64,7 @@ impl ServerCertVerifier for Gullible {
     }
 }
 
-/// TLS as a node with `key`, or without any; with the key of `claims` in place of its own, if given.
+/// Connects over TLS with `key`, or without a key. If `claims` is given, presents that public key instead.
 pub(crate) async fn tls(
     to: SocketAddr,
     key: Option<&SecretKey>,
@@ -115,7 +115,7 @@ pub(crate) async fn greet(
 
 type Open = oneshot::Sender<yamux::Stream>;
 
-/// A connection that opens streams as it likes.
+/// A connection that ignores the crate's limits on streams.
 pub(crate) struct Raw {
     opens: mpsc::Sender<Open>,
 }
@@ -138,7 +138,7 @@ impl Raw {
         Self { opens }
     }
 
-    /// Opens a stream and says `bytes` on it.
+    /// Opens a stream and writes `bytes` to it.
     pub(crate) async fn say(&self, bytes: &[u8]) -> yamux::Stream {
         let mut stream = open(&self.opens).await;
         let _ = stream.write_all(bytes).await;
@@ -190,7 +190,7 @@ pub(crate) fn piece(stream: u32, first: bool, bytes: &[u8]) -> Vec<u8> {
     piece
 }
 
-/// The next piece from the other side, as kind, stream and number; what it carries is passed over.
+/// Reads the next yamux frame, and returns its type, stream and length field. Skips its payload.
 pub(crate) async fn next_piece(tls: &mut TlsStream<TcpStream>) -> (u8, u32, u32) {
     let mut head = [0; 12];
     tls.read_exact(&mut head).await.unwrap();
